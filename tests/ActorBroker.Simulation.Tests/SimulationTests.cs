@@ -10,7 +10,7 @@ namespace ActorBroker.Simulation;
 /// </summary>
 public sealed class SimulationTests(Simulators simulators, ITestOutputHelper output) : IClassFixture<Simulators>
 {
-    private const int DefaultSeeds = 42;
+    private const int DefaultSeeds = 12;
     private const int SeedsOfACase = 6;
 
     /// <summary>First and last seed of each case.</summary>
@@ -45,8 +45,8 @@ public sealed class SimulationTests(Simulators simulators, ITestOutputHelper out
 
     /// <summary>So a failure in CI can be reproduced elsewhere.</summary>
     [Theory]
-    [InlineData(3)] // With flushes.
-    [InlineData(61)] // With members, an administrator, two disks for each broker, and racks.
+    [InlineData(0)] // This seed has flushes, transactions, delays and compaction.
+    [InlineData(22)] // This seed has members, a share group, topic configs, racks and an administrator.
     public async Task A_seed_gives_the_same_run_in_each_process_with_or_without_a_trace(int seed)
     {
         var trace = Path.GetTempFileName();

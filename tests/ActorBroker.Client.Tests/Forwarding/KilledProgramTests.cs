@@ -5,6 +5,7 @@ using ActorBroker.Client.Tests.Support;
 namespace ActorBroker.Client.Tests.Forwarding;
 
 /// <summary>Kills a program that stores records, and stops the broker, at random moments.</summary>
+[Trait("Category", "Process")]
 public sealed class KilledProgramTests : IDisposable
 {
     private static readonly TimeSpan Duration =

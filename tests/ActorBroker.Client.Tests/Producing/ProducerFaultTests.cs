@@ -224,8 +224,7 @@ public sealed class ProducerFaultTests : IAsyncLifetime
         await UntilAsync(() => log.Count(LogLevel.Warning) == 1 && log.Count(LogLevel.Debug) > 0);
         await UntilAsync(() =>
         {
-            time.Jump(TimeSpan.FromMinutes(3));
-            _ = producer.FlushAsync(); // It finds the expired batch, as the timer would after two real minutes.
+            time.JumpWithTimers(TimeSpan.FromMinutes(3)); // Only the producer's timer can find the expired batch.
             return sending.IsCompleted;
         });
         var error = await Assert.ThrowsAsync<KafkaException>(() => sending);

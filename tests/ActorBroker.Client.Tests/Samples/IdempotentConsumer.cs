@@ -32,6 +32,7 @@ public sealed class IdempotentConsumer : Sample
     }
 
     [SkippableFact]
+    [Trait("Category", "Process")]
     public async Task With_a_set_in_Redis()
     {
         Skip.IfNot(RedisServer.IsInstalled, "redis-server is not installed");

@@ -13,7 +13,7 @@ namespace ActorBroker.ClientTests.Chaos;
 /// end.
 /// </summary>
 /// <remarks>
-/// It injects each fault of <see cref="FaultPlan.Short"/> once. <c>ACTORBROKER_CHAOS_SECONDS</c>: all kinds, for at least this time;
+/// It injects each kind of fault once. <c>ACTORBROKER_CHAOS_SECONDS</c>: it continues for at least this time;
 /// <c>ACTORBROKER_CHAOS_SEED</c>: order and details of the faults; <c>ACTORBROKER_CHAOS_FAULTS</c>: only these kinds;
 /// <c>ACTORBROKER_CHAOS_LOGS</c>: a folder for logs and segments of the brokers and the events of the clients.
 /// </remarks>
@@ -28,7 +28,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
 
     private static readonly Fault[] _kinds = Environment.GetEnvironmentVariable("ACTORBROKER_CHAOS_FAULTS") is { } names
         ? [.. names.Split(',').Select(Enum.Parse<Fault>)]
-        : _duration > TimeSpan.Zero ? Enum.GetValues<Fault>() : [.. FaultPlan.Short];
+        : Enum.GetValues<Fault>();
 
     [SkippableFact]
     public async Task No_acknowledged_record_is_lost_duplicated_or_reordered()
@@ -59,8 +59,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         await cluster.HealAsync(_healing);
         var outages = new Outages(Partitions);
         await using var observer = new Observer(Topic, cluster.Nodes.ToDictionary(node => node.Id, node => node.Address));
-        // The short run shares the machine with the other tests.
-        await using var load = Load.Start(cluster, Topic, Partitions, perSecond: _duration > TimeSpan.Zero ? 50 : 15);
+        await using var load = Load.Start(cluster, Topic, Partitions, perSecond: 50);
         await using var artifacts = new ChaosArtifacts(load);
         var bank = await Bank.OpenAsync(cluster.Bootstrap);
         var workers = new Workers(cluster.Bootstrap, Topic);

@@ -36,9 +36,6 @@ internal sealed record PlannedFault(Fault Fault, int Seed);
 /// <summary>An endless list of faults from a seed. Each kind occurs once before any is repeated.</summary>
 internal static class FaultPlan
 {
-    /// <summary>The faults of the short run. The controller also leads partitions, and MixedGroupTests kills a coordinator.</summary>
-    public static readonly IReadOnlyCollection<Fault> Short = [Fault.KillController, Fault.PauseLeader, Fault.CutOff, Fault.FillDisk, Fault.FlipBit];
-
     public static IEnumerable<PlannedFault> Of(int seed)
     {
         var random = new Random(seed);

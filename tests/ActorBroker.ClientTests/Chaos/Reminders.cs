@@ -12,7 +12,7 @@ internal sealed class Reminders
     private const int Partitions = 3;
     private const int LongestDelayMs = 10_000;
 
-    private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan _timeout = TimeSpan.FromSeconds(60);
 
     private readonly string _bootstrap;

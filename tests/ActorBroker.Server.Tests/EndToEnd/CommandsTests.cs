@@ -275,10 +275,12 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     }
 
     [Fact]
+    [Trait("Category", "Process")]
     public async Task Without_standard_input_nothing_is_produced() =>
         Assert.Equal("{\"records\":0,\"failed\":0,\"bytes\":0}\n", await OutputAsync("produce --topic closed --json", "<&-"));
 
     [Fact]
+    [Trait("Category", "Process")]
     public async Task Consuming_ends_with_the_reader_of_its_output()
     {
         await broker.RunAsync("produce --topic piped", string.Concat(Enumerable.Repeat("a line\n", 100_000)));

@@ -9,6 +9,7 @@ using ActorBroker.Server.Tests.Support;
 namespace ActorBroker.Server.Tests.EndToEnd;
 
 /// <summary>The executable in a process that is killed with SIGKILL while an idempotent producer writes and a group reads.</summary>
+[Trait("Category", "Process")]
 public sealed class KillTests : IDisposable
 {
     private const int Records = 20_000;

@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Server.Tests.EndToEnd;
 
 /// <summary>A collector receives the metrics of a broker's process.</summary>
+[Trait("Category", "Process")]
 public sealed class OtlpTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("actorbroker-otlp-").FullName;

@@ -11,6 +11,7 @@ using static Microsoft.Playwright.Assertions;
 namespace ActorBroker.Server.Tests.Web;
 
 /// <summary>The dashboard in Debian's Chromium, with a broker that has records and groups.</summary>
+[Trait("Category", "Process")]
 public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixture<DashboardTests.Browser>
 {
     private const string Script = "<img src=x onerror='document.title=1'>";

@@ -7,13 +7,10 @@ namespace ActorBroker.Tests.Hosting;
 /// <summary>After a long pause of its process, a broker serves no partition until it has the newest metadata.</summary>
 public sealed class BrokerLeaseTests
 {
-    private const int Attempts = 20;
-
     [Fact]
     public async Task A_leader_that_was_paused_refuses_its_first_request_and_serves_again_when_the_controller_has_answered()
     {
-        // Heartbeats are rare, so that a request can arrive before the first one.
-        await using var cluster = await BrokerCluster.StartAsync(3, voters: 3, ("broker.heartbeat.interval.ms", "2000"));
+        await using var cluster = await BrokerCluster.StartAsync(3, voters: 3, ("broker.session.timeout.ms", "30000"));
         await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 3);
         using var admin = await TestKafkaClient.ConnectAsync(cluster[1]);
         await admin.TryCreateAsync(new() { Name = "t", NumPartitions = 1, ReplicationFactor = 3 });
@@ -22,19 +19,15 @@ public sealed class BrokerLeaseTests
         using var client = await TestKafkaClient.ConnectAsync(cluster[leader]);
         await client.ProduceAsync("t", 0, "before");
 
-        // The response to a heartbeat renews its lease, and may arrive before the requests.
-        for (var attempt = 1; ; attempt++)
-        {
-            cluster.TimeOf(leader).Pause(TimeSpan.FromMinutes(1));
-            var produced = await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("refused"));
-            var fetched = await client.FetchAsync("t", 0, 0);
-            var closed = await IsClosedForMetadataAsync(cluster[leader]);
-            var listed = await client.TryOffsetAsync("t", 0, -1);
-            if ((produced, fetched.Head.ErrorCode, closed, listed.ErrorCode) == (
-                ErrorCode.NotLeaderOrFollower, ErrorCode.NotLeaderOrFollower, true, ErrorCode.NotLeaderOrFollower))
-                break;
-            Assert.True(attempt < Attempts, $"{produced}, {fetched.Head.ErrorCode}, {closed}, {listed.ErrorCode}");
-        }
+        // The response to a heartbeat would renew the lease, so the broker sends none before the requests.
+        cluster.TimeOf(leader).HoldTimers();
+        await client.FetchAsync("t", 0, 0); // Meanwhile the broker handles the timers that have fired already.
+        cluster.TimeOf(leader).Pause(TimeSpan.FromMinutes(1));
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("refused")));
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await client.FetchAsync("t", 0, 0)).Head.ErrorCode);
+        Assert.True(await IsClosedForMetadataAsync(cluster[leader]));
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await client.TryOffsetAsync("t", 0, -1)).ErrorCode);
+        cluster.TimeOf(leader).ReleaseTimers();
 
         using var patience = new CancellationTokenSource(BrokerCluster.Patience);
         while (await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("after")) != ErrorCode.None) await Task.Delay(20, patience.Token);

@@ -7,6 +7,10 @@ internal sealed class JumpingTime : TimeProvider
     private long _aheadTicks;
     private long _paused;
 
+    /// <summary>The callbacks of timers that have fired since <see cref="HoldTimers"/>. It is null while timers run as usual.</summary>
+    private List<Action>? _held;
+    private readonly Lock _gate = new();
+
     /// <summary>The difference between this clock and the correct time.</summary>
     public TimeSpan Ahead
     {
@@ -19,4 +23,30 @@ internal sealed class JumpingTime : TimeProvider
 
     /// <summary>Simulates a pause of the process.</summary>
     public void Pause(TimeSpan time) => Interlocked.Add(ref _paused, (long)(time.TotalSeconds * TimestampFrequency));
+
+    /// <summary>No timer runs its callback until <see cref="ReleaseTimers"/>.</summary>
+    public void HoldTimers()
+    {
+        lock (_gate) _held = [];
+    }
+
+    public void ReleaseTimers()
+    {
+        List<Action>? held;
+        lock (_gate) (held, _held) = (_held, null);
+        foreach (var callback in held ?? []) callback();
+    }
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        base.CreateTimer(_ => RunOrHold(() => callback(state)), null, dueTime, period);
+
+    private void RunOrHold(Action callback)
+    {
+        lock (_gate)
+        {
+            _held?.Add(callback);
+            if (_held is not null) return;
+        }
+        callback();
+    }
 }

@@ -1,0 +1,61 @@
+# The steps that .ci/run and .ci/long share. Both scripts read this file in the project's root.
+set -uo pipefail
+export CI=true DOTNET_NOLOGO=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_CLI_UI_LANGUAGE=en MSBUILDTERMINALLOGGER=off
+# The C# compiler runs for only minutes. Without profiling its own code, it needs a third less CPU time.
+export DOTNET_TieredPGO=0
+log=$(mktemp)
+trap 'rm -f "$log"' EXIT
+passed=0 failed=0 skipped=0 report=""
+
+# Installs the clients and servers that the tests with processes use.
+install_programs() {
+  export DEBIAN_FRONTEND=noninteractive
+  apt-get update -qq &&
+    apt-get install -y -qq --no-install-recommends kcat python3-kafka python3-confluent-kafka \
+      python3-lz4 python3-snappy python3-zstandard prometheus redis-server chromium >/dev/null || abort "apt-get failed."
+  npm ci --silent --prefix tests/ActorBroker.ClientTests/clients/node || abort "npm ci failed."
+}
+
+build() {
+  local started=$SECONDS
+  dotnet build -c Release || abort "The build failed."
+  report+="build: $((SECONDS - started)) s"$'\n'
+}
+
+# Usage: run_tests NAME LIMIT [ARGUMENTS OF dotnet test]
+# The test runner ends a single test that hangs. LIMIT, such as 20m, also ends a runner that hangs.
+run_tests() {
+  local name=$1 limit=$2 started=$SECONDS status p f s
+  shift 2
+  echo "=== $name"
+  timeout --kill-after 30s "$limit" dotnet test -c Release "$@" 2>&1 | tee "$log"
+  status=${PIPESTATUS[0]}
+  # Each project prints a line such as "Passed! - Failed: 0, Passed: 12, Skipped: 0, Total: 12, ...".
+  read -r p f s < <(awk '
+    /^(Passed|Failed|Skipped)! +-/ {
+      match($0, /Failed: *[0-9]+/);  f += substr($0, RSTART + 7, RLENGTH - 7)
+      match($0, /Passed: *[0-9]+/);  p += substr($0, RSTART + 7, RLENGTH - 7)
+      match($0, /Skipped: *[0-9]+/); s += substr($0, RSTART + 8, RLENGTH - 8)
+    }
+    END { print p + 0, f + 0, s + 0 }' "$log")
+  report+="$name: $p passed, $f failed, $s skipped in $((SECONDS - started)) s"$'\n'
+  if [ "$f" -eq 0 ] && { [ "$status" -ne 0 ] || [ "$p" -eq 0 ]; }; then
+    report+="$name counts as one failure: a test host crashed or hung, or no test ran (exit code $status)."$'\n'
+    f=1
+  fi
+  passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
+}
+
+abort() {
+  report+="$1"$'\n'
+  failed=$((failed + 1))
+  finish
+}
+
+# Prints the counts as the last line, and ends the script.
+finish() {
+  printf '%s' "$report"
+  if [ "$skipped" -ne 0 ]; then echo "No test may be skipped here, because all programs are installed."; fi
+  echo "$passed passed, $failed failed, $skipped skipped"
+  exit $((failed + skipped > 0))
+}
