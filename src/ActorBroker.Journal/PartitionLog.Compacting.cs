@@ -9,14 +9,59 @@ namespace ActorBroker.Journal;
 public sealed partial class PartitionLog
 {
     private long _cleanedUpTo;
+    private long _cleanedByOthers;
+    private long _removedBelow;
+    private readonly long _openedMs;
+
+    /// <summary>What the last compaction has kept. It is null until the first compaction since the log was opened.</summary>
+    private volatile PendingRemovals? _pendingRemovals;
 
     /// <summary>The records below were compacted together, so each key has one.</summary>
     public Offset CleanedUpTo => new(Volatile.Read(ref _cleanedUpTo));
+
+    /// <summary>All other replicas have compacted the records below this offset. The owner sets it; until then it is 0.</summary>
+    public Offset CleanedByOthers
+    {
+        get => new(Volatile.Read(ref _cleanedByOthers));
+        set => Volatile.Write(ref _cleanedByOthers, value.Value);
+    }
+
+    /// <summary>Compaction removes tombstones and markers only below this offset. Above it, a replica may still have the value that a
+    /// tombstone deletes, or the records that a marker aborts.</summary>
+    public Offset RemovableBelow => Offset.Min(CleanedByOthers, CleanedUpTo);
+
+    /// <summary>The log may lack tombstones and markers below this offset. It is checkpointed before compaction removes any.</summary>
+    public Offset RemovedBelow => new(Volatile.Read(ref _removedBelow));
 
     internal ILogFileSystem Files => _files;
 
     /// <summary>How often the log was truncated since it was opened.</summary>
     internal int Truncations => Volatile.Read(ref _truncations);
+
+    /// <summary>Records that tombstones and markers below an offset are removed: by a compaction, or by the leader from which this log
+    /// is copied. Any thread may call it.</summary>
+    public void AdvanceRemovedBelow(Offset offset)
+    {
+        for (var known = RemovedBelow; known < offset; known = RemovedBelow)
+            Interlocked.CompareExchange(ref _removedBelow, offset.Value, known.Value);
+    }
+
+    /// <summary>Returns whether <c>max.compaction.lag.ms</c> demands that <see cref="ApplyRetention"/> closes the active segment. On a
+    /// quiet topic no append does so. Any thread may call it, and it may read files.</summary>
+    public bool MustRollForCompaction(long nowMs)
+    {
+        var segments = Segments;
+        try
+        {
+            // Records with old timestamps are overdue at once. They must not cause a new segment at each search.
+            return Config.CleanupCompact && segments.Active.SizeBytes > 0 && nowMs - segments.Active.CreatedMs > Config.MaxCompactionLagMs
+                && CompactionPolicy.IsOverdue(segments.Active, Config, nowMs);
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e) && Segments != segments)
+        {
+            return false; // The owner has deleted the segment meanwhile.
+        }
+    }
 
     /// <summary>The part of the log that must be compacted now, for any thread. May read files.</summary>
     /// <returns><c>null</c>: none.</returns>
@@ -30,8 +75,11 @@ public sealed partial class PartitionLog
             // It is not decided yet whether the records of an open transaction replace others.
             var stable = Offset.Min(HighWatermark, RecoveryPoint);
             if (FirstOpenTransaction is { IsNone: false } open) stable = Offset.Min(stable, open);
-            var due = CompactionPolicy.Due(segments.All, Offset.Max(CleanedUpTo, LogStartOffset), stable, Config, nowMs);
-            return due is { } range ? range with { Truncations = truncations } : null;
+            var removable = RemovableBelow;
+            var pending = _pendingRemovals ?? PendingRemovals.Unknown(_openedMs, Config.DeleteRetentionMs);
+            var due = CompactionPolicy.Due(
+                segments.All, Offset.Max(CleanedUpTo, LogStartOffset), stable, pending.AreDue(removable, nowMs), Config, nowMs);
+            return due is { } range ? range with { Truncations = truncations, RemovableBelow = removable } : null;
         }
         catch (Exception e) when (HasDeleted(segments, e))
         {
@@ -53,8 +101,8 @@ public sealed partial class PartitionLog
     /// <exception cref="LogStorageException">Renaming files failed. The log is offline; opening it again finishes or undoes the
     /// replacement.</exception>
     /// <remarks>If the process ends in between, <see cref="Recovery.LogFolder"/> finishes the replacement as soon as all new files have the
-    /// suffix <c>.swap</c>, and removes them otherwise. No folder is flushed here: file systems write renames to the disk in their
-    /// order.</remarks>
+    /// suffix <c>.swap</c>, and removes them otherwise. The folder is flushed after the last segment of a compaction: other replicas
+    /// remove tombstones below <see cref="CleanedUpTo"/>, so a power cut must not bring back the deleted values.</remarks>
     public bool Replace(CompactedSegment compacted, long nowMs)
     {
         // The next maintenance may come much later. Until then a long compaction would double the log's size.
@@ -70,6 +118,7 @@ public sealed partial class PartitionLog
             compacted.Segment.Rename("");
             Publish(_segments.Replace(first, sources.Length, compacted.Segment));
             _snapshots.DeleteStrays(_segments.All);
+            if (compacted.CleanedUpTo is not null) _files.FlushDirectory(Directory);
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
@@ -77,8 +126,18 @@ public sealed partial class PartitionLog
             Log.Offline(_logger, e, Directory);
             throw LogStorageException.From(e, Directory, "Replacing compacted segments of");
         }
-        if (compacted.CleanedUpTo is { } end) Volatile.Write(ref _cleanedUpTo, end.Value);
+        if (compacted.CleanedUpTo is { } end)
+        {
+            Volatile.Write(ref _cleanedUpTo, end.Value);
+            _pendingRemovals = compacted.PendingRemovals;
+        }
         Log.Compacted(_logger, compacted.Segment.Path, sources.Length, sources.Sum(source => source.SizeBytes), compacted.Segment.SizeBytes);
         return true;
+    }
+
+    /// <summary>The offsets from the log's end on get other records, of which nothing is removed yet.</summary>
+    private void LimitRemovedBelow()
+    {
+        if (RemovedBelow > LogEndOffset) Volatile.Write(ref _removedBelow, _logEnd);
     }
 }

@@ -76,8 +76,8 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>
-    /// The periodic maintenance: deletes segments by retention, removes the files of deleted segments after their delay, rebuilds
-    /// damaged indexes, closes idle files, and expires idle producers.
+    /// The periodic maintenance: deletes segments by retention, closes a segment that is overdue for compaction, removes the files of
+    /// deleted segments after their delay, rebuilds damaged indexes, closes idle files, and expires idle producers.
     /// </summary>
     public void ApplyRetention(long nowMs)
     {
@@ -87,6 +87,11 @@ public sealed partial class PartitionLog
             var (count, reason) = RetentionPolicy.Expired(
                 _segments.All, LogStartOffset, LogEndOffset, HighWatermark, Config, nowMs);
             if (count > 0) DeleteOldest(count, reason, nowMs);
+            if (MustRollForCompaction(nowMs))
+            {
+                TruncateTornTail();
+                Roll(LogEndOffset, Producers.ToSnapshot(), nowMs);
+            }
             RebuildDamagedIndexes();
             UnlinkDeleted(nowMs);
             foreach (var segment in _segments.All) segment.CloseIdleFiles();
@@ -155,6 +160,7 @@ public sealed partial class PartitionLog
             _checkpointIsTooHigh |= RecoveryPoint > LogEndOffset || LogStartOffset < start;
             if (RecoveryPoint > LogEndOffset) Volatile.Write(ref _recoveryPoint, _logEnd);
             if (CleanedUpTo > LogEndOffset) Volatile.Write(ref _cleanedUpTo, _logEnd);
+            LimitRemovedBelow();
             UnlessDiskIsFull(LowerCheckpoint);
             Log.Truncated(_logger, Directory, _logEnd);
         }

@@ -44,7 +44,7 @@ public sealed partial class PartitionLog : IDisposable
             (new SegmentList([.. recovered.Segments]), recovered.Epochs, recovered.Snapshots, recovered.Producers);
         (_logStart, _logEnd) = (recovered.LogStart.Value, recovered.LogEnd.Value);
         (_recoveryPoint, _highWatermark) = (recovered.RecoveryPoint.Value, recovered.HighWatermark.Value);
-        _cleanedUpTo = recovered.CleanedUpTo.Value;
+        (_cleanedUpTo, _removedBelow, _openedMs) = (recovered.CleanedUpTo.Value, recovered.RemovedBelow.Value, recovered.OpenedMs);
         _staged = new StagedBatches(recovered.LogEnd);
         _lastFlushMs = recovered.OpenedMs;
         PublishTransactions();
@@ -153,6 +153,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>Starts a leader epoch at the log's end.</summary>
     public void BeginEpoch(Epoch epoch)
     {
+        LimitRemovedBelow(); // An unclean election may have chosen a replica that has copied only a part of the log.
         _epochs.Epochs = Epochs.Assign(epoch, LogEndOffset);
         Guarded("Writing", () => UnlessDiskIsFull(_epochs.Save));
     }
@@ -335,4 +336,7 @@ public readonly record struct CheckpointedOffsets(bool IsClean, Offset RecoveryP
 
     /// <summary>The records below were compacted together.</summary>
     public Offset CleanedUpTo { get; init; }
+
+    /// <summary>The log may lack tombstones and markers below this offset.</summary>
+    public Offset RemovedBelow { get; init; }
 }

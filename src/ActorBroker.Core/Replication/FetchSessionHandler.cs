@@ -6,10 +6,10 @@ namespace ActorBroker.Core.Replication;
 /// last one.</summary>
 public sealed class FetchSessionHandler
 {
-    private readonly record struct Position(Epoch LeaderEpoch, Offset FetchOffset, Epoch LastFetchedEpoch, Offset LogStart)
+    private readonly record struct Position(Epoch LeaderEpoch, Offset FetchOffset, Epoch LastFetchedEpoch, Offset LogStart, Offset Cleaned)
     {
         public static Position Of(FollowedPartition partition) =>
-            new(partition.LeaderEpoch, partition.FetchOffset, partition.LastFetchedEpoch, partition.LogStart);
+            new(partition.LeaderEpoch, partition.FetchOffset, partition.LastFetchedEpoch, partition.LogStart, partition.CleanedUpTo);
     }
 
     /// <summary>The partitions of the session, as the leader knows them.</summary>

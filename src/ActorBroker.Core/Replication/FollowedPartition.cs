@@ -21,6 +21,9 @@ public sealed class FollowedPartition(TopicId topic, int index, Epoch leaderEpoc
     /// <summary>Log start offset of the follower.</summary>
     public Offset LogStart { get; set; } = Offset.Zero;
 
+    /// <summary>The follower has compacted its log up to this offset.</summary>
+    public Offset CleanedUpTo { get; set; }
+
     /// <summary>Not fetched while the broker is above its quota (<see cref="RateQuota"/>).</summary>
     public bool IsThrottled { get; set; }
 

@@ -25,6 +25,9 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
 
     public Offset LogStart { get; private set; } = Offset.None;
 
+    /// <summary>The follower has compacted its log up to this offset. It is 0 until the follower reports another offset.</summary>
+    public Offset CleanedUpTo { get; set; }
+
     /// <summary>The controller has decided on the ISR.</summary>
     public void SetInSync(bool isInSync)
     {

@@ -1,11 +1,15 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Replication;
 
 /// <summary>A replica that copies the log of its leader in one leader epoch.</summary>
 public sealed class FollowerState : ReplicaState
 {
+    /// <summary>The follower has copied records in this leader epoch while the leader's log lacked tombstones below this offset.</summary>
+    private Offset _acceptedRemovals;
+
     internal FollowerState(ReplicaState previous, PartitionImage image, Offset logEnd)
         : base(previous, image.LeaderEpoch, logEnd) => Leader = image.Leader;
 
@@ -22,6 +26,22 @@ public sealed class FollowerState : ReplicaState
         AddRecords(end, bytes);
         MoveHighWatermark(Offset.Max(HighWatermark, Offset.Min(leaderHighWatermark, end)));
     }
+
+    /// <summary>Returns whether the leader may have removed a tombstone or marker that the records of this log need. The follower must
+    /// then delete its log and copy it again.</summary>
+    /// <param name="leader">The bounds of the leader's response.</param>
+    /// <param name="ownRemovedBelow">This log was copied or compacted without the tombstones below this offset.</param>
+    /// <param name="hasOpenTransaction">Replicas keep different records of a committed transaction, so only the leader from which the
+    /// follower has just copied these records is sure to have their marker.</param>
+    /// <remarks>The leader waits for all replicas before it removes anything. So this happens only to a log that was not a replica then:
+    /// the replica was moved away and back while its broker was down, or its first copy was interrupted. A member of the ISR has all
+    /// records below the bound.</remarks>
+    public bool MissesRemovals(CompactionBounds leader, Offset ownRemovedBelow, bool hasOpenTransaction) =>
+        LogStart < LogEnd && LogEnd < leader.RemovedBelow && _acceptedRemovals < leader.RemovedBelow
+        && (ownRemovedBelow < leader.RemovedBelow || hasOpenTransaction);
+
+    /// <summary>The follower continues its log with a response that has these bounds.</summary>
+    public void Accept(CompactionBounds leader) => (CleanedByOthers, _acceptedRemovals) = (leader.RemovableBelow, leader.RemovedBelow);
 
     /// <summary>Returns where to truncate the log when it diverges from the leader's (KIP-101, KIP-279, KIP-595). After that the
     /// follower fetches again, and the leader compares the logs again.</summary>
@@ -50,10 +70,6 @@ public sealed class FollowerState : ReplicaState
         ReplaceLog(Offset.Min(LogStart, end), end, Offset.Min(HighWatermark, end));
     }
 
-    /// <summary>All records were deleted, because the leader's log starts after the end of this one.</summary>
-    public void Restarted(Offset start)
-    {
-        Invariant.Holds(start >= LogEnd);
-        ReplaceLog(start, start, start);
-    }
+    /// <summary>All records were deleted, and the follower copies the leader's log from its start.</summary>
+    public void Restarted(Offset start) => ReplaceLog(start, start, start);
 }

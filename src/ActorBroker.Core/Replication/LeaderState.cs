@@ -115,6 +115,14 @@ public sealed class LeaderState : ReplicaState
         return ErrorCode.None;
     }
 
+    /// <summary>A follower whose fetch <see cref="FollowerFetched"/> has accepted has compacted its log up to this offset.</summary>
+    public void FollowerCleaned(BrokerId id, Offset upTo)
+    {
+        if (Find(id) is not { } follower || follower.CleanedUpTo == upTo) return;
+        follower.CleanedUpTo = Offset.Min(upTo, follower.LogEnd); // The report may be older than a truncation.
+        FindCleanedByOthers();
+    }
+
     /// <summary>Proposes an ISR without the followers that lag, and with those that have caught up; null if the ISR is
     /// right.</summary>
     /// <param name="maxLag"><c>replica.lag.time.max.ms</c>.</param>
@@ -205,6 +213,14 @@ public sealed class LeaderState : ReplicaState
             if (follower.InSync) IsrCount++;
         }
         (PartitionEpoch, PendingProposal) = (image.PartitionEpoch, null);
+        FindCleanedByOthers();
+    }
+
+    private void FindCleanedByOthers()
+    {
+        var cleaned = new Offset(long.MaxValue);
+        foreach (var follower in _followers) cleaned = Offset.Min(cleaned, follower.CleanedUpTo);
+        CleanedByOthers = cleaned;
     }
 
     private void AdvanceHighWatermark()

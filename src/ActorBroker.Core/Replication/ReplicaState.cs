@@ -65,6 +65,10 @@ public abstract class ReplicaState
     /// <summary>High watermark (HW): all replicas in the ISR have the records before it.</summary>
     public Offset HighWatermark { get; private set; }
 
+    /// <summary>All other replicas have compacted the records below this offset, also those outside of the ISR. It starts at 0 in each
+    /// role, because the replicas may have changed.</summary>
+    public Offset CleanedByOthers { get; private protected set; }
+
     /// <summary>When <see cref="LeaderState.Expire"/> has work; <see cref="TimeSpan.MaxValue"/>: never.</summary>
     public virtual TimeSpan NextDeadline => TimeSpan.MaxValue;
 

@@ -19,6 +19,9 @@ public sealed class OffsetCheckpoint(ILogFileSystem files, string path)
     /// <summary>Ends of compactions: the next one starts there.</summary>
     public const string Cleaner = "cleaner-offset-checkpoint";
 
+    /// <summary>Logs may lack tombstones and markers below these offsets. Kafka does not have this file.</summary>
+    public const string Removed = "removed-tombstones-offset-checkpoint";
+
     public string Path => path;
 
     public void Write(IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>> offsets)

@@ -7,19 +7,25 @@ namespace ActorBroker.Journal.Compaction;
 /// <summary>Removes from single batches the records that later ones replace. Pure. One owner, who disposes it.</summary>
 /// <param name="latest">The last offset of each key between the end of the last compaction and <paramref name="upTo"/>.</param>
 /// <param name="upTo">Records from here on are kept.</param>
+/// <param name="removableBelow">Tombstones and markers from here on are kept, because another replica may need them.</param>
 /// <param name="lastOfProducers">The end of the last batch of each active producer; null: unknown, so the batches of all producers are
 /// kept.</param>
 /// <param name="transactions">Those of the whole compacted part.</param>
 /// <param name="deleteRetentionMs"><c>delete.retention.ms</c>.</param>
 internal sealed class BatchCleaner(
-    LatestOffsets latest, Offset upTo, IReadOnlyDictionary<long, Offset>? lastOfProducers, CompactedTransactions transactions, long nowMs,
-    long deleteRetentionMs) : IDisposable
+    LatestOffsets latest, Offset upTo, Offset removableBelow, IReadOnlyDictionary<long, Offset>? lastOfProducers,
+    CompactedTransactions transactions, long nowMs, long deleteRetentionMs) : IDisposable
 {
     /// <summary>Producers may not send larger batches either.</summary>
     internal const int MaxDecompressedBytes = 256 << 20;
 
     private readonly RecordBatchRewriter _rewriter = new();
     private readonly List<bool> _keeps = [];
+    private Offset _firstPending = PendingRemovals.None.First;
+    private long _lastHorizonMs = PendingRemovals.None.LastHorizonMs;
+
+    /// <summary>The tombstones and markers of the batches so far that a later compaction must remove.</summary>
+    public PendingRemovals PendingRemovals => new(_firstPending, _lastHorizonMs);
 
     /// <summary>Appends the batch to <paramref name="output"/>, without the records that later ones replace.</summary>
     /// <param name="batch">The whole batch.</param>
@@ -46,12 +52,18 @@ internal sealed class BatchCleaner(
     private void CleanMarker(ReadOnlySpan<byte> batch, in RecordBatchHeader header, bool isLastOfSegment, PooledBuffer output)
     {
         var isNeeded = transactions.HasRecords(header);
-        if (isNeeded || isLastOfSegment || (header.Attributes.HasDeleteHorizon && nowMs < header.BaseTimestampMs))
+        if (isNeeded || isLastOfSegment)
         {
             output.Write(batch);
             return;
         }
-        if (header.Attributes.HasDeleteHorizon) return;
+        if (IsRemovable(header)) return;
+        AddPending(header);
+        if (header.Attributes.HasDeleteHorizon)
+        {
+            output.Write(batch);
+            return;
+        }
         _rewriter.Begin(header, HorizonMs);
         using var records = RecordBatchReader.Open(batch, MaxDecompressedBytes);
         foreach (var record in records) _rewriter.Keep(record);
@@ -76,6 +88,7 @@ internal sealed class BatchCleaner(
         }
         // A tombstone stays for delete.retention.ms after the first compaction: until then consumers may have read an older value.
         var setsHorizon = hasTombstones && !header.Attributes.HasDeleteHorizon;
+        if (hasTombstones) AddPending(header);
         if (count == header.RecordCount && !setsHorizon)
         {
             output.Write(batch);
@@ -88,7 +101,17 @@ internal sealed class BatchCleaner(
         _rewriter.Build(output);
     }
 
-    private long HorizonMs => Math.Min(nowMs, long.MaxValue - deleteRetentionMs) + deleteRetentionMs;
+    private long HorizonMs => PendingRemovals.Horizon(nowMs, deleteRetentionMs);
+
+    /// <summary>Returns whether consumers and other replicas no longer need the marker or the tombstones of a batch.</summary>
+    private bool IsRemovable(in RecordBatchHeader batch) =>
+        batch.Attributes.HasDeleteHorizon && nowMs >= batch.BaseTimestampMs && batch.LastOffset < removableBelow;
+
+    private void AddPending(in RecordBatchHeader batch)
+    {
+        _firstPending = Offset.Min(_firstPending, batch.LastOffset);
+        _lastHorizonMs = Math.Max(_lastHorizonMs, batch.Attributes.HasDeleteHorizon ? batch.BaseTimestampMs : HorizonMs);
+    }
 
     private (int Count, bool HasTombstones) Choose(in RecordBatchReader records)
     {
@@ -110,7 +133,7 @@ internal sealed class BatchCleaner(
         if (record.Offset >= upTo) return true;
         // Records without a key are older than the topic's cleanup.policy.
         if (!record.HasKey || latest.Of(record.Key) > record.Offset) return false;
-        return record.HasValue || !batch.Attributes.HasDeleteHorizon || nowMs < batch.BaseTimestampMs;
+        return record.HasValue || !IsRemovable(batch);
     }
 
     /// <summary>The batch has the last sequence of its producer, which recovery may need.</summary>

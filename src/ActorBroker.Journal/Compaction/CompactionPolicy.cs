@@ -11,6 +11,25 @@ public readonly record struct CompactionRange(Offset From, Offset To, double Dir
 {
     /// <summary>How often the log had been truncated. After another truncation the offsets may belong to other records.</summary>
     internal int Truncations { get; init; }
+
+    /// <summary>The compaction removes tombstones and markers only below this offset.</summary>
+    internal Offset RemovableBelow { get; init; }
+}
+
+/// <summary>The tombstones and markers that a compaction has kept only for their delete horizon or for other replicas.</summary>
+/// <param name="First">The last offset of the first such batch.</param>
+/// <param name="LastHorizonMs">The latest of their horizons. The regular compactions of a busy log come before that time, so only a quiet
+/// log needs a compaction for the removals.</param>
+internal sealed record PendingRemovals(Offset First, long LastHorizonMs)
+{
+    public static readonly PendingRemovals None = new(new(long.MaxValue), long.MinValue);
+
+    /// <summary>A log that has just been opened may have such batches anywhere.</summary>
+    public static PendingRemovals Unknown(long openedMs, long deleteRetentionMs) => new(Offset.Zero, Horizon(openedMs, deleteRetentionMs));
+
+    public static long Horizon(long nowMs, long deleteRetentionMs) => Math.Min(nowMs, long.MaxValue - deleteRetentionMs) + deleteRetentionMs;
+
+    public bool AreDue(Offset removableBelow, long nowMs) => First < removableBelow && nowMs >= LastHorizonMs;
 }
 
 /// <summary>Decides when a log is compacted, and which segments become one. Pure.</summary>
@@ -19,9 +38,10 @@ internal static class CompactionPolicy
     /// <param name="segments">All, the oldest first and the active one last.</param>
     /// <param name="cleanedUpTo">The end of the last compaction, or the log's start.</param>
     /// <param name="stable">Later records may be truncated, or lost by a power cut. They must not replace older ones.</param>
+    /// <param name="areRemovalsDue">Tombstones or markers can be removed, so the log is compacted even without new records.</param>
     /// <returns><c>null</c>: the log needs no compaction now.</returns>
     public static CompactionRange? Due(
-        IReadOnlyList<ISegmentFacts> segments, Offset cleanedUpTo, Offset stable, LogConfig config, long nowMs)
+        IReadOnlyList<ISegmentFacts> segments, Offset cleanedUpTo, Offset stable, bool areRemovalsDue, LogConfig config, long nowMs)
     {
         if (!config.CleanupCompact) return null;
         var (clean, dirty, isOverdue, end) = (0L, 0L, false, 0);
@@ -35,15 +55,20 @@ internal static class CompactionPolicy
             }
             if (config.MinCompactionLagMs > 0 && nowMs - segment.AgeTimestampMs < config.MinCompactionLagMs) break;
             dirty += segment.SizeBytes;
-            isOverdue |= config.MaxCompactionLagMs < long.MaxValue
-                && segment.FirstTimestampMs > 0 && nowMs - segment.FirstTimestampMs > config.MaxCompactionLagMs;
+            isOverdue |= IsOverdue(segment, config, nowMs);
         }
-        if (dirty == 0) return null;
+        var to = segments[end].BaseOffset;
+        if (dirty == 0) return areRemovalsDue && clean > 0 && to == cleanedUpTo ? new(cleanedUpTo, to, 0) : null;
         var ratio = (double)dirty / (clean + dirty);
-        return isOverdue || ratio > config.MinCleanableDirtyRatio
-            ? new(cleanedUpTo, segments[end].BaseOffset, ratio)
-            : null;
+        return isOverdue || areRemovalsDue || ratio > config.MinCleanableDirtyRatio ? new(cleanedUpTo, to, ratio) : null;
     }
+
+    /// <summary>Returns whether the segment has a record that is older than <c>max.compaction.lag.ms</c>. The time of the last write counts
+    /// too, because a producer's timestamps may be missing or in the future.</summary>
+    public static bool IsOverdue(ISegmentFacts segment, LogConfig config, long nowMs) =>
+        config.MaxCompactionLagMs < long.MaxValue
+        && (nowMs - segment.LastWriteMs > config.MaxCompactionLagMs
+            || (segment.FirstTimestampMs > 0 && nowMs - segment.FirstTimestampMs > config.MaxCompactionLagMs));
 
     /// <summary>The number of segments, from <paramref name="first"/> on, that become one segment: their files have at most
     /// <c>segment.bytes</c> together.</summary>

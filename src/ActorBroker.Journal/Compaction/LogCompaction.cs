@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Journal.Segments;
@@ -76,6 +77,7 @@ public sealed class LogCompaction : IDisposable
     private IEnumerable<CompactionStep> Steps(long maxKeyBytes, long nowMs)
     {
         RemoveLeftovers();
+        _log.AdvanceRemovedBelow(_range.RemovableBelow);
         _log.SaveRecoveryPoint();
         var latest = new LatestOffsets(maxKeyBytes, _range.To - _range.From);
         var aborted = LogReading.AbortedBetween(_segments, _segments.All[0].BaseOffset, _range.To);
@@ -91,7 +93,7 @@ public sealed class LogCompaction : IDisposable
 
         var producers = ProducerSnapshots.LastOffsetsAt(_log.Files, _log.Directory, _segments.Active.BaseOffset);
         using var cleaner = new BatchCleaner(
-            latest, _upTo, producers, new CompactedTransactions(aborted), nowMs, _config.DeleteRetentionMs);
+            latest, _upTo, _range.RemovableBelow, producers, new CompactedTransactions(aborted), nowMs, _config.DeleteRetentionMs);
         count = Math.Min(count, _segments.IndexOf(_upTo + -1) + 1);
         for (var first = 0; first < count;)
         {
@@ -119,6 +121,7 @@ public sealed class LogCompaction : IDisposable
                 foreach (var source in sources) CopyAborted(source, compacted.Segment);
                 compacted.Segment.Seal();
                 compacted.Segment.Flush();
+                compacted.PendingRemovals = cleaner.PendingRemovals;
                 yield return new(0, compacted);
             }
             finally
@@ -133,7 +136,7 @@ public sealed class LogCompaction : IDisposable
     private void RemoveLeftovers()
     {
         foreach (var file in _log.Files.List(_log.Directory))
-            if (file.Name.EndsWith(SegmentName.Cleaned, StringComparison.Ordinal))
+            if (DirectoryOwnership.IsOfLog(file) && file.Name.EndsWith(SegmentName.Cleaned, StringComparison.Ordinal))
                 _log.Files.DeleteFile(Path.Combine(_log.Directory, file.Name));
     }
 
@@ -246,6 +249,9 @@ public sealed class CompactedSegment
 
     /// <summary>The compaction's end, with its last segment.</summary>
     internal Offset? CleanedUpTo { get; }
+
+    /// <summary>What the compaction has kept in this segment and those before it.</summary>
+    internal PendingRemovals PendingRemovals { get; set; } = PendingRemovals.None;
 
     internal LogSegment Segment { get; }
 

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Journal.Directories;
 
 /// <summary>
-/// The four checkpoint files of a data directory. Each is replaced as a whole, and keeps the entries of logs that are not open.
+/// The checkpoint files of a data directory. Each is replaced as a whole, and keeps the entries of logs that are not open.
 /// Safe for several threads.
 /// </summary>
 internal sealed class DirectoryCheckpoints
@@ -15,14 +15,11 @@ internal sealed class DirectoryCheckpoints
     private readonly OffsetCheckpoint _recoveryPointFile;
     private readonly OffsetCheckpoint _highWatermarkFile;
     private readonly OffsetCheckpoint _logStartFile;
-    private readonly OffsetCheckpoint _cleanedFile;
     private readonly Dictionary<TopicPartition, Offset> _recoveryPoints;
     private readonly Dictionary<TopicPartition, Offset> _highWatermarks;
     private readonly Dictionary<TopicPartition, Offset> _logStarts;
-
-    /// <summary>The ends of compactions.</summary>
-    private readonly Dictionary<TopicPartition, Offset> _cleaned;
-    private bool _cleanedIsUnsaved;
+    private readonly CompactionCheckpoint _cleaned;
+    private readonly CompactionCheckpoint _removedTombstones;
 
     /// <summary>Partitions that the files may still have, although they were removed.</summary>
     private readonly HashSet<TopicPartition> _removed = [];
@@ -33,11 +30,12 @@ internal sealed class DirectoryCheckpoints
         _recoveryPointFile = new(files, Path.Combine(directory, OffsetCheckpoint.RecoveryPoint));
         _highWatermarkFile = new(files, Path.Combine(directory, OffsetCheckpoint.Replication));
         _logStartFile = new(files, Path.Combine(directory, OffsetCheckpoint.LogStart));
-        _cleanedFile = new(files, Path.Combine(directory, OffsetCheckpoint.Cleaner));
         _recoveryPoints = Read(_recoveryPointFile, "logs are read from their start", logger);
         _highWatermarks = Read(_highWatermarkFile, "high watermarks start at the logs' start", logger);
         _logStarts = Read(_logStartFile, "logs start at their first segments", logger);
-        _cleaned = Read(_cleanedFile, "logs are compacted from their start", logger);
+        _cleaned = new(new(files, Path.Combine(directory, OffsetCheckpoint.Cleaner)), "logs are compacted from their start", logger);
+        _removedTombstones = new(
+            new(files, Path.Combine(directory, OffsetCheckpoint.Removed)), "the next compactions find the offsets again", logger);
     }
 
     public CheckpointedOffsets Of(TopicPartition partition, bool isClean)
@@ -47,7 +45,8 @@ internal sealed class DirectoryCheckpoints
                 isClean, _recoveryPoints.GetValueOrDefault(partition), _logStarts.GetValueOrDefault(partition),
                 _highWatermarks.GetValueOrDefault(partition))
             {
-                CleanedUpTo = _cleaned.GetValueOrDefault(partition),
+                CleanedUpTo = _cleaned.Of(partition),
+                RemovedBelow = _removedTombstones.Of(partition),
             };
     }
 
@@ -100,8 +99,7 @@ internal sealed class DirectoryCheckpoints
     {
         lock (_writing)
         {
-            var wasCleaned = _cleaned.Remove(partition);
-            _cleanedIsUnsaved |= wasCleaned;
+            var wasCleaned = _cleaned.Remove(partition) | _removedTombstones.Remove(partition);
             if (_recoveryPoints.Remove(partition) | _highWatermarks.Remove(partition) | _logStarts.Remove(partition) | wasCleaned)
                 _removed.Add(partition);
         }
@@ -129,12 +127,10 @@ internal sealed class DirectoryCheckpoints
         _removed.Clear();
     }
 
-    /// <summary>Few directories have compacted logs, and their offsets rarely change.</summary>
     private void WriteCleaned()
     {
-        if (!_cleanedIsUnsaved) return;
-        _cleanedFile.Write(_cleaned);
-        _cleanedIsUnsaved = false;
+        _cleaned.WriteIfChanged();
+        _removedTombstones.WriteIfChanged();
     }
 
     private void Update(PartitionLog log)
@@ -144,9 +140,8 @@ internal sealed class DirectoryCheckpoints
         // A log that starts with a segment needs no entry: the segment's name has the offset.
         if (log.LogStartOffset > log.FirstSegmentOffset) _logStarts[log.Partition] = log.LogStartOffset;
         else _logStarts.Remove(log.Partition);
-        if (log.CleanedUpTo == _cleaned.GetValueOrDefault(log.Partition)) return;
-        _cleaned[log.Partition] = log.CleanedUpTo;
-        _cleanedIsUnsaved = true;
+        _cleaned.Set(log.Partition, log.CleanedUpTo);
+        _removedTombstones.Set(log.Partition, log.RemovedBelow);
     }
 
     private static Dictionary<TopicPartition, Offset> Read(OffsetCheckpoint file, string instead, ILogger logger)
@@ -154,5 +149,35 @@ internal sealed class DirectoryCheckpoints
         var offsets = file.Read(out var isDamaged);
         if (isDamaged) Log.CheckpointDamaged(logger, file.Path, instead);
         return offsets;
+    }
+
+    /// <summary>Few directories have compacted logs, and their offsets rarely change. So this file is written only after a change.</summary>
+    private sealed class CompactionCheckpoint(OffsetCheckpoint file, string instead, ILogger logger)
+    {
+        private readonly Dictionary<TopicPartition, Offset> _offsets = Read(file, instead, logger);
+        private bool _hasChanged;
+
+        public Offset Of(TopicPartition partition) => _offsets.GetValueOrDefault(partition);
+
+        public void Set(TopicPartition partition, Offset offset)
+        {
+            if (offset == Of(partition)) return;
+            _offsets[partition] = offset;
+            _hasChanged = true;
+        }
+
+        public bool Remove(TopicPartition partition)
+        {
+            var wasThere = _offsets.Remove(partition);
+            _hasChanged |= wasThere;
+            return wasThere;
+        }
+
+        public void WriteIfChanged()
+        {
+            if (!_hasChanged) return;
+            file.Write(_offsets);
+            _hasChanged = false;
+        }
     }
 }

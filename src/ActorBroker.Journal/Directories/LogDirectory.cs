@@ -37,7 +37,7 @@ public sealed class LogDirectory : IDisposable
         {
             if (!PartitionFolderName.TryParse(folder, out var partition)) continue;
             var directory = System.IO.Path.Combine(path, folder);
-            _unopened[partition] = new(partition, TopicOf(directory), directory);
+            if (TopicOf(directory) is { } topic) _unopened[partition] = new(partition, topic, directory);
         }
         // The last process may have stopped between the removal and the next checkpoint.
         foreach (var folder in folders)
@@ -64,7 +64,7 @@ public sealed class LogDirectory : IDisposable
 
     /// <summary>Creates the directory if it is missing, locks it, and checks that it belongs to this broker.</summary>
     /// <exception cref="LogStorageException">
-    /// Another process uses the directory, it belongs to another broker or cluster, or it can't be read and written.
+    /// Another process uses the directory, it belongs to another broker, cluster or program, or it can't be read and written.
     /// </exception>
     public static LogDirectory Open(ILogFileSystem files, string path, DirectoryOwner owner, ILogger logger)
     {
@@ -72,6 +72,7 @@ public sealed class LogDirectory : IDisposable
         try
         {
             files.CreateDirectory(path);
+            DirectoryOwnership.Check(files, path, owner); // The lock would already create a file.
             held = files.TryLock(System.IO.Path.Combine(path, LockFile))
                 ?? throw new LogStorageException(LogStorageFailure.Directory, path,
                     $"{path} is in use by another process. Stop it, or give this one a directory of its own "
@@ -90,7 +91,7 @@ public sealed class LogDirectory : IDisposable
     public void Join(string clusterId)
     {
         if (Identity.ClusterId == clusterId) return;
-        if (Identity.ClusterId.Length > 0) throw OfAnotherCluster(Identity.ClusterId, clusterId);
+        if (Identity.ClusterId.Length > 0) throw DirectoryOwnership.OfAnotherCluster(Path, Identity.ClusterId, clusterId);
         try
         {
             Identity = Identity with { ClusterId = clusterId };
@@ -171,7 +172,7 @@ public sealed class LogDirectory : IDisposable
         if (failure is not null) throw LogStorageException.From(failure, Path, "Removing deleted partitions from");
     }
 
-    /// <summary>Writes the four checkpoints. The broker does so about every minute.</summary>
+    /// <summary>Writes all checkpoints. The broker does so about every minute.</summary>
     /// <exception cref="LogStorageException">A file can't be written, and keeps its old content.</exception>
     public void WriteCheckpoints() => Guarded("Writing the checkpoints of", () => _checkpoints.Write(OpenLogs));
 
@@ -219,7 +220,7 @@ public sealed class LogDirectory : IDisposable
         try
         {
             return [.. _files.List(Path).Where(entry => entry.IsDirectory && PartitionFolderName.IsDeleted(entry.Name))
-                .Select(entry => System.IO.Path.Combine(Path, entry.Name))];
+                .Select(entry => System.IO.Path.Combine(Path, entry.Name)).Where(folder => !DirectoryOwnership.IsForeignFolder(_files, folder))];
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
@@ -271,11 +272,13 @@ public sealed class LogDirectory : IDisposable
     }
 
     /// <summary>If the folder can't be read, opening that partition's log will fail, but the directory can be used.</summary>
-    private TopicId TopicOf(string folder)
+    /// <returns>Null: the folder is not a partition, so it is never renamed.</returns>
+    private TopicId? TopicOf(string folder)
     {
         try
         {
-            return PartitionMetadata.Read(_files, folder);
+            var topic = PartitionMetadata.Read(_files, folder);
+            return topic.IsNone && DirectoryOwnership.IsForeignFolder(_files, folder) ? null : topic;
         }
         catch (Exception e) when (LogStorageException.KindOf(e) == LogStorageFailure.Inaccessible)
         {
@@ -287,21 +290,14 @@ public sealed class LogDirectory : IDisposable
 
     private MetaProperties Claim(DirectoryOwner owner)
     {
+        DirectoryOwnership.Check(_files, Path, owner); // Another process may have claimed the directory before this one locked it.
         var found = MetaProperties.Read(_files, Path);
-        if (found is { } other && other.Broker != owner.Broker)
-            throw new LogStorageException(LogStorageFailure.Directory, Path,
-                $"{Path} belongs to broker {other.Broker}, this is broker {owner.Broker}. "
-                + "Correct broker.id or log.dirs; a broker never takes another's data.");
-        if (found is { } foreign && owner.ClusterId is { } cluster && foreign.ClusterId != cluster)
-            throw OfAnotherCluster(foreign.ClusterId, cluster);
         if (found is { DirectoryId.IsNone: false }) return found;
         var identity = new MetaProperties(owner.ClusterId ?? found?.ClusterId ?? "", owner.Broker, owner.NewDirectoryId);
         if (identity.ClusterId.Length > 0) identity.Write(_files, Path);
+        else MetaProperties.Reserve(_files, Path);
         return identity;
     }
-
-    private LogStorageException OfAnotherCluster(string found, string cluster) => new(LogStorageFailure.Directory, Path,
-        $"{Path} belongs to cluster {found}, this is cluster {cluster}. Correct log.dirs or the cluster's id.");
 }
 
 /// <summary>The broker that opens a data directory.</summary>

@@ -12,6 +12,16 @@ public sealed record MetaProperties(string ClusterId, BrokerId Broker, TopicId D
 {
     public const string FileName = "meta.properties";
 
+    /// <summary>Returns whether Kafka has written the directory's file. The keys are the same, but Kafka's file has version 0, a comment
+    /// with the date, or another order.</summary>
+    internal static bool IsOfKafka(ILogFileSystem files, string directory)
+    {
+        var path = Path.Combine(directory, FileName);
+        if (!files.FileExists(path)) return false;
+        var lines = Encoding.UTF8.GetString(WholeFile.Read(files, path)).Split('\n', StringSplitOptions.TrimEntries);
+        return lines.Contains("version=0") || (lines.Contains("version=1") && lines.First(line => line is not ("" or "#")) != "version=1");
+    }
+
     /// <returns><c>null</c>: a new directory.</returns>
     /// <exception cref="LogStorageException">The file is damaged.</exception>
     public static MetaProperties? Read(ILogFileSystem files, string directory)
@@ -25,11 +35,8 @@ public sealed record MetaProperties(string ClusterId, BrokerId Broker, TopicId D
             var equals = line.IndexOf('=', StringComparison.Ordinal);
             if (equals > 0 && line[0] is not ('#' or '!')) values[line[..equals].TrimEnd()] = line[(equals + 1)..].TrimStart();
         }
-        var version = values.GetValueOrDefault("version");
-        // Version 0 has the key broker.id instead of node.id.
-        var broker = values.GetValueOrDefault(version == "0" ? "broker.id" : "node.id");
-        if (version is not ("0" or "1")
-            || !int.TryParse(broker, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+        if (values.GetValueOrDefault("version") != "1"
+            || !int.TryParse(values.GetValueOrDefault("node.id"), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
             || values.GetValueOrDefault("cluster.id") is not { Length: > 0 } cluster)
             throw new LogStorageException(LogStorageFailure.Directory, path,
                 $"{path} is damaged: it must give version, cluster.id and node.id. "
@@ -37,6 +44,18 @@ public sealed record MetaProperties(string ClusterId, BrokerId Broker, TopicId D
         _ = TopicId.TryParse(values.GetValueOrDefault("directory.id"), out var directoryId);
         return new(cluster, new BrokerId(id), directoryId);
     }
+
+    /// <summary>Marks a new directory while the cluster's id is unknown. A crash may leave partitions there before <see cref="Write"/>,
+    /// which replaces the mark because it is that method's temporary file.</summary>
+    internal static void Reserve(ILogFileSystem files, string directory)
+    {
+        files.Open(ReservationIn(directory), LogFileMode.CreateEmpty).Dispose();
+        files.FlushDirectory(directory);
+    }
+
+    internal static bool IsReserved(ILogFileSystem files, string directory) => files.FileExists(ReservationIn(directory));
+
+    private static string ReservationIn(string directory) => Path.Combine(directory, FileName + WholeFile.Temporary);
 
     public void Write(ILogFileSystem files, string directory) => WholeFile.Write(
         files,

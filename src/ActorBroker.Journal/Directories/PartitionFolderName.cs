@@ -13,18 +13,18 @@ internal static class PartitionFolderName
     private const string Stray = "-stray";
     private const int MaxLength = 255;
 
-    public static bool IsDeleted(string name) => name.EndsWith(Deleted, StringComparison.Ordinal);
+    public static bool IsDeleted(string name) => name.EndsWith(Deleted, StringComparison.Ordinal) && TryParseRemoved(name, out _);
 
     public static string OfDeleted(TopicPartition partition, string uniqueId) => With(partition, uniqueId, Deleted);
 
     public static string OfStray(TopicPartition partition, string uniqueId) => With(partition, uniqueId, Stray);
 
-    /// <summary>Finds the partition of a <c>-delete</c> or <c>-stray</c> folder. Fails for topic names that were
-    /// shortened.</summary>
+    /// <summary>Finds the partition of a <c>-delete</c> or <c>-stray</c> folder. A long topic name is returned
+    /// shortened, as the folder has it.</summary>
     public static bool TryParseRemoved(string name, out TopicPartition partition)
     {
         partition = default;
-        var isRemoved = IsDeleted(name) || name.EndsWith(Stray, StringComparison.Ordinal);
+        var isRemoved = name.EndsWith(Deleted, StringComparison.Ordinal) || name.EndsWith(Stray, StringComparison.Ordinal);
         return isRemoved && name.LastIndexOf('.') is > 0 and var dot && TryParse(name[..dot], out partition);
     }
 

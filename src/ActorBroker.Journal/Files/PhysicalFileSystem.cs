@@ -36,12 +36,22 @@ public sealed class PhysicalFileSystem : ILogFileSystem
     {
         var found = new List<LogFileInfo>();
         foreach (var entry in new DirectoryInfo(directory).EnumerateFileSystemInfos())
-            found.Add(new LogFileInfo(
-                entry.Name,
-                entry is DirectoryInfo,
-                entry is FileInfo file ? file.Length : 0,
-                new DateTimeOffset(entry.LastWriteTimeUtc).ToUnixTimeMilliseconds()));
+            if (InfoOf(entry) is { } info) found.Add(info);
         return found;
+    }
+
+    /// <returns>Null: another thread has renamed or removed the file since the folder was read.</returns>
+    private static LogFileInfo? InfoOf(FileSystemInfo entry)
+    {
+        try
+        {
+            var lengthBytes = entry is FileInfo file ? file.Length : 0;
+            return new(entry.Name, entry is DirectoryInfo, lengthBytes, new DateTimeOffset(entry.LastWriteTimeUtc).ToUnixTimeMilliseconds());
+        }
+        catch (FileNotFoundException) // FileInfo.Exists would also hide a file that the disk fails to read.
+        {
+            return null;
+        }
     }
 
     public void Rename(string from, string to) => File.Move(from, to, overwrite: true);

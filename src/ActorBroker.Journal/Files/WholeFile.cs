@@ -4,7 +4,7 @@ namespace ActorBroker.Journal.Files;
 /// crash.</summary>
 public static class WholeFile
 {
-    private const string Temporary = ".tmp";
+    internal const string Temporary = ".tmp";
 
     /// <param name="durable">Flush file and folder before returning.</param>
     public static void Write(ILogFileSystem files, string path, ReadOnlySpan<byte> content, bool durable)

@@ -43,7 +43,8 @@ public sealed class ProducerStates
         // The broker itself writes the offsets that a transaction commits, without sequences.
         if (batch.BaseSequence < 0)
             return batch.ProducerEpoch < known.Epoch ? SequenceCheck.Refuse(ErrorCode.InvalidProducerEpoch) : SequenceCheck.Append;
-        if (batch.ProducerEpoch == known.Epoch && known.Batches.TryFind(batch.BaseSequence, batch.LastSequence, out var earlier))
+        if (batch.ProducerEpoch == known.Epoch && known.Batches.TryFind(batch.BaseSequence, batch.LastSequence, out var earlier)
+            && (!batch.Attributes.IsTransactional || known.IsInOpenTransaction(earlier)))
             return SequenceCheck.Duplicate(earlier);
         if (batch.ProducerEpoch < known.Epoch)
             return SequenceCheck.Refuse(ErrorCode.InvalidProducerEpoch);
@@ -57,7 +58,7 @@ public sealed class ProducerStates
 
     /// <summary>Adds a batch that is in the log, even if <see cref="Check"/> would refuse it.</summary>
     /// <param name="batch">The header with the offsets of the log.</param>
-    /// <param name="seenMs">The time of the producer's last activity, for <see cref="Expire"/>.</param>
+    /// <param name="seenMs">The time of the producer's last activity by the broker's clock, for <see cref="Expire"/>.</param>
     /// <param name="marker">The record of a control batch.</param>
     /// <returns>The transaction that the batch aborts; null: none.</returns>
     public AbortedTransaction? Update(in RecordBatchHeader batch, long seenMs, ControlRecord? marker = null)
@@ -124,7 +125,7 @@ public sealed class ProducerStates
             producer.CoordinatorEpoch = entry.CoordinatorEpoch;
             producer.OpenTransaction = entry.OpenTransaction;
             if (!entry.OpenTransaction.IsNone) _open.Add(entry.OpenTransaction.Value);
-            // Some clients' records have no timestamp or one in the future. Such a producer counts as active now.
+            // The clock may have moved back, and older versions stored the timestamp of a record, which may be missing.
             producer.SeenMs = entry.TimestampMs >= 0 && entry.TimestampMs < nowMs ? entry.TimestampMs : nowMs;
             if (entry.LastSequence >= 0)
                 producer.Batches.Add(new(entry.LastSequence, entry.LastOffset, entry.OffsetDelta, entry.TimestampMs));
@@ -134,8 +135,14 @@ public sealed class ProducerStates
     /// <summary>The last batches of each producer, ordered by producer id, and the newest batch last.</summary>
     /// <remarks>Kafka writes only the newest batch, and of several entries uses the last one, so it can read these snapshots. But
     /// a client may have several batches in flight. After a restart of the leader it sends all of them again, and each must be
-    /// found as a duplicate.</remarks>
-    public IReadOnlyList<ProducerSnapshotEntry> ToSnapshot()
+    /// found as a duplicate. The newest entry has the broker's time instead of the records' timestamp, so that a producer of old records
+    /// does not expire at a restart.</remarks>
+    public IReadOnlyList<ProducerSnapshotEntry> ToSnapshot() => Entries(static producer => producer.SeenMs);
+
+    /// <summary>The entries of <see cref="ToSnapshot"/> with the timestamps of the records, for DescribeProducers.</summary>
+    public IReadOnlyList<ProducerSnapshotEntry> Describe() => Entries(static producer => producer.LastTimestampMs);
+
+    private List<ProducerSnapshotEntry> Entries(Func<Producer, long> lastTimeOf)
     {
         if (_producers is null) return [];
         var entries = new List<ProducerSnapshotEntry>(_producers.Count);
@@ -143,7 +150,7 @@ public sealed class ProducerStates
         {
             for (var age = producer.Batches.Count - 1; age > 0; age--)
                 entries.Add(Entry(id, producer, producer.Batches[age], producer.Batches[age].TimestampMs));
-            entries.Add(Entry(id, producer, producer.NewestOrNone, producer.LastTimestampMs));
+            entries.Add(Entry(id, producer, producer.NewestOrNone, lastTimeOf(producer)));
         }
         return entries;
     }
@@ -169,6 +176,10 @@ public sealed class ProducerStates
         public Offset OpenTransaction = Offset.None;
 
         public BatchMetadata NewestOrNone => Batches.Count > 0 ? Batches.Newest : new BatchMetadata(-1, Offset.None, 0, -1);
+
+        /// <summary>A batch from before the last marker is never repeated. If its answer was lost and the client has aborted, librdkafka
+        /// gives its sequence to the first batch of the next transaction, whose records the log does not have.</summary>
+        public bool IsInOpenTransaction(in BatchMetadata batch) => !OpenTransaction.IsNone && batch.LastOffset >= OpenTransaction;
 
         /// <summary>The sequence at which the next batch of this epoch must start. A new epoch starts at 0.</summary>
         public int NextSequence(short epoch) =>

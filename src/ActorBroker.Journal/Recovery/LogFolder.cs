@@ -1,3 +1,4 @@
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
@@ -21,7 +22,7 @@ internal sealed class LogFolder
     {
         (_files, _directory, _logger) = (files, directory, logger);
         foreach (var file in files.List(directory))
-            if (!file.IsDirectory) _names[file.Name] = file;
+            if (DirectoryOwnership.IsOfLog(file)) _names[file.Name] = file;
         RemoveDeleted();
         FinishCompactions();
         RemoveOrphanedIndexes();

@@ -62,6 +62,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
             _savedEpochs, producers, snapshots, nowMs)
         {
             CleanedUpTo = Offset.Min(checkpoint.CleanedUpTo, _logEnd),
+            RemovedBelow = checkpoint.RemovedBelow,
         };
     }
 
@@ -221,4 +222,7 @@ internal sealed record RecoveredLog(
 {
     /// <summary>The end of the last compaction.</summary>
     public Offset CleanedUpTo { get; init; }
+
+    /// <summary>The log may lack tombstones and markers below this offset.</summary>
+    public Offset RemovedBelow { get; init; }
 }

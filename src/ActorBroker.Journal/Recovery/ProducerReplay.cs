@@ -26,12 +26,12 @@ internal static class ProducerReplay
                 var end = segment.SizeBytes;
                 if (!segment.TryFind(file, from, end, out var first)) continue;
                 var batches = new BatchCursor(file, first.Position, end, buffer);
+                // The log does not have the time of each append, and timestamps are the producer's. The last write is never too early.
+                var seenMs = Math.Min(segment.LastWriteMs, nowMs);
                 while (batches.MoveNext())
                 {
-                    // The producer was last active at the batch's time, unless that is missing or in the future.
-                    var writtenMs = batches.Header.MaxTimestampMs;
                     var marker = batches.Header.Attributes.IsControl ? ReadMarker(file, batches) : null;
-                    var aborted = into.Update(batches.Header, writtenMs >= 0 && writtenMs < nowMs ? writtenMs : nowMs, marker);
+                    var aborted = into.Update(batches.Header, seenMs, marker);
                     if (aborted is { } transaction && transaction.LastOffset >= unindexedFrom) segment.AddAborted(transaction);
                 }
                 if (unindexedFrom is not null) segment.Aborted?.File.WriteOut();

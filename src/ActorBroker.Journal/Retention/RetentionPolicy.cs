@@ -14,6 +14,9 @@ internal interface ISegmentFacts
 
     /// <summary>The first batch's highest timestamp; -1: it has none. May read files.</summary>
     long FirstTimestampMs { get; }
+
+    /// <summary>The time of the last write, by the broker's clock.</summary>
+    long LastWriteMs { get; }
 }
 
 /// <summary>Why segments are deleted.</summary>

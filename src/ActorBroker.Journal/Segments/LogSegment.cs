@@ -18,7 +18,6 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     private readonly ILogFileSystem _files;
     private readonly string _directory;
     private readonly SharedFile _log;
-    private readonly long _createdMs;
     private long _sizeBytes;
     private long _bytesSinceIndexEntry;
     private long _firstTimestampMs = -1;
@@ -35,7 +34,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
         _directory = directory;
         BaseOffset = baseOffset;
         _sizeBytes = known.LogBytes;
-        LastWriteMs = _createdMs = known.LastWriteMs;
+        LastWriteMs = CreatedMs = known.LastWriteMs;
         _suffix = suffix;
         _log = new SharedFile(files, PathOf(SegmentName.Log) + suffix);
         Offsets = new(Index(SegmentName.OffsetIndex, OffsetIndex.EntryBytes, known.OffsetIndexBytes), baseOffset);
@@ -60,10 +59,13 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     /// <summary>The owner increases it after the bytes are written.</summary>
     public long SizeBytes => Volatile.Read(ref _sizeBytes);
 
+    /// <summary>The time at which this process created the segment, or that of the last write of an earlier process.</summary>
+    public long CreatedMs { get; }
+
     /// <summary>Retention uses it for records without timestamps.</summary>
     public long LastWriteMs { get; private set; }
 
-    public SegmentFill Fill => new(BaseOffset, SizeBytes, _firstTimestampMs, _createdMs, Offsets.Count, Times.Count);
+    public SegmentFill Fill => new(BaseOffset, SizeBytes, _firstTimestampMs, CreatedMs, Offsets.Count, Times.Count);
 
     /// <summary>
     /// A reader found an index entry that matches no batch, or a file is missing. The owner rebuilds the indexes at the next

@@ -1,3 +1,4 @@
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Logs;
 
@@ -6,7 +7,7 @@ namespace ActorBroker.Hosting;
 /// <summary>The folder of the controller's journal, in one of the data directories.</summary>
 internal static class ControllerStorage
 {
-    private const string Folder = "__cluster_metadata";
+    private const string Folder = DirectoryOwnership.MetadataFolder;
 
     /// <summary>The journal of a single broker.</summary>
     private const string Journal = "journal";
@@ -48,7 +49,7 @@ internal static class ControllerStorage
         if (directories.All.SelectMany(d => d.Found).FirstOrDefault() is not { } orphan) return;
         throw new LogStorageException(LogStorageFailure.Directory, orphan.Directory,
             $"{orphan.Directory} has a partition, but no data directory has a {Folder} with its topic. Was a directory removed from "
-            + "log.dirs, or were files deleted? (ActorBroker can't use the data directories of Kafka.) Correct log.dirs, restore "
+            + "log.dirs, or were files deleted? Correct log.dirs, restore "
             + $"{Folder}, or move the partitions to another place.");
     }
 

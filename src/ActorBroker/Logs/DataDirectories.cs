@@ -97,6 +97,8 @@ internal sealed class DataDirectories : IDataDirectories
         ILogFileSystem files, IReadOnlyList<string> paths, BrokerId broker, string? clusterId, Func<TopicId> newId,
         TimeProvider time, ILogger logger)
     {
+        // Opening changes files, so all directories are checked first.
+        foreach (var path in paths) CheckOwner(files, path, new DirectoryOwner(clusterId, broker, TopicId.None));
         var opened = ImmutableArray.CreateBuilder<LogDirectory>();
         var failures = new Dictionary<string, Exception>(StringComparer.Ordinal);
         try
@@ -125,6 +127,18 @@ internal sealed class DataDirectories : IDataDirectories
         }
     }
 
+    private static void CheckOwner(ILogFileSystem files, string path, DirectoryOwner owner)
+    {
+        try
+        {
+            if (files.DirectoryExists(path)) DirectoryOwnership.Check(files, path, owner);
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e) && LogStorageException.KindOf(e) != LogStorageFailure.Directory)
+        {
+            // Opening the directory repeats the check, and reports the error of the disk.
+        }
+    }
+
     /// <summary>The cluster that the directories belong to; <c>null</c>: all are new.</summary>
     public static string? ClusterIdOf(ILogFileSystem files, IEnumerable<string> paths) =>
         paths.Select(path => ClusterIdOf(files, path)).FirstOrDefault(id => id is not null);
@@ -133,7 +147,7 @@ internal sealed class DataDirectories : IDataDirectories
     {
         try
         {
-            return files.DirectoryExists(path) ? MetaProperties.Read(files, path)?.ClusterId : null;
+            return files.DirectoryExists(path) ? DirectoryOwnership.IdentityOf(files, path)?.ClusterId : null;
         }
         catch (Exception e) when (LogStorageException.IsOfDirectory(e))
         {

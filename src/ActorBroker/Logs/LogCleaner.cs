@@ -12,7 +12,7 @@ namespace ActorBroker.Logs;
 
 /// <summary>
 /// Compacts the logs of one data directory, one after the other: first the one with the highest share of uncompacted bytes. Leaders and
-/// followers compact on their own.
+/// followers compact on their own, but remove tombstones and markers only below <see cref="PartitionLog.RemovableBelow"/>.
 /// </summary>
 /// <remarks>It reads and writes files on <c>log-dispatcher</c>, about a megabyte at a time, so that the disk's other work continues in
 /// between. The log's owner, the replica, only replaces the old segments by the new ones (<see cref="Replica.ReplaceSegments"/>).</remarks>
@@ -103,15 +103,17 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
         foreach (var log in _failed.Keys) // .NET allows removing during the enumeration.
             if (log.IsClosed) _failed.Remove(log);
         var (skipped, nowMs) = (_failed.Where(entry => entry.Value.At > Now).Select(entry => entry.Key).ToHashSet(), NowMs);
+        var self = Self;
         Run(() =>
         {
             var (dirtiest, range) = (default(PartitionLog), default(CompactionRange));
-            foreach (var log in _parts.Logs())
+            foreach (var log in _parts.Logs().Where(static log => log.Config.CleanupCompact).OrderBy(NameOf, StringComparer.Ordinal))
             {
                 if (log.IsClosed || log.IsAbandoned || log.IsOffline || skipped.Contains(log)) continue;
                 try
                 {
-                    if (log.FindDirty(nowMs) is not { } found || (dirtiest is not null && Compare(found, log, range, dirtiest) <= 0)) continue;
+                    if (log.MustRollForCompaction(nowMs)) _parts.Region.Tell(IdOf(log), Replica.Maintain.Instance, self);
+                    if (log.FindDirty(nowMs) is not { } found || (dirtiest is not null && found.DirtyRatio <= range.DirtyRatio)) continue;
                     (dirtiest, range) = (log, found);
                 }
                 catch (Exception e) // Also a bug must not stop the compaction of other logs.
@@ -123,11 +125,8 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
         });
     }
 
-    /// <summary>The order does not depend on that of the logs, so that a simulation can be replayed.</summary>
-    private static int Compare(CompactionRange a, PartitionLog logOfA, CompactionRange b, PartitionLog logOfB) =>
-        a.DirtyRatio != b.DirtyRatio
-            ? a.DirtyRatio.CompareTo(b.DirtyRatio)
-            : string.CompareOrdinal(logOfB.Partition.ToString(), logOfA.Partition.ToString());
+    /// <summary>The cleaner searches the logs in the order of their names, so that a simulation can be replayed.</summary>
+    private static string NameOf(PartitionLog log) => log.Partition.ToString();
 
     private void On(Found found)
     {

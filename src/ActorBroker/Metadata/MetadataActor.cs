@@ -133,6 +133,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
         _hasAnswers = true;
         if (_updates.Answered(replica, hasStopped) is { } partition)
         {
+            _parts.Replicas.SetStuck(partition, false);
             if (_recovered.Count == 0) Self.Tell(ShowRecovered.Instance); // Behind the answers that have arrived already.
             _recovered = (_recovered.Count + 1, partition);
         }
@@ -174,8 +175,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
         }
         var stuck = _updates.GiveUp();
         Log.Stuck(_parts.Log, stuck.Length, stuck[0]);
-        foreach (var partition in stuck)
-            if (_parts.Replicas.TryFind(partition.Topic, partition.Partition, out var replica)) _parts.Replicas.Remove(replica);
+        foreach (var partition in stuck) _parts.Replicas.SetStuck(partition, true);
         PublishCarriedOut();
     }
 

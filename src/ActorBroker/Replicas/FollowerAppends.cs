@@ -22,6 +22,9 @@ internal sealed class FollowerAppends(
 
     private bool _isThrottled;
 
+    /// <summary>The end of the last compaction that the fetcher knows.</summary>
+    private Offset _reportedCleaned;
+
     /// <summary>Starts to copy from the leader.</summary>
     public void Start(bool isThrottled)
     {
@@ -41,11 +44,12 @@ internal sealed class FollowerAppends(
             Stop();
             return;
         }
-        _isThrottled = isThrottled;
+        (_isThrottled, _reportedCleaned) = (isThrottled, _log.CleanedUpTo);
         var position = new FollowedPartition(
             replica.Topic, replica.Partition.Partition, follower.LeaderEpoch, follower.LogEnd, _log.LastEpoch)
         {
             LogStart = follower.LogStart,
+            CleanedUpTo = _reportedCleaned,
             IsThrottled = isThrottled,
         };
         environment.Fetchers.Tell(
@@ -65,6 +69,14 @@ internal sealed class FollowerAppends(
         environment.Fetchers.Tell(new ReplicaFetchers.Throttle(replica.Id, isThrottled), replica.Actor);
     }
 
+    /// <summary>Reports the end of the last compaction to the leader, if a compaction or a truncation has changed it.</summary>
+    public void ReportCleaned()
+    {
+        if (_reportedCleaned == _log.CleanedUpTo) return;
+        _reportedCleaned = _log.CleanedUpTo;
+        environment.Fetchers.Tell(new ReplicaFetchers.Cleaned(replica.Id, _reportedCleaned), replica.Actor);
+    }
+
     public void Apply(FetchedPartition fetched)
     {
         if (!follower.Expects(fetched.Position.LeaderEpoch, fetched.FetchOffset))
@@ -78,7 +90,11 @@ internal sealed class FollowerAppends(
             case FetchOutcome.Truncate: Truncate(fetched, TruncationOffset(fetched)); break;
             default:
                 // The response has the bounds of the leader's log.
-                if (follower.LogEnd < fetched.LogStart) Restart(fetched);
+                if (follower.LogEnd < fetched.LogStart)
+                {
+                    Log.RestartsLog(environment.Log, replica.Partition, follower.LogEnd, fetched.LogStart, follower.Leader);
+                    Restart(fetched);
+                }
                 else Truncate(fetched, fetched.HighWatermark);
                 break;
         }
@@ -106,6 +122,13 @@ internal sealed class FollowerAppends(
 
     private void Append(FetchedPartition fetched)
     {
+        if (follower.MissesRemovals(fetched.Compaction, _log.RemovedBelow, hasOpenTransaction: !_log.FirstOpenTransaction.IsNone))
+        {
+            Log.MissesRemovals(environment.Log, replica.Partition, follower.LogEnd, follower.Leader, fetched.Compaction.RemovedBelow);
+            Restart(fetched);
+            return;
+        }
+        follower.Accept(fetched.Compaction);
         if (fetched.Records.IsEmpty)
         {
             Appended(fetched);
@@ -162,6 +185,7 @@ internal sealed class FollowerAppends(
     /// <summary>The records are in the log. Takes over the leader's high watermark and log start.</summary>
     private void Appended(FetchedPartition fetched)
     {
+        _log.AdvanceRemovedBelow(fetched.Compaction.RemovedBelow);
         follower.Appended(_log.LogEndOffset, fetched.HighWatermark, fetched.Records.Length);
         Processed(fetched, succeeded: true);
         var start = Offset.Min(fetched.LogStart, follower.HighWatermark);
@@ -202,20 +226,18 @@ internal sealed class FollowerAppends(
         });
     }
 
-    /// <summary>The leader's log starts after the end of this one, which starts again there.</summary>
-    private void Restart(FetchedPartition fetched)
-    {
-        Log.RestartsLog(environment.Log, replica.Partition, follower.LogEnd, fetched.LogStart, follower.Leader);
+    /// <summary>Deletes all records, so that the follower copies the leader's log from its start.</summary>
+    private void Restart(FetchedPartition fetched) =>
         Truncate(fetched, () => _log.ResetTo(fetched.LogStart, environment.NowMs), () =>
         {
             follower.Restarted(_log.LogEndOffset);
             Processed(fetched, succeeded: true);
         });
-    }
 
     private void Truncate(FetchedPartition fetched, Action truncate, Action truncated) =>
         disk.TryRun("truncating", truncate, succeeded =>
         {
+            ReportCleaned();
             if (succeeded) truncated();
             else Processed(fetched, succeeded: false);
         });

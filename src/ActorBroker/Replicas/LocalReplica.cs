@@ -10,6 +10,7 @@ internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IAct
 {
     private TopicRecordRules _rules = rules;
     private volatile bool _isOffline;
+    private volatile bool _isStuck;
     private long _highWatermark = Offset.None.Value;
     private long _logStart = Offset.None.Value;
 
@@ -29,6 +30,13 @@ internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IAct
     {
         get => _isOffline;
         set => _isOffline = value;
+    }
+
+    /// <summary>The replica does not answer. Unlike the other properties, <see cref="LocalReplicas.SetStuck"/> writes this one.</summary>
+    public bool IsStuck
+    {
+        get => _isStuck;
+        set => _isStuck = value;
     }
 
     public Offset HighWatermark

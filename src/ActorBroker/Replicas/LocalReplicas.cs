@@ -32,7 +32,7 @@ internal sealed class LocalReplicas
     public IsrChanges IsrChanges { get; } = new();
 
     public IEnumerable<LocalReplica> All =>
-        _byId.Values.SelectMany(static topic => topic.ByPartition).OfType<LocalReplica>();
+        _byId.Values.SelectMany(static topic => topic.ByPartition).OfType<LocalReplica>().Where(static replica => !replica.IsStuck);
 
     /// <summary>Records that replicas here truncated after unclean elections, since the broker started.</summary>
     public long LostRecords => Volatile.Read(ref _lostRecords);
@@ -81,9 +81,19 @@ internal sealed class LocalReplicas
         Set(_byId, replica.Topic, replica.Partition.Partition, null, replica);
     }
 
+    /// <summary>Hides a replica that does not answer, so that connections do not wait for it, or shows it again.</summary>
+    /// <remarks>Only <see cref="MetadataActor"/> calls this. If the replica showed itself when it answers, the actor could hide it
+    /// afterwards, while that answer is still in the mailbox.</remarks>
+    public void SetStuck(TopicPartition partition, bool isStuck)
+    {
+        lock (_changes)
+            if (_byName.GetValueOrDefault(partition.Topic)?.At(partition.Partition) is { } replica) replica.IsStuck = isStuck;
+    }
+
     private static bool TryGet(LocalReplica?[] partitions, int partition, [NotNullWhen(true)] out LocalReplica? replica)
     {
         replica = (uint)partition < (uint)partitions.Length ? partitions[partition] : null;
+        if (replica is { IsStuck: true }) replica = null;
         return replica is not null;
     }
 

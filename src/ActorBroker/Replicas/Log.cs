@@ -123,4 +123,9 @@ internal static partial class Log
 
     [LoggerMessage(2104, LogLevel.Debug, "{Partition}: broker {Leader} refused a fetch in leader epoch {Epoch}: {Error}")]
     public static partial void FetchRefused(ILogger log, TopicPartition partition, ErrorCode error, BrokerId leader, Epoch epoch);
+
+    [LoggerMessage(2040, LogLevel.Warning,
+        "{Partition}: the log ends at {LogEnd}, but broker {Leader} may have removed tombstones and transaction markers up to {RemovedBelow}. "
+        + "The follower deletes its log and copies it again, so that deleted keys do not return")]
+    public static partial void MissesRemovals(ILogger log, TopicPartition partition, Offset logEnd, BrokerId leader, Offset removedBelow);
 }

@@ -2,6 +2,7 @@ using ActorBroker.Core;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Replicas;
 
@@ -34,6 +35,9 @@ internal abstract class ReadRequest
     public long FollowerEpoch { get; set; } = -1;
 
     public Offset FollowerLogStart { get; set; } = Offset.None;
+
+    /// <summary>The follower has compacted its log up to this offset.</summary>
+    public Offset FollowerCleanedUpTo { get; set; }
 
     /// <summary>The broker itself reads, also records that are not committed.</summary>
     public bool ToLogEnd { get; set; }
@@ -73,6 +77,9 @@ internal abstract class ReadRequest
 
     /// <summary>The ISR is large enough for the high watermark to advance.</summary>
     public bool CanCommit { get; internal set; } = true;
+
+    /// <summary>The leader sets these bounds for a follower.</summary>
+    public CompactionBounds Compaction { get; internal set; }
 
     /// <summary>Where the reader's log diverges from this one.</summary>
     public EpochEnd? Diverging { get; private set; }

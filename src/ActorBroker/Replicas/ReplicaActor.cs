@@ -128,7 +128,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 break;
             case Replica.DescribeProducers:
                 var error = _state?.CheckRead(Epoch.None) ?? ErrorCode.KafkaStorageError;
-                Sender.Tell(new Replica.ProducersDescribed(error, error == ErrorCode.None ? _disk!.PartitionLog!.Producers.ToSnapshot() : []));
+                Sender.Tell(new Replica.ProducersDescribed(error, error == ErrorCode.None ? _disk!.PartitionLog!.Producers.Describe() : []));
                 break;
             case Replica.DeleteRecords delete: DeleteRecords(delete); break;
             case Replica.Maintain: Maintain(); break;
@@ -272,13 +272,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         });
     }
 
-    private void AnswerAssign(IActorRef asker)
-    {
-        // MetadataActor removes a replica that does not answer for long, so that connections do not wait for it.
-        if (!_environment.Replicas.TryFind(_replica!.Topic, _replica.Partition.Partition, out var found) || found != _replica)
-            _environment.Replicas.Add(_replica);
-        asker.Tell(new Replica.Assigned(_replica.Id), Self);
-    }
+    private void AnswerAssign(IActorRef asker) => asker.Tell(new Replica.Assigned(_replica!.Id), Self);
 
     /// <summary>Does what the newest metadata says, with the log open.</summary>
     private void TakeRole(ReplicaState state)
@@ -348,7 +342,11 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (WritesInBackground(Replica.Maintain.Instance)) return;
         PublishOffsets(_state); // Retention deletes no records above it.
         var log = _disk.PartitionLog!;
-        _disk.TryRun("retention", () => log.ApplyRetention(_environment.NowMs), _ => _state!.AdvanceLogStart(log.LogStartOffset));
+        _disk.TryRun("retention", () => log.ApplyRetention(_environment.NowMs), _ =>
+        {
+            _state!.AdvanceLogStart(log.LogStartOffset);
+            _disk.FlushIfDue(); // Maintenance may have closed a segment, which is compacted only after a flush.
+        });
     }
 
     private void ReplaceSegments(Replica.ReplaceSegments replace)
@@ -362,7 +360,10 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (WritesInBackground(replace)) return;
         var isReplaced = false;
         _disk!.TryRun("replacing compacted segments", () => isReplaced = log.Replace(segment, _environment.NowMs), succeeded =>
-            asker.Tell(new Replica.SegmentsReplaced(segment, succeeded && isReplaced), Self));
+        {
+            if (_state is FollowerState) _followerAppends!.ReportCleaned();
+            asker.Tell(new Replica.SegmentsReplaced(segment, succeeded && isReplaced), Self);
+        });
     }
 
     private void DeleteRecords(Replica.DeleteRecords delete)
@@ -465,6 +466,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void PublishOffsets(ReplicaState state)
     {
         _disk!.PartitionLog!.HighWatermark = _replica!.HighWatermark = state.HighWatermark;
+        _disk.PartitionLog.CleanedByOthers = state.CleanedByOthers;
         _replica.LogStart = state.LogStart;
     }
 

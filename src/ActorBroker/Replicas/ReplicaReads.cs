@@ -79,6 +79,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
             {
                 var error = leader.FollowerFetched(read.Follower, read.From, read.FollowerLogStart, environment.Now, read.FollowerEpoch);
                 if (error != ErrorCode.None) return error;
+                leader.FollowerCleaned(read.Follower, read.FollowerCleanedUpTo);
+                read.Compaction = new(Offset.Min(leader.CleanedByOthers, _log.CleanedUpTo), _log.RemovedBelow);
                 if (IsOverQuota(leader, read)) return NothingFor(read);
             }
             else if (HasPreferredReplica(leader, read)) return ErrorCode.None;

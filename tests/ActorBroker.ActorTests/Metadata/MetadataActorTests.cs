@@ -118,6 +118,21 @@ public class MetadataActorTests() : TestKit(
         }
     }
 
+    /// <summary>After a pause of the process, the timer's message may be just before the replica's answer in the mailbox.</summary>
+    [Fact]
+    public async Task A_replica_whose_answer_arrives_after_it_was_given_up_serves_again()
+    {
+        var metadata = Start(maxWait: TimeSpan.FromMilliseconds(20));
+        _replicas.Add(new LocalReplica(new("t", 0), new TopicId(1), TestActor, TopicRecordRules.Default));
+        Begin(metadata, With(Topic("t", 1, 1)));
+        var assign = ExpectMsg<Replica.Assign>();
+        await _cache.WhenAtLeastAsync(2).WaitAsync(TimeSpan.FromSeconds(30));
+        Assert.False(_replicas.TryFind("t", 0, out _));
+        metadata.Tell(new Replica.Assigned(assign.Id));
+        AwaitAssert(() => Assert.Equal(Self0, _cache.Current.Partition(assign.Partition)!.Leader));
+        Assert.True(_replicas.TryFind("t", 0, out _) && _replicas.TryFind(assign.Topic, 0, out _));
+    }
+
     /// <summary>When the replicas get the new leader, they refuse the requests that wait. Their clients ask for the leader at once, and must
     /// not be sent to the old one.</summary>
     [Fact]

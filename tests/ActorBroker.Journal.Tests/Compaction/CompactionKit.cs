@@ -23,11 +23,12 @@ internal static class CompactionKit
         return builder.Build();
     }
 
-    /// <summary>All records are flushed and committed.</summary>
+    /// <summary>All records are flushed and committed, and the log has no other replicas.</summary>
     public static void Commit(this PartitionLog log)
     {
         log.Flush();
         log.HighWatermark = log.LogEndOffset;
+        log.CleanedByOthers = new(long.MaxValue);
     }
 
     /// <summary>Compacts the log if that is due, as the broker does, but at once.</summary>

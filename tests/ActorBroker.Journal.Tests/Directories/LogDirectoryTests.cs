@@ -58,15 +58,58 @@ public sealed class LogDirectoryTests
         Assert.Contains("damaged", Assert.Throws<LogStorageException>(() => Open()).Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void The_meta_properties_of_older_Kafka_versions_are_read()
+    [Theory]
+    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2021\nbroker.id=3\nversion=0\ncluster.id=cluster-1\n", "Kafka's files")]
+    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2021\nversion=0\nbroker.id=3\n", "Kafka's files")]
+    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2025\nversion=1\nnode.id=3\ncluster.id=cluster-1\n", "Kafka's files")]
+    [InlineData("meta.properties", "#\ncluster.id=cluster-1\nnode.id=3\nversion=1\n", "Kafka's files")]
+    [InlineData("bootstrap.checkpoint", "", "Kafka's files")]
+    [InlineData("__cluster_metadata-0/partition.metadata", "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ", "Kafka's files")]
+    [InlineData("orders-0/00000000000000000000.log", "", "no meta.properties")]
+    public void The_directory_of_another_program_is_refused_and_gets_no_file(string file, string text, string reason)
     {
-        _files.CreateDirectory(Data);
-        _files.WriteAll("/data/meta.properties",
-            "#\n#Fri Jan 01 00:00:00 UTC 2021\nbroker.id=3\nversion=0\ncluster.id=cluster-1\n"u8);
-        using var directory = Open();
-        Assert.Equal(new BrokerId(3), directory.Identity.Broker);
-        Assert.Equal(new TopicId(77), MetaProperties.Read(_files, Data)!.DirectoryId);
+        Put($"{Data}/{file}", text);
+        Assert.Contains(reason, Assert.Throws<LogStorageException>(() => Open()).Message, StringComparison.Ordinal);
+        Assert.Single(_files.List(Data));
+        Assert.Equal(text, System.Text.Encoding.ASCII.GetString(_files.ReadAll($"{Data}/{file}")));
+    }
+
+    [Fact]
+    public void A_new_directory_that_got_a_partition_before_the_id_of_its_cluster_is_opened_again()
+    {
+        using (var directory = Open(Owner with { ClusterId = null })) directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        using var again = Open();
+        Assert.Single(again.Found);
+    }
+
+    [Fact]
+    public void Foreign_folders_and_files_are_neither_partitions_nor_removed()
+    {
+        string[] foreign =
+            ["backup-2026/notes.txt", "to-delete/00000000000000000000.log", "old-1.x-delete/notes.txt", "orders-0/notes.tmp"];
+        using (var directory = Open()) directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        foreach (var file in foreign) Put($"{Data}/{file}", "mine");
+        using var again = Open();
+        Assert.Equal(Orders, Assert.Single(again.Found).Partition);
+        again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        again.RemoveDeleted();
+        Assert.All(foreign, file => Assert.True(_files.FileExists($"{Data}/{file}")));
+    }
+
+    [Fact]
+    public void The_offset_below_which_tombstones_are_removed_survives_a_power_cut()
+    {
+        var config = new LogConfig { SegmentBytes = 100, CleanupCompact = true, MinCleanableDirtyRatio = 0, DeleteRetentionMs = 0 };
+        using (var directory = Open())
+        {
+            var log = directory.OpenLog(Orders, Id, config, TestBatch.Time);
+            foreach (var key in "abc") log.Append(CompactionKit.Batch(($"{key}", null)));
+            log.Commit();
+            Assert.True(log.Compact() && log.Compact());
+            _files.CutPower();
+        }
+        using var again = Open();
+        Assert.Equal(2, again.OpenLog(Orders, Id, config, TestBatch.Time).RemovedBelow.Value);
     }
 
     [Fact]
@@ -345,4 +388,10 @@ public sealed class LogDirectoryTests
 
     private LogDirectory Open(DirectoryOwner? owner = null) =>
         LogDirectory.Open(_files, Data, owner ?? Owner, NullLogger.Instance);
+
+    private void Put(string path, string text)
+    {
+        _files.CreateDirectory(Path.GetDirectoryName(path)!);
+        _files.WriteAll(path, System.Text.Encoding.ASCII.GetBytes(text));
+    }
 }

@@ -33,6 +33,21 @@ public sealed class FileSystemTests : IDisposable
         files.FlushDirectory(_folder);
     }
 
+    [Fact]
+    public async Task A_folder_can_be_listed_while_its_files_are_removed()
+    {
+        var files = PhysicalFileSystem.Instance;
+        File.WriteAllText(In("stays"), "");
+        for (var i = 0; i < 3000; i++) File.WriteAllText(In($"{i}"), "");
+        var removing = Task.Run(() =>
+        {
+            for (var i = 0; i < 3000; i++) File.Delete(In($"{i}"));
+        });
+        do Assert.Contains(files.List(_folder), file => file.Name == "stays");
+        while (!removing.IsCompleted);
+        await removing;
+    }
+
     [Theory]
     [MemberData(nameof(Kinds))]
     public void An_open_file_can_be_used_after_its_deletion(string kind)

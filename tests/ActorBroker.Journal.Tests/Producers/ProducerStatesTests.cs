@@ -148,6 +148,44 @@ public sealed class ProducerStatesTests
     }
 
     [Fact]
+    public void A_batch_from_before_a_marker_is_no_duplicate()
+    {
+        var batch = Header(0, 0) with { Attributes = RecordBatchAttributes.Of(CompressionCodec.None, transactional: true) };
+        var marker = RecordBatchAttributes.Of(CompressionCodec.None, transactional: true, control: true);
+        _producers.Update(batch, 0);
+        Assert.True(_producers.Check(batch).IsDuplicate);
+        _producers.Update(batch with { Attributes = marker, BaseSequence = -1, BaseOffset = new(1) }, 0, new(ControlRecordType.Abort, 0));
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, _producers.Check(batch).Error);
+
+        var next = batch with { BaseSequence = 1, BaseOffset = new(2) };
+        _producers.Update(next, 0);
+        var restored = new ProducerStates();
+        restored.Load(_producers.ToSnapshot(), 0);
+        Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, restored.Check(batch).Error);
+        Assert.True(restored.Check(next).IsDuplicate);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void After_a_restart_a_producer_of_old_records_expires_by_the_clock_of_the_broker(bool clean)
+    {
+        var disk = new TestDisk();
+        var config = new LogConfig { CleanupDelete = false, ProducerIdExpirationMs = 1000 };
+        var log = disk.Open(config);
+        var batch = TestBatch.Idempotent(7, 0, 0, timestampMs: 5);
+        log.Append(batch);
+        Assert.Equal(5, Assert.Single(log.Producers.Describe()).TimestampMs);
+        log.Close(clean);
+
+        using var reopened = disk.Open(config, CheckpointedOffsets.None with { IsClean = clean });
+        reopened.ApplyRetention(TestBatch.Time + 1000);
+        Assert.True(reopened.Producers.Check(TestBatch.Header(batch)).IsDuplicate);
+        reopened.ApplyRetention(TestBatch.Time + 1001);
+        Assert.Equal(0, reopened.Producers.Count);
+    }
+
+    [Fact]
     public void Sequence_checks_equal_those_of_a_model_that_keeps_all_batches() => ForAnySeed(seed =>
     {
         var random = new Random(seed);
@@ -181,7 +219,7 @@ public sealed class ProducerStatesTests
     public void A_snapshot_round_trips_and_any_flipped_bit_is_detected()
     {
         Add(3, 0, records: 4, offset: 77);
-        Add(3, 4, records: 2, offset: 90);
+        Add(3, 4, records: 2, offset: 90, seenMs: TestBatch.Time);
         var bytes = ProducerSnapshot.Write(_producers.ToSnapshot());
         Assert.Equal(2 + 4 + 4 + (2 * 46), bytes.Length);
         Assert.True(ProducerSnapshot.TryRead(bytes, out var entries));

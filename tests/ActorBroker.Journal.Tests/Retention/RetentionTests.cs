@@ -153,6 +153,8 @@ public sealed class RetentionTests
     private sealed record Facts(Offset BaseOffset, long SizeBytes, long AgeTimestampMs) : ISegmentFacts
     {
         public long FirstTimestampMs => AgeTimestampMs;
+
+        public long LastWriteMs => AgeTimestampMs;
     }
 
     private PartitionLog Filled(LogConfig config)

@@ -35,7 +35,9 @@ public sealed class ClusterFaultTests
     public async Task A_broker_with_the_data_of_another_cluster_is_refused()
     {
         await using var foreign = await BrokerCluster.StartAsync(3);
-        await foreign.CrashAsync(3);
+        await CreateAsync(foreign, "theirs", 3);
+        await foreign.StopAsync(3);
+        var before = FilesIn(foreign.DiskOf(3), "data").ToList();
         await using var cluster = await BrokerCluster.StartAsync(3);
         var (own, other) = (cluster[1].Host.Metadata.Current.ClusterId, foreign[1].Host.Metadata.Current.ClusterId);
         await cluster.CrashAsync(3);
@@ -45,6 +47,7 @@ public sealed class ClusterFaultTests
             .WaitAsync(BrokerCluster.Patience);
         Assert.Contains(own, refused.Message, StringComparison.Ordinal);
         Assert.Contains(other, refused.Message, StringComparison.Ordinal);
+        Assert.Equal(before, FilesIn(foreign.DiskOf(3), "data"));
         using var client = await TestKafkaClient.ConnectAsync(cluster[1]);
         await client.CreateAsync("t", 1);
 
@@ -271,4 +274,11 @@ public sealed class ClusterFaultTests
 
     private static Task<TAnswer> AskAsync<TAnswer>(BrokerCluster cluster, ControllerCommand command)
         where TAnswer : ControllerAnswer => cluster.Running.First().Host.Controller.AskAsync<TAnswer>(command, Timeout);
+
+    private static IEnumerable<string> FilesIn(InMemoryFileSystem disk, string folder) =>
+        disk.List(folder).OrderBy(entry => entry.Name, StringComparer.Ordinal).SelectMany(entry =>
+        {
+            var path = Path.Combine(folder, entry.Name);
+            return entry.IsDirectory ? FilesIn(disk, path) : [$"{path}: {Convert.ToHexString(WholeFile.Read(disk, path))}"];
+        });
 }

@@ -18,6 +18,16 @@ public sealed class DataDirectoriesTests
     private string? _failed;
 
     [Fact]
+    public void If_one_directory_is_foreign_no_directory_is_changed()
+    {
+        _files.CreateDirectory("kafka");
+        WholeFile.Write(_files, "kafka/bootstrap.checkpoint", [], durable: true);
+        Assert.Throws<LogStorageException>(() => Open("a", "kafka"));
+        Assert.False(_files.DirectoryExists("a"));
+        Assert.Single(_files.List("kafka"));
+    }
+
+    [Fact]
     public void A_new_partition_is_created_in_the_directory_with_the_fewest()
     {
         var directories = Open("a");

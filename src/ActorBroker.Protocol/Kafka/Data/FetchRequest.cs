@@ -7,6 +7,10 @@ namespace ActorBroker.Protocol.Kafka;
 /// </summary>
 public sealed record FetchRequest : IRequest<FetchRequest, FetchResponse>
 {
+    /// <summary>The number of the tagged fields with which our brokers coordinate compaction. Kafka counts its tags from 0, and skips
+    /// unknown tags.</summary>
+    internal const uint CompactionTag = 10_000;
+
     public static ApiKey Key => ApiKey.Fetch;
 
     public string? ClusterId { get; init; }
@@ -155,6 +159,9 @@ public sealed record FetchRequest : IRequest<FetchRequest, FetchResponse>
 
         public Offset HighWatermark { get; init; } = new(NoHighWatermark);
 
+        /// <summary>The follower has compacted its log up to this offset. Kafka does not have this field.</summary>
+        public Offset CleanedUpTo { get; init; }
+
         public static Partition Read(ref WireReader wire, short version)
         {
             var partition = new Partition
@@ -173,6 +180,7 @@ public sealed record FetchRequest : IRequest<FetchRequest, FetchResponse>
             {
                 if (tags.Number == 0 && version >= 17) partition = partition with { ReplicaDirectoryId = wire.TopicId() };
                 else if (tags.Number == 1 && version >= 18) partition = partition with { HighWatermark = wire.Offset() };
+                else if (tags.Number == CompactionTag) partition = partition with { CleanedUpTo = wire.Offset() };
             }
 
             return partition;
@@ -193,7 +201,8 @@ public sealed record FetchRequest : IRequest<FetchRequest, FetchResponse>
         {
             var hasDirectory = version >= 17 && !ReplicaDirectoryId.IsNone;
             var hasHighWatermark = version >= 18 && HighWatermark.Value != NoHighWatermark;
-            wire.TagCount((hasDirectory ? 1 : 0) + (hasHighWatermark ? 1 : 0));
+            var isCleaned = CleanedUpTo != Offset.Zero;
+            wire.TagCount((hasDirectory ? 1 : 0) + (hasHighWatermark ? 1 : 0) + (isCleaned ? 1 : 0));
             if (hasDirectory)
             {
                 var tag = wire.BeginTag(0);
@@ -205,6 +214,13 @@ public sealed record FetchRequest : IRequest<FetchRequest, FetchResponse>
             {
                 var tag = wire.BeginTag(1);
                 wire.Offset(HighWatermark);
+                wire.EndTag(tag);
+            }
+
+            if (isCleaned)
+            {
+                var tag = wire.BeginTag(CompactionTag);
+                wire.Offset(CleanedUpTo);
                 wire.EndTag(tag);
             }
         }

@@ -123,6 +123,9 @@ public sealed record FetchResponse : IWireValue<FetchResponse>
         /// <summary>The snapshot that a follower must fetch first (v12).</summary>
         public SnapshotId? SnapshotId { get; init; }
 
+        /// <summary>The leader sends these offsets only to followers. Kafka does not have this field.</summary>
+        public CompactionBounds Compaction { get; init; }
+
         internal static PartitionHead Read(ref WireReader wire, short version)
         {
             return new PartitionHead
@@ -148,6 +151,7 @@ public sealed record FetchResponse : IWireValue<FetchResponse>
                     0 => head with { DivergingEpoch = EpochEndOffset.Read(ref wire, version) },
                     1 => head with { CurrentLeader = LeaderIdAndEpoch.Read(ref wire, version) },
                     2 => head with { SnapshotId = FetchResponse.SnapshotId.Read(ref wire, version) },
+                    FetchRequest.CompactionTag => head with { Compaction = CompactionBounds.Read(ref wire, version) },
                     _ => head,
                 };
             }
@@ -205,5 +209,26 @@ public sealed record FetchResponse : IWireValue<FetchResponse>
             wire.Epoch(Epoch);
             wire.NoTags();
         }
+    }
+}
+
+/// <summary>The offsets with which a leader coordinates the removal of tombstones and transaction markers. Both are 0 in a log that was
+/// never compacted, and in the response of an older broker.</summary>
+/// <param name="RemovableBelow">All replicas have compacted the records below this offset. It moves back when a replica is added.</param>
+/// <param name="RemovedBelow">The leader's log may lack tombstones and markers below this offset.</param>
+public readonly record struct CompactionBounds(Offset RemovableBelow, Offset RemovedBelow) : IWireValue<CompactionBounds>
+{
+    public static CompactionBounds Read(ref WireReader wire, short version)
+    {
+        var bounds = new CompactionBounds(wire.Offset(), wire.Offset());
+        wire.SkipTags();
+        return bounds;
+    }
+
+    public void Write(WireWriter wire, short version)
+    {
+        wire.Offset(RemovableBelow);
+        wire.Offset(RemovedBelow);
+        wire.NoTags();
     }
 }

@@ -48,11 +48,13 @@ public readonly ref struct FetchResponseWriter(WireWriter wire, short version)
     public void EndPartition(in FetchResponse.PartitionHead head)
     {
         if (!_flexible) return;
-        ReadOnlySpan<bool> present = [head.DivergingEpoch.HasValue, head.CurrentLeader.HasValue, head.SnapshotId.HasValue];
+        var isCompacted = head.Compaction != default;
+        ReadOnlySpan<bool> present = [head.DivergingEpoch.HasValue, head.CurrentLeader.HasValue, head.SnapshotId.HasValue, isCompacted];
         wire.TagCount(present.Count(true));
         if (head.DivergingEpoch is { } diverging) wire.Tag(0, diverging, version);
         if (head.CurrentLeader is { } leader) wire.Tag(1, leader, version);
         if (head.SnapshotId is { } snapshot) wire.Tag(2, snapshot, version);
+        if (isCompacted) wire.Tag(FetchRequest.CompactionTag, head.Compaction, version);
     }
 
     public void EndTopic()

@@ -38,7 +38,7 @@ internal sealed class FetchSession(int id, bool isById)
             foreach (var requested in topic.Partitions)
             {
                 var key = (topic.Name, topic.TopicId, requested.Index);
-                if (_byKey.TryGetValue(key, out var known)) known.Value.Request = requested;
+                if (_byKey.TryGetValue(key, out var known)) known.Value.Change(requested);
                 else _byKey.Add(key, _order.AddLast(new SessionPartition(topic.Name, topic.TopicId) { Request = requested }));
             }
         if (topics.Length > 0) _parts = null;
@@ -74,12 +74,22 @@ internal sealed class SessionPartition(string topic, TopicId topicId)
 
     private Offset _highWatermark = new(long.MinValue);
     private Offset _logStart = new(long.MinValue);
+    private CompactionBounds _compaction;
+
+    /// <summary>Takes the partition's next request. A follower forgets the bounds of compaction when a leader epoch begins.</summary>
+    public void Change(in FetchRequest.Partition request)
+    {
+        if (request.CurrentLeaderEpoch != Request.CurrentLeaderEpoch) _compaction = default;
+        Request = request;
+    }
 
     /// <summary>Does the client need this partition's response? If so, the session counts it as sent.</summary>
     public bool HasNews(in FetchResponse.PartitionHead head, int bytes)
     {
         var hasNews = bytes > 0 || head.ErrorCode != ErrorCode.None || head.HighWatermark != _highWatermark
-            || head.LogStartOffset != _logStart || head.DivergingEpoch.HasValue || !head.PreferredReadReplica.IsNone;
+            || head.LogStartOffset != _logStart || head.DivergingEpoch.HasValue || !head.PreferredReadReplica.IsNone
+            || head.Compaction != _compaction;
+        _compaction = head.Compaction;
         // After an error, the client needs the next response without one.
         (_highWatermark, _logStart) = head.ErrorCode == ErrorCode.None
             ? (head.HighWatermark, head.LogStartOffset)

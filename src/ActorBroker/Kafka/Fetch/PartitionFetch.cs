@@ -37,6 +37,7 @@ internal sealed class PartitionFetch(PendingFetch fetch, int index, LocalReplica
             OnlyCommitted ? [.. Aborted.Select(static each => new FetchResponse.AbortedTransaction(each.ProducerId, each.FirstOffset))] : null,
         PreferredReadReplica = Preferred,
         DivergingEpoch = Diverging is { } end ? new(end.Epoch, end.EndOffset) : null,
+        Compaction = Compaction,
     };
 
     protected override void Answered() => fetch.PartAnswered();

@@ -177,6 +177,7 @@ internal sealed class PendingFetch
             Follower = _request.ReplicaId,
             FollowerEpoch = _request.ReplicaEpoch,
             FollowerLogStart = asked.LogStartOffset,
+            FollowerCleanedUpTo = asked.CleanedUpTo,
             MayReadFollower = _mayReadFollower,
             Rack = _request.RackId,
             OnlyCommitted = _request.IsolationLevel == IsolationLevel.ReadCommitted,

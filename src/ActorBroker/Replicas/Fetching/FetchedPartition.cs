@@ -1,6 +1,7 @@
 using ActorBroker.Core.Replication;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas.Fetching;
@@ -28,6 +29,9 @@ internal sealed class FetchedPartition(FollowedPartition position, FetchOutcome 
 
     /// <summary>Of the leader.</summary>
     public Offset LogStart { get; init; } = Offset.None;
+
+    /// <summary>The leader's bounds for the removal of tombstones and markers.</summary>
+    public CompactionBounds Compaction { get; init; }
 
     /// <summary>For <see cref="FetchOutcome.Truncate"/>: where an epoch ends in the leader's log.</summary>
     public EpochEnd Diverging { get; init; } = EpochEnd.Unknown;

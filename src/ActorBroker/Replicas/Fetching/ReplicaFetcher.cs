@@ -83,6 +83,10 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
             if (_partitions.Find(throttle.Id.Topic, throttle.Id.Partition) is { } partition)
                 partition.IsThrottled = throttle.IsThrottled;
         });
+        Receive<ReplicaFetchers.Cleaned>(cleaned =>
+        {
+            if (_partitions.Find(cleaned.Id.Topic, cleaned.Id.Partition) is { } partition) partition.CleanedUpTo = cleaned.UpTo;
+        });
         Receive<Address>(Connect);
         Receive<Responded>(responded => On(responded.Fetched));
         Receive<Failed>(failed => On(failed.Cause));
@@ -170,6 +174,7 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
                 FetchOffset = partition.FetchOffset,
                 LastFetchedEpoch = partition.LastFetchedEpoch,
                 LogStartOffset = partition.LogStart,
+                CleanedUpTo = partition.CleanedUpTo,
                 PartitionMaxBytes = _environment.Options.PartitionBytes,
             });
         }
@@ -246,6 +251,7 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
             Records = records,
             HighWatermark = head.HighWatermark,
             LogStart = head.LogStartOffset,
+            Compaction = head.Compaction,
             Diverging = head.DivergingEpoch is { } end ? new(end.Epoch, end.EndOffset) : EpochEnd.Unknown,
             Frame = frame,
         };

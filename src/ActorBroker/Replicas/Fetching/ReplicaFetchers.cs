@@ -38,6 +38,9 @@ internal sealed class ReplicaFetchers : ReceiveActor
     /// <summary>From a replica: whether the quota applies to it (KIP-73).</summary>
     public sealed record Throttle(ReplicaId Id, bool IsThrottled);
 
+    /// <summary>A replica has compacted its log up to this offset. The next fetch reports the offset to the leader.</summary>
+    public sealed record Cleaned(ReplicaId Id, Offset UpTo);
+
     public static Props Props(FetcherEnvironment environment) => Akka.Actor.Props.Create(() => new ReplicaFetchers(environment));
 
     public ReplicaFetchers(FetcherEnvironment environment)
@@ -54,10 +57,8 @@ internal sealed class ReplicaFetchers : ReceiveActor
             fetcher.Tell(follow);
         });
         Receive<Unfollow>(unfollow => Stop(unfollow.Id));
-        Receive<Throttle>(throttle =>
-        {
-            if (_routes.TryGetValue(throttle.Id, out var route)) _fetchers[route].Fetcher.Tell(throttle);
-        });
+        Receive<Throttle>(throttle => TellFetcher(throttle.Id, throttle));
+        Receive<Cleaned>(cleaned => TellFetcher(cleaned.Id, cleaned));
         Receive<MetadataImage>(image =>
         {
             _image = image;
@@ -78,6 +79,11 @@ internal sealed class ReplicaFetchers : ReceiveActor
         var fetcher = Context.Watch(Context.ActorOf(ReplicaFetcher.Props(_environment, leader), name));
         fetcher.Tell(AddressOf(leader));
         return (fetcher, 0);
+    }
+
+    private void TellFetcher(ReplicaId id, object message)
+    {
+        if (_routes.TryGetValue(id, out var route)) _fetchers[route].Fetcher.Tell(message);
     }
 
     private void Stop(ReplicaId id)

@@ -1,0 +1,65 @@
+using ActorBroker.Journal.Checkpoints;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Journal.Directories;
+
+/// <summary>Recognizes directories and folders of other programs, brokers and clusters, so that a broker changes nothing in them.</summary>
+public static class DirectoryOwnership
+{
+    /// <summary>The folder of the controller's journal. Only ActorBroker has a folder with this name.</summary>
+    public const string MetadataFolder = "__cluster_metadata";
+
+    private static readonly TopicId KafkasMetadataTopic = new(1);
+
+    /// <summary>Checks that an existing directory is new or belongs to this owner. The check only reads.</summary>
+    /// <exception cref="LogStorageException">The directory has another owner, or partitions without an owner.</exception>
+    public static void Check(ILogFileSystem files, string path, DirectoryOwner owner)
+    {
+        var found = IdentityOf(files, path);
+        if (found is null) CheckIsNew(files, path);
+        else if (found.Broker != owner.Broker)
+            throw new LogStorageException(LogStorageFailure.Directory, path,
+                $"{path} belongs to broker {found.Broker}, this is broker {owner.Broker}. "
+                + "Correct broker.id or log.dirs; a broker never takes another's data.");
+        else if (owner.ClusterId is { } cluster && found.ClusterId != cluster) throw OfAnotherCluster(path, found.ClusterId, cluster);
+    }
+
+    /// <returns>Null: the directory has no <c>meta.properties</c>.</returns>
+    /// <exception cref="LogStorageException">The directory has Kafka's files, or its <c>meta.properties</c> is damaged.</exception>
+    public static MetaProperties? IdentityOf(ILogFileSystem files, string path)
+    {
+        if (MetaProperties.IsOfKafka(files, path) || files.FileExists(Path.Combine(path, "bootstrap.checkpoint"))
+            || PartitionMetadata.Read(files, Path.Combine(path, $"{MetadataFolder}-0")) == KafkasMetadataTopic)
+            throw new LogStorageException(LogStorageFailure.Directory, path,
+                $"{path} has Kafka's files. ActorBroker can't use the data directories of Kafka, and has changed nothing in this one. "
+                + "Set log.dirs to an empty directory, and copy the topics through clients.");
+        return MetaProperties.Read(files, path);
+    }
+
+    internal static LogStorageException OfAnotherCluster(string path, string found, string cluster) => new(
+        LogStorageFailure.Directory, path,
+        $"{path} belongs to cluster {found}, this is cluster {cluster}. Correct log.dirs or the cluster's id.");
+
+    private static void CheckIsNew(ILogFileSystem files, string path)
+    {
+        if (MetaProperties.IsReserved(files, path) || files.DirectoryExists(Path.Combine(path, MetadataFolder))) return;
+        foreach (var entry in files.List(path))
+            if (entry.IsDirectory && (PartitionFolderName.TryParse(entry.Name, out _) || PartitionFolderName.IsDeleted(entry.Name))
+                && files.List(Path.Combine(path, entry.Name)).Any(IsOfLog))
+                throw new LogStorageException(LogStorageFailure.Directory, path,
+                    $"{path} has the partition {entry.Name}, but no {MetaProperties.FileName} that names its owner. If the directory "
+                    + "belongs to this broker, copy that file from another of its directories. Otherwise correct log.dirs.");
+    }
+
+    /// <summary>Returns whether a folder only has the name of a partition, such as <c>backup-2026</c>: it has files, but none of a
+    /// log.</summary>
+    internal static bool IsForeignFolder(ILogFileSystem files, string folder) => files.List(folder) is { Count: > 0 } all && !all.Any(IsOfLog);
+
+    /// <summary>Returns whether a log writes files with such a name into its folder.</summary>
+    internal static bool IsOfLog(LogFileInfo file) =>
+        !file.IsDirectory
+        && (SegmentName.TryParse(file.Name, out _, out _) || file.Name.StartsWith(PartitionMetadata.FileName, StringComparison.Ordinal)
+            || file.Name.StartsWith(Epochs.LeaderEpochCache.FileName, StringComparison.Ordinal));
+}
