@@ -11,6 +11,10 @@ internal sealed partial class ClusterRun
 {
     private const short CreateVersion = 5;
 
+    /// <summary>With these configs a tombstone could go while a broker is down for a few seconds.</summary>
+    private static readonly (string, string)[] Compacted =
+        [("cleanup.policy", "compact"), ("max.compaction.lag.ms", "1500"), ("delete.retention.ms", "500")];
+
     private void StartClients()
     {
         for (var i = 0; i < ClientHosts.Length; i++)
@@ -32,9 +36,11 @@ internal sealed partial class ClusterRun
             foreach (var partition in partitions) StartProducer(client, number, partition);
             if (_features.Delays)
             {
-                await CreateTopicAsync(client, DelayedTopic, 1, new CreateTopicsRequest.Config("delivery.delay.ms", "2000"));
+                await CreateTopicAsync(client, DelayedTopic, 1, ("delivery.delay.ms", "2000"));
                 StartProducer(client, number, new(DelayedTopic, 0));
             }
+            if (_features.Compaction) await StartTableAsync(client, number);
+            if (_features.Exchanges) await StartExchangeAsync(client, number);
             if (number == 0 && _features.Administrator) StartAdministrator(client);
             if (_features.Transactions) await StartBankAsync(client, number);
             if (_features.Shares) await StartWorkersAsync(client, partitions);
@@ -62,17 +68,34 @@ internal sealed partial class ClusterRun
 
     private void StartProducer(ClusterClient client, int number, TopicPartition partition)
     {
-        var isDelayed = partition.Topic == DelayedTopic;
-        var name = string.Create(CultureInfo.InvariantCulture, $"{(isDelayed ? "d" : "p")}{number}{partition.Partition}");
-        var producer = new Producer(client, _recorder, name, partition, hasOrder: !isDelayed);
+        var name = string.Create(CultureInfo.InvariantCulture, $"{partition.Topic}{number}{partition.Partition}");
+        var producer = new Producer(client, _recorder, name, partition, hasOrder: partition.Topic != DelayedTopic)
+        {
+            Table = partition.Topic == KeyValueTable.Topic ? _table : null,
+        };
         _producers.Add(producer);
         Watch(producer.RunAsync());
+    }
+
+    private async Task StartTableAsync(ClusterClient client, int number)
+    {
+        await CreateTopicAsync(client, KeyValueTable.Topic, 1, Compacted);
+        StartProducer(client, number, new(KeyValueTable.Topic, 0));
+    }
+
+    /// <summary>Each process sends to its own partition of the exchange.</summary>
+    private async Task StartExchangeAsync(ClusterClient client, int number)
+    {
+        foreach (var bound in BoundTopics) await CreateTopicAsync(client, bound, 1);
+        await CreateTopicAsync(
+            client, ExchangeTopic, ClientHosts.Length, ("exchange.type", "fanout"), ("exchange.bindings", string.Join(',', BoundTopics)));
+        StartProducer(client, number, new(ExchangeTopic, number));
     }
 
     /// <summary>The tellers use both versions of transactions. The second process also has the auditor.</summary>
     private async Task StartBankAsync(ClusterClient client, int number)
     {
-        if (number == 0) await CreateTopicAsync(client, Teller.Topic, Teller.Accounts);
+        if (number == 0) await CreateTopicAsync(client, Teller.Topic, Teller.Accounts, _features.Compaction ? Compacted : []);
         var teller = new Teller(client, _recorder, string.Create(CultureInfo.InvariantCulture, $"teller{number}"), hasEpochs: number == 1);
         _bank.Add(teller);
         Watch(teller.RunAsync());
@@ -84,7 +107,7 @@ internal sealed partial class ClusterRun
     /// <summary>Two workers in each process for each partition.</summary>
     private async Task StartWorkersAsync(ClusterClient client, TopicPartition[] partitions)
     {
-        await CreateTopicAsync(client, SimulatedOptions.DeadLetterTopic, 1, new CreateTopicsRequest.Config("errors.deadletterqueue.group.enable", "true"));
+        await CreateTopicAsync(client, SimulatedOptions.DeadLetterTopic, 1, ("errors.deadletterqueue.group.enable", "true"));
         foreach (var partition in partitions) StartWorkers(client, partition);
     }
 
@@ -100,7 +123,11 @@ internal sealed partial class ClusterRun
 
     private void StartAdministrator(ClusterClient client)
     {
-        var view = new AdministratorView(ConsumedByAll, MadePartition, _features.Flushes);
+        List<string> others = ["__consumer_offsets"];
+        if (_features.Compaction) others.Add(KeyValueTable.Topic);
+        if (_features.Transactions) others.Add(Teller.Topic);
+        if (_features.Exchanges) others.AddRange([ExchangeTopic, BoundTopics[0]]);
+        var view = new AdministratorView(ConsumedByAll, MadePartition, _features.Flushes, others);
         _administrator = new Administrator(client, _recorder, view, Topic, BrokerCount);
         Watch(_administrator.RunAsync());
 
@@ -134,15 +161,17 @@ internal sealed partial class ClusterRun
         failed => _recorder.Violations.Add($"a client failed: {failed.Exception!.GetBaseException()}"), CancellationToken.None,
         TaskContinuationOptions.OnlyOnFaulted | TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
-    private static async Task CreateTopicAsync(
-        ClusterClient client, string name, int partitions, params CreateTopicsRequest.Config[] configs)
+    /// <summary>Repeats the request until the topic exists.</summary>
+    private async Task CreateTopicAsync(ClusterClient client, string name, int partitions, params (string Key, string Value)[] configs)
     {
+        configs =
+            [("retention.ms", "-1"), ("message.timestamp.after.max.ms", "9223372036854775807"), .. configs, .. _features.ConfigsOf(name, Seed)];
         var topic = new CreateTopicsRequest.Topic
         {
             Name = name,
             NumPartitions = partitions,
             ReplicationFactor = BrokerCount,
-            Configs = [new("retention.ms", "-1"), new("message.timestamp.after.max.ms", "9223372036854775807"), .. configs],
+            Configs = [.. configs.Select(config => new CreateTopicsRequest.Config(config.Key, config.Value))],
         };
         while (true)
         {

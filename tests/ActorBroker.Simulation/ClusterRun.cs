@@ -21,6 +21,7 @@ internal sealed partial class ClusterRun : IDisposable
     private const int Partitions = 2;
     private const string Topic = "t";
     private const string DelayedTopic = "delayed";
+    private const string ExchangeTopic = "exchange";
     private const string Group = "g";
     private const string MembersGroup = "m";
     private const string RackGroup = "r";
@@ -40,6 +41,7 @@ internal sealed partial class ClusterRun : IDisposable
     private readonly Features _features;
     private readonly List<Teller> _bank = [];
     private readonly List<ShareWorker> _workers = [];
+    private readonly KeyValueTable _table = new();
     private Auditor? _auditor;
     private Administrator? _administrator;
 
@@ -122,8 +124,9 @@ internal sealed partial class ClusterRun : IDisposable
         // Clocks have jumped, and a record may be due by the clock of another broker.
         if (_features.Delays) foreach (var broker in Brokers) broker.Node!.Time.ShiftTimeOfDay(FaultPlan.LongestClockJump * 3);
         Run(Quiet);
-        RunUntil(IsHealthy, Look * 10); // Leaders may be moving back to their preferred replicas now.
-        if ((Violation() ?? Unhealthy() ?? Undeleted()) is { } late) return Failed(late);
+        // Leaders may be moving back to their preferred replicas now, and followers may be copying the newest offsets of a group.
+        RunUntil(() => IsHealthy() && (Diverged() ?? NotForwarded()) is null, Look * 20);
+        if ((Violation() ?? Unhealthy() ?? Undeleted() ?? Diverged() ?? NotForwarded()) is { } late) return Failed(late);
         if (_leaders.Count == 0) return Failed("the brokers' logs had no entry about a leader, so leaders were not checked");
         var anomalies = HistoryChecker.Check(History());
         return anomalies.IsEmpty ? null : Failed(string.Join("\n  ", anomalies.Take(5)) + Count(anomalies.Length));
@@ -175,7 +178,7 @@ internal sealed partial class ClusterRun : IDisposable
         : _bank.Exists(teller => !teller.IsDone) || _auditor is { IsDone: false } ? "the bank is not audited"
         : _workers.Exists(worker => !worker.IsDone) ? "the share group has not finished all records"
         : _administrator is { IsDone: false } ? "the last reassignments are not done"
-        : null;
+        : NotForwarded();
 
     private string? Violation() => _recorder.Violations.FirstOrDefault() ?? _leaders.Violation;
 
@@ -224,6 +227,8 @@ internal sealed partial class ClusterRun : IDisposable
     {
         if (partition.Leader.IsNone) return $"{topic}-{partition.Index} has no leader";
         if (partition.IsMoving) return $"{topic}-{partition.Index} is being moved to [{string.Join(',', partition.Replicas)}]";
+        if (Brokers.FirstOrDefault(b => partition.Replicas.Contains(b.Id) && !b.Serves(topic, partition.Index)) is { } broker)
+            return $"{broker.Host} does not serve its replica of {topic}-{partition.Index}";
         if (_administrator?.HasLastReplicas(new(topic, partition.Index), partition.Replicas) == false)
             return $"{topic}-{partition.Index} is on [{string.Join(',', partition.Replicas)}], which is not the last reassignment";
         return partition.Isr.Length == partition.Replicas.Length
@@ -250,39 +255,4 @@ internal sealed partial class ClusterRun : IDisposable
         return image.Topics.Count > 0 && image.IsActive(broker.Id) && Brokers.All(b => b.Metadata.Version <= image.Version)
             && image.Topics.Values.All(t => t.Partitions.All(p => !p.Replicas.Contains(broker.Id) || p.Isr.Contains(broker.Id)));
     }
-
-    private History History()
-    {
-        var image = Brokers[0].Metadata;
-        return _recorder.History(
-            from topic in image.Topics.Values
-            where !topic.IsInternal && topic.Name is not (Teller.Topic or SimulatedOptions.DeadLetterTopic) // They are checked in other ways.
-            from log in Logs(topic)
-            select log,
-            from topic in image.Topics.Values
-            from partition in topic.Partitions
-            select new InSyncReplicas(new(topic.Name, partition.Index), partition.Replicas, partition.Isr))
-            with
-        {
-            Complete = _features.Members > 0 ? [new(MembersGroup, Topic)] : [],
-            Shared = _features.Shares
-                ?
-                [
-                    new(ShareGroup, Topic, [.. Logs(image.Topic(SimulatedOptions.DeadLetterTopic)!).First().Records.Select(record => record.Value!)])
-                    {
-                        MayBeDeleted = image.Topic(Topic)!.Partitions.Select(partition => new TopicPartition(Topic, partition.Index))
-                            .ToDictionary(partition => partition, _recorder.DeletedBefore),
-                    },
-                ]
-                : [],
-        };
-    }
-
-    private IEnumerable<ReplicaLog> Logs(TopicImage topic) =>
-        from partition in topic.Partitions
-        from broker in Brokers
-        where partition.Replicas.Contains(broker.Id)
-        let id = new TopicPartition(topic.Name, partition.Index)
-        select DataDirectory.Read(
-            broker.Disk, broker.Folders.Single(f => broker.Disk.DirectoryExists(Path.Combine(f, id.ToString()))), broker.Id, id);
 }

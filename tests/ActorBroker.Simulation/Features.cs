@@ -1,8 +1,11 @@
+using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Security.Cryptography;
+using System.Text;
 
 namespace ActorBroker.Simulation;
 
-/// <summary>The optional parts of a run. The seed selects some of them, as a run with all would take too long.</summary>
+/// <summary>The optional parts of a run. The seed switches each part on or off by itself, so that all combinations occur.</summary>
 /// <param name="Flushes">Brokers flush before they acknowledge, so all may lose power together.</param>
 /// <param name="Members">The number of consumers that join and leave a group.</param>
 /// <param name="Administrator">An administrator changes topics and configs, and reassigns partitions.</param>
@@ -23,21 +26,53 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>Producers also send to a topic whose records wait in the broker.</summary>
     public bool Delays { get; init; }
 
+    /// <summary>Producers write and delete keys of a compacted topic, and the topic of the transactions is compacted too.</summary>
+    public bool Compaction { get; init; }
+
+    /// <summary>Producers also send to an exchange, which has two bound topics.</summary>
+    public bool Exchanges { get; init; }
+
+    /// <summary>Each topic gets its own codec, flushes, timestamps and segment size, or the broker's.</summary>
+    public bool TopicConfigs { get; init; }
+
     /// <summary>Disks know what they have flushed, which takes long with very many files.</summary>
     public bool PowerMayFail { get; init; } = true;
 
-    public static Features Of(int seed) => new(
-        Flushes: seed % 4 == 3,
-        Members: seed % 3 == 1 ? 2 + (seed / 3 % 2) : 0,
-        Administrator: seed % 5 is 1 or 2,
-        Disks: seed % 7 is 2 or 5 ? 2 : 1,
-        Racks: seed % 11 is 2 or 6 or 9)
+    public static Features Of(int seed)
     {
-        Group = (GroupKind)(seed / 6 % 4),
-        Transactions = seed % 3 == 2,
-        Shares = seed % 3 == 0,
-        Delays = seed % 5 == 4,
-    };
+        return new(
+            Flushes: Has(nameof(Flushes), percent: 25),
+            Members: Has(nameof(Members), percent: 40) ? 2 + Draw(seed, "member count", 2) : 0,
+            Administrator: Has(nameof(Administrator), percent: 40),
+            Disks: Has(nameof(Disks), percent: 30) ? 2 : 1,
+            Racks: Has(nameof(Racks), percent: 30))
+        {
+            Group = (GroupKind)Draw(seed, nameof(Group), 4),
+            Transactions = Has(nameof(Transactions), percent: 40),
+            Shares = Has(nameof(Shares), percent: 40),
+            Delays = Has(nameof(Delays), percent: 30),
+            Compaction = Has(nameof(Compaction), percent: 40),
+            Exchanges = Has(nameof(Exchanges), percent: 0),
+            TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
+        };
+
+        bool Has(string feature, int percent) => Draw(seed, feature, 100) < percent;
+    }
+
+    /// <summary>The configs that a topic has in the run of a seed, besides those that its clients need.</summary>
+    public IEnumerable<(string Key, string Value)> ConfigsOf(string topic, int seed)
+    {
+        if (!TopicConfigs) yield break;
+        (string Key, string[] Values)[] choices =
+        [
+            ("compression.type", ["gzip", "snappy", "lz4", "zstd"]),
+            ("flush.messages", Flushes ? ["1"] : ["1", "5"]), // All brokers may lose power together only if each record is flushed.
+            ("message.timestamp.type", ["LogAppendTime"]),
+            ("segment.bytes", ["2048", "16384"]),
+        ];
+        foreach (var (key, values) in choices)
+            if (Draw(seed, $"{topic} {key}", 2 * values.Length) is var choice && choice < values.Length) yield return (key, values[choice]);
+    }
 
     public override string ToString()
     {
@@ -53,11 +88,18 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Transactions) all.Add("transactions");
         if (Shares) all.Add("a share group");
         if (Delays) all.Add("delays");
+        if (Compaction) all.Add("compaction");
+        if (Exchanges) all.Add("an exchange");
+        if (TopicConfigs) all.Add("topic configs");
         if (Disks > 1) all.Add("disks");
         if (Racks) all.Add("racks");
         if (Administrator) all.Add("administrator");
         return all.Count == 0 ? "" : $" ({string.Join(", ", all)})";
     }
+
+    /// <summary>A number below <paramref name="limit"/> that depends only on seed and name, so a new feature changes no other one.</summary>
+    private static int Draw(int seed, string name, int limit) => (int)(
+        BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{seed} {name}")))) % limit);
 }
 
 /// <summary>The protocol of a group's members.</summary>

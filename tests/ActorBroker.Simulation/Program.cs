@@ -6,7 +6,8 @@ namespace ActorBroker.Simulation;
 
 /// <summary>
 /// Runs simulations. A command is <c>17</c> (one seed), <c>17 FILE</c> (with a trace in a file), <c>300-999</c> (a range of
-/// seeds), <c>partitions 100000</c> (<see cref="ManyPartitions"/>) or <c>regressions</c>. The last line of the output is
+/// seeds), <c>partitions 100000</c> (<see cref="ManyPartitions"/>) or <c>regressions [PART OF A NAME]</c>.
+/// The last line of the output is
 /// <see cref="Passed"/>, or starts with <see cref="Failed"/> and names the failed seeds.
 /// </summary>
 /// <remarks>The command is on the command line, and the exit code is 0 or 1. Without arguments, commands are read from standard
@@ -28,7 +29,8 @@ internal static class Program
     {
         var failed = order switch
         {
-            ["regressions"] => RunRegressions(),
+            ["regressions"] => RunRegressions(""),
+            ["regressions", var part] => RunRegressions(part),
             ["partitions", var count] => ManyPartitions.Run(Number(count)) ? [] : [count],
             [var seed, var trace] => RunSeed(Number(seed), trace) ? [] : [seed],
             [var seeds] => RunSeeds([.. seeds.Split('-').Select(Number)]),
@@ -72,11 +74,12 @@ internal static class Program
         return why is null;
     }
 
-    private static List<string> RunRegressions()
+    private static List<string> RunRegressions(string partOfName)
     {
         var failed = new List<string>();
         foreach (var regression in typeof(Regressions).GetMethods(BindingFlags.Public | BindingFlags.Static))
         {
+            if (!regression.Name.Contains(partOfName, StringComparison.Ordinal)) continue;
             try
             {
                 regression.Invoke(null, null);

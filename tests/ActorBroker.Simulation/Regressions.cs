@@ -1,8 +1,10 @@
 using System.Text;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Simulation.Brokers;
 using ActorBroker.Simulation.Clients;
 using ActorBroker.Simulation.Faults;
+using ActorBroker.Simulation.World;
 using Xunit;
 
 namespace ActorBroker.Simulation;
@@ -106,6 +108,60 @@ internal static class Regressions
         Assert.False(late.IsMember);
         run.World.Network.HealAll();
         Assert.True(run.World.RunUntil(() => !late.IsRunning, Limit));
+    }
+
+    /// <summary>The leader removed tombstones and abort markers that the follower had not copied, so deleted keys returned with the
+    /// follower.</summary>
+    public static void A_replica_that_is_down_while_the_others_compact_reads_the_same_afterwards()
+    {
+        using var run = new ClusterRun(
+            1, plan: [new(20, FaultKind.Crash, ["b3"], [], 30)], features: Features.None with { Compaction = true, Transactions = true });
+        Assert.Null(run.TryExecute());
+    }
+
+    /// <summary>After a pause, the metadata actor gave a replica up between the replica's answer and its arrival, and nothing showed the
+    /// replica again. The order of the steps after the pause is random, so the test pauses at each of several steps.</summary>
+    public static void A_partition_works_after_a_pause_while_it_was_opened()
+    {
+        using var world = new SimulatedWorld(1);
+        using var broker = new SimulatedBroker(world, 1, brokers: 1, Features.None, new LeaderLog());
+        broker.Start();
+        Assert.True(world.RunUntil(() => broker.IsServing, Limit));
+        for (var steps = 0; steps < 40; steps++)
+        {
+            var topic = FormattableString.Invariant($"paused{steps}");
+            var client = world.StartProcess(topic, node => _ = CreateAsync(new ClusterClient(node, [broker.Host]), topic));
+            Assert.True(world.RunUntil(() => broker.Disk.DirectoryExists(Path.Combine(SimulatedBroker.DataFolder, $"{topic}-0")), Limit));
+            var pauseAt = world.Steps + (steps % 4);
+            world.RunUntil(() => world.Steps >= pauseAt, Limit);
+            world.Pause(broker.Node!);
+            world.RunFor(TimeSpan.FromSeconds(6));
+            world.Resume(broker.Node!);
+            world.RunFor(TimeSpan.FromSeconds(3));
+            Assert.True(broker.Serves(topic, 0), topic);
+            world.Crash(client);
+        }
+
+        static async Task CreateAsync(ClusterClient client, string topic)
+        {
+            using var link = await client.ConnectAnyAsync();
+            await link.AskAsync(new CreateTopicsRequest([new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1 }], 5000), 5, Limit);
+        }
+    }
+
+    /// <summary>With <c>seed % 3</c> no run had groups, transactions and share groups together.</summary>
+    public static void The_first_hundred_seeds_have_each_pair_of_features_in_all_combinations()
+    {
+        bool[][] seeds = [.. Enumerable.Range(0, 100).Select(Features.Of).Select(f => new[]
+        {
+            f.Flushes, f.Members > 0, f.Administrator, f.Disks > 1, f.Racks, f.Transactions, f.Shares, f.Delays, f.Compaction,
+            f.TopicConfigs,
+        })];
+        for (var one = 0; one < seeds[0].Length; one++)
+        {
+            Assert.Equal(2, seeds[..12].DistinctBy(seed => seed[one]).Count()); // The first level of tests runs these seeds.
+            for (var other = 0; other < one; other++) Assert.Equal(4, seeds.DistinctBy(seed => (seed[one], seed[other])).Count());
+        }
     }
 
     private static int MembersAt(SimulatedBroker broker) => Akka.Cluster.Cluster.Get(broker.Node!.System).State.Members.Count;

@@ -7,8 +7,9 @@ namespace ActorBroker.Simulation.Clients;
 /// <param name="MayDelete">The offset below which all groups have read a partition.</param>
 /// <param name="MadePartition">Called with each new partition of the topic.</param>
 /// <param name="MustFlush">All brokers may lose power together, so records must be flushed before they are acknowledged.</param>
+/// <param name="OtherTopics">The administrator also moves the replicas of these topics.</param>
 internal sealed record AdministratorView(
-    Func<TopicPartition, Offset> MayDelete, Action<TopicPartition> MadePartition, bool MustFlush);
+    Func<TopicPartition, Offset> MayDelete, Action<TopicPartition> MadePartition, bool MustFlush, IReadOnlyList<string> OtherTopics);
 
 /// <summary>Creates and deletes topics, adds and reassigns partitions, changes configs, elects leaders and deletes records during
 /// the faults, with requests to any broker. At the end it reassigns every partition a last time.</summary>
@@ -85,7 +86,7 @@ internal sealed partial class Administrator(ClusterClient cluster, Recorder reco
         if (Random.Next(3) == 0) await MoveAsync(link, partition, null);
     }
 
-    private TopicPartition Any() => Any(Random.Next(4) == 0 ? "__consumer_offsets" : topic);
+    private TopicPartition Any() => Any(Random.Next(2) == 0 ? view.OtherTopics[Random.Next(view.OtherTopics.Count)] : topic);
 
     private TopicPartition Any(string of) => new(of, Random.Next(Math.Max(1, cluster.PartitionsOf(of))));
 

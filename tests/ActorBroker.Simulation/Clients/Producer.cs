@@ -35,6 +35,9 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
 
     public bool IsDone { get; private set; }
 
+    /// <summary>If it is set, the table chooses and checks the records instead of the recorder, because compaction removes some.</summary>
+    public KeyValueTable? Table { get; init; }
+
     private string Key => string.Create(CultureInfo.InvariantCulture, $"{name}.{_lives}");
 
     public async Task RunAsync()
@@ -82,7 +85,7 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
     {
         _batchesLeft--;
         var count = 1 + cluster.Node.Random.Next(3);
-        var attempts = new int[count];
+        var attempts = new int[Table is null ? count : 0];
         using var builder = new RecordBatchBuilder(new RecordBatchOptions
         {
             ProducerId = _id,
@@ -91,15 +94,22 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
         });
         for (var i = 0; i < count; i++)
         {
-            var value = string.Create(CultureInfo.InvariantCulture, $"{name}-{partition.Partition}-{_records++}");
-            var key = hasOrder ? Key : value;
-            attempts[i] = recorder.Sending(key, value);
+            var (key, value) = Table?.Next(name, _records, cluster.Node.Random) ?? Unique();
+            _records++;
+            if (Table is null) attempts[i] = recorder.Sending(key, value!);
             builder.Append(
-                cluster.Node.Time.GetUtcNow().ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(value));
+                cluster.Node.Time.GetUtcNow().ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(key),
+                value is null ? default : (OptionalBytes)Encoding.UTF8.GetBytes(value));
         }
         var batch = new Batch(_nextSequence, builder.Build(), attempts);
         _nextSequence += count;
         return batch;
+    }
+
+    private (string Key, string? Value) Unique()
+    {
+        var value = string.Create(CultureInfo.InvariantCulture, $"{name}-{partition.Partition}-{_records}");
+        return (hasOrder ? Key : value, value);
     }
 
     /// <summary>Sends batches that are not in flight, and waits for the oldest response; after an error for all

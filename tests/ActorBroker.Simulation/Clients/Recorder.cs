@@ -124,6 +124,9 @@ internal sealed class Recorder(SimulatedWorld world)
     /// <summary>The offset after the last acknowledged record.</summary>
     public Offset AcknowledgedEnd(TopicPartition partition) => _acknowledgedEnds.GetValueOrDefault(partition);
 
+    public IEnumerable<string> AcknowledgedValues(string topic) =>
+        _produced.Where(attempt => attempt.Acknowledged?.Partition.Topic == topic).Select(attempt => attempt.Value);
+
     public void Deleting(TopicPartition partition, Offset before) =>
         _deleted[partition] = Protocol.Offset.Max(DeletedBefore(partition), before);
 

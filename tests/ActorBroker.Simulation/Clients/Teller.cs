@@ -112,7 +112,8 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
             IsTransactional = true,
         });
         var value = string.Create(CultureInfo.InvariantCulture, $"{name} {number} {amount}");
-        builder.Append(cluster.Node.Time.GetUtcNow().ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(name), Encoding.UTF8.GetBytes(value));
+        var text = Encoding.UTF8.GetBytes(value); // The value is also the key, so compaction keeps all committed transfers.
+        builder.Append(cluster.Node.Time.GetUtcNow().ToUnixTimeMilliseconds(), text, text);
         var (partition, batch) = (new TopicPartition(Topic, account), builder.Build());
         for (var attempt = 0; attempt < 5; attempt++)
         {
