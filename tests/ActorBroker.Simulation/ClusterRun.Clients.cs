@@ -165,7 +165,10 @@ internal sealed partial class ClusterRun
     private async Task CreateTopicAsync(ClusterClient client, string name, int partitions, params (string Key, string Value)[] configs)
     {
         configs =
-            [("retention.ms", "-1"), ("message.timestamp.after.max.ms", "9223372036854775807"), .. configs, .. _features.ConfigsOf(name, Seed)];
+        [
+            ("retention.ms", "-1"), ("message.timestamp.after.max.ms", "9223372036854775807"),
+            .. configs, .. _features.ConfigsOf(name, Seed),
+        ];
         var topic = new CreateTopicsRequest.Topic
         {
             Name = name,

@@ -10,7 +10,8 @@ namespace ActorBroker.Simulation;
 internal sealed partial class ClusterRun
 {
     private static readonly string[] BoundTopics = ["bound-a", "bound-b"];
-    private static readonly string[] CheckedInOtherWays = [Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, .. BoundTopics];
+    private static readonly string[] CheckedInOtherWays =
+        [Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, .. BoundTopics];
 
     /// <summary>Describes a replica of a compacted topic from which a consumer reads another table than from the first replica, or than
     /// the producers wrote. Returns null if there is none.</summary>
@@ -37,7 +38,8 @@ internal sealed partial class ClusterRun
         }
 
         static IEnumerable<string> Rows(SortedDictionary<string, string> table, IEnumerable<long> open) =>
-            table.Select(row => $"{row.Key}={row.Value}").Concat(open.Select(id => FormattableString.Invariant($"open transaction of {id}")));
+            table.Select(row => $"{row.Key}={row.Value}")
+                .Concat(open.Select(id => FormattableString.Invariant($"open transaction of {id}")));
     }
 
     /// <summary>Describes a replica of a bound topic that does not have each acknowledged record of the exchange exactly once. Returns
@@ -54,7 +56,8 @@ internal sealed partial class ClusterRun
 
     private static string? Difference(List<string> expected, List<string> found)
     {
-        var surplus = found.Except(expected).Concat(found.CountBy(row => row).Where(row => row.Value > 1).Select(row => $"{row.Key} again"));
+        var surplus = found.Except(expected)
+            .Concat(found.CountBy(row => row).Where(row => row.Value > 1).Select(row => $"{row.Key} again"));
         var text = string.Join(", ", expected.Except(found).Select(row => $"no {row}").Take(3).Concat(surplus.Take(3)));
         return text.Length == 0 ? null : new([.. text.Select(character => char.IsControl(character) ? '.' : character)]);
     }
@@ -87,7 +90,8 @@ internal sealed partial class ClusterRun
     }
 
     private IEnumerable<ReplicaLog> Logs(TopicImage topic) =>
-        ReplicasOf(topic).Select(replica => DataDirectory.Read(replica.Broker.Disk, replica.Directory, replica.Broker.Id, replica.Partition));
+        ReplicasOf(topic)
+            .Select(replica => DataDirectory.Read(replica.Broker.Disk, replica.Directory, replica.Broker.Id, replica.Partition));
 
     private IEnumerable<Replica> ReplicasOf(TopicImage topic) =>
         from partition in topic.Partitions

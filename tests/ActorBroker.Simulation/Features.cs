@@ -97,9 +97,12 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         return all.Count == 0 ? "" : $" ({string.Join(", ", all)})";
     }
 
-    /// <summary>A number below <paramref name="limit"/> that depends only on seed and name, so a new feature changes no other one.</summary>
-    private static int Draw(int seed, string name, int limit) => (int)(
-        BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{seed} {name}")))) % limit);
+    /// <summary>A number below <paramref name="limit"/> that depends only on seed and name. A new feature changes no others.</summary>
+    private static int Draw(int seed, string name, int limit)
+    {
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{seed} {name}")));
+        return (int)(BinaryPrimitives.ReadUInt32BigEndian(hash) % limit);
+    }
 }
 
 /// <summary>The protocol of a group's members.</summary>

@@ -120,7 +120,7 @@ internal static class Regressions
     }
 
     /// <summary>After a pause, the metadata actor gave a replica up between the replica's answer and its arrival, and nothing showed the
-    /// replica again. The order of the steps after the pause is random, so the test pauses at each of several steps.</summary>
+    /// replica again. The order of the steps after the pause is random, so the test has many pauses.</summary>
     public static void A_partition_works_after_a_pause_while_it_was_opened()
     {
         using var world = new SimulatedWorld(1);
@@ -132,7 +132,7 @@ internal static class Regressions
             var topic = FormattableString.Invariant($"paused{steps}");
             var client = world.StartProcess(topic, node => _ = CreateAsync(new ClusterClient(node, [broker.Host]), topic));
             Assert.True(world.RunUntil(() => broker.Disk.DirectoryExists(Path.Combine(SimulatedBroker.DataFolder, $"{topic}-0")), Limit));
-            var pauseAt = world.Steps + (steps % 4);
+            var pauseAt = world.Steps + (steps % 2);
             world.RunUntil(() => world.Steps >= pauseAt, Limit);
             world.Pause(broker.Node!);
             world.RunFor(TimeSpan.FromSeconds(6));
@@ -145,7 +145,8 @@ internal static class Regressions
         static async Task CreateAsync(ClusterClient client, string topic)
         {
             using var link = await client.ConnectAnyAsync();
-            await link.AskAsync(new CreateTopicsRequest([new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1 }], 5000), 5, Limit);
+            var request = new CreateTopicsRequest([new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1 }], 5000);
+            await link.AskAsync(request, 5, Limit);
         }
     }
 

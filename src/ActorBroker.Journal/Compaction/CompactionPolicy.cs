@@ -27,7 +27,8 @@ internal sealed record PendingRemovals(Offset First, long LastHorizonMs)
     /// <summary>A log that has just been opened may have such batches anywhere.</summary>
     public static PendingRemovals Unknown(long openedMs, long deleteRetentionMs) => new(Offset.Zero, Horizon(openedMs, deleteRetentionMs));
 
-    public static long Horizon(long nowMs, long deleteRetentionMs) => Math.Min(nowMs, long.MaxValue - deleteRetentionMs) + deleteRetentionMs;
+    public static long Horizon(long nowMs, long deleteRetentionMs) =>
+        Math.Min(nowMs, long.MaxValue - deleteRetentionMs) + deleteRetentionMs;
 
     public bool AreDue(Offset removableBelow, long nowMs) => First < removableBelow && nowMs >= LastHorizonMs;
 }

@@ -151,7 +151,7 @@ internal sealed class DirectoryCheckpoints
         return offsets;
     }
 
-    /// <summary>Few directories have compacted logs, and their offsets rarely change. So this file is written only after a change.</summary>
+    /// <summary>Few directories have compacted logs, and their offsets rarely change. So only a change is written.</summary>
     private sealed class CompactionCheckpoint(OffsetCheckpoint file, string instead, ILogger logger)
     {
         private readonly Dictionary<TopicPartition, Offset> _offsets = Read(file, instead, logger);

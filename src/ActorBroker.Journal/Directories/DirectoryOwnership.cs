@@ -18,7 +18,10 @@ public static class DirectoryOwnership
     public static void Check(ILogFileSystem files, string path, DirectoryOwner owner)
     {
         var found = IdentityOf(files, path);
-        if (found is null) CheckIsNew(files, path);
+        if (found is null)
+        {
+            if (!owner.IsNested) CheckIsNew(files, path);
+        }
         else if (found.Broker != owner.Broker)
             throw new LogStorageException(LogStorageFailure.Directory, path,
                 $"{path} belongs to broker {found.Broker}, this is broker {owner.Broker}. "
@@ -50,12 +53,14 @@ public static class DirectoryOwnership
                 && files.List(Path.Combine(path, entry.Name)).Any(IsOfLog))
                 throw new LogStorageException(LogStorageFailure.Directory, path,
                     $"{path} has the partition {entry.Name}, but no {MetaProperties.FileName} that names its owner. If the directory "
-                    + "belongs to this broker, copy that file from another of its directories. Otherwise correct log.dirs.");
+                    + "belongs to this broker, write that file with the lines version=1, cluster.id=ID and node.id=ID, in this order. "
+                    + "Otherwise correct log.dirs.");
     }
 
     /// <summary>Returns whether a folder only has the name of a partition, such as <c>backup-2026</c>: it has files, but none of a
     /// log.</summary>
-    internal static bool IsForeignFolder(ILogFileSystem files, string folder) => files.List(folder) is { Count: > 0 } all && !all.Any(IsOfLog);
+    internal static bool IsForeignFolder(ILogFileSystem files, string folder) =>
+        files.List(folder) is { Count: > 0 } all && !all.Any(IsOfLog);
 
     /// <summary>Returns whether a log writes files with such a name into its folder.</summary>
     internal static bool IsOfLog(LogFileInfo file) =>

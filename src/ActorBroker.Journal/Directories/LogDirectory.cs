@@ -220,7 +220,8 @@ public sealed class LogDirectory : IDisposable
         try
         {
             return [.. _files.List(Path).Where(entry => entry.IsDirectory && PartitionFolderName.IsDeleted(entry.Name))
-                .Select(entry => System.IO.Path.Combine(Path, entry.Name)).Where(folder => !DirectoryOwnership.IsForeignFolder(_files, folder))];
+                .Select(entry => System.IO.Path.Combine(Path, entry.Name))
+                .Where(folder => !DirectoryOwnership.IsForeignFolder(_files, folder))];
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
@@ -303,7 +304,12 @@ public sealed class LogDirectory : IDisposable
 /// <summary>The broker that opens a data directory.</summary>
 /// <param name="ClusterId"><c>null</c>: unknown yet; a new directory gets it by <see cref="LogDirectory.Join"/>.</param>
 /// <param name="NewDirectoryId">The id for a directory that has none yet.</param>
-public sealed record DirectoryOwner(string? ClusterId, BrokerId Broker, TopicId NewDirectoryId);
+public sealed record DirectoryOwner(string? ClusterId, BrokerId Broker, TopicId NewDirectoryId)
+{
+    /// <summary>The directory lies in a data directory whose owner is checked, so its logs are this owner's even without a
+    /// <c>meta.properties</c>.</summary>
+    public bool IsNested { get; init; }
+}
 
 /// <summary>A partition's folder in a data directory.</summary>
 /// <param name="TopicId"><see cref="TopicId.None"/>: the folder has no id.</param>

@@ -19,7 +19,8 @@ public interface ILogFileSystem
     /// <summary>Creates the folder and those above it if they are missing.</summary>
     void CreateDirectory(string path);
 
-    /// <summary>The files and folders directly in a folder, in no order. A file that is renamed or removed meanwhile may be missing.</summary>
+    /// <summary>The files and folders directly in a folder, in no order. A file that is renamed or removed meanwhile
+    /// may be missing.</summary>
     IReadOnlyList<LogFileInfo> List(string directory);
 
     /// <summary>Renames a file, and atomically replaces a file that has the new name. Open files stay open.</summary>

@@ -46,7 +46,8 @@ public sealed class PhysicalFileSystem : ILogFileSystem
         try
         {
             var lengthBytes = entry is FileInfo file ? file.Length : 0;
-            return new(entry.Name, entry is DirectoryInfo, lengthBytes, new DateTimeOffset(entry.LastWriteTimeUtc).ToUnixTimeMilliseconds());
+            var lastWriteMs = new DateTimeOffset(entry.LastWriteTimeUtc).ToUnixTimeMilliseconds();
+            return new(entry.Name, entry is DirectoryInfo, lengthBytes, lastWriteMs);
         }
         catch (FileNotFoundException) // FileInfo.Exists would also hide a file that the disk fails to read.
         {

@@ -72,10 +72,7 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
     {
         var self = Self;
         _directories.WhenFailed(failed => self.Tell(failed, ActorRefs.NoSender));
-        var maintenance = _options.FlushSchedulerInterval is { } interval && interval < _options.RetentionCheckInterval
-            ? interval
-            : _options.RetentionCheckInterval;
-        Timers.StartPeriodicTimer(Tick.Maintain, Tick.Maintain, maintenance);
+        Timers.StartPeriodicTimer(Tick.Maintain, Tick.Maintain, _options.MaintenanceInterval);
         var checkpoint = _options.RecoveryPointInterval < _options.StartOffsetInterval
             ? _options.RecoveryPointInterval
             : _options.StartOffsetInterval;

@@ -125,7 +125,7 @@ internal static partial class Log
     public static partial void FetchRefused(ILogger log, TopicPartition partition, ErrorCode error, BrokerId leader, Epoch epoch);
 
     [LoggerMessage(2040, LogLevel.Warning,
-        "{Partition}: the log ends at {LogEnd}, but broker {Leader} may have removed tombstones and transaction markers up to {RemovedBelow}. "
-        + "The follower deletes its log and copies it again, so that deleted keys do not return")]
+        "{Partition}: the log ends at {LogEnd}, but broker {Leader} may have removed tombstones and transaction markers up to "
+        + "{RemovedBelow}. The follower deletes its log and copies it again, so that deleted keys do not return")]
     public static partial void MissesRemovals(ILogger log, TopicPartition partition, Offset logEnd, BrokerId leader, Offset removedBelow);
 }

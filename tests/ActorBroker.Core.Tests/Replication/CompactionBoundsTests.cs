@@ -31,7 +31,8 @@ public sealed class CompactionBoundsTests
             leader.FollowerCleaned(follower, new(cleaned));
         }
 
-        void SetReplicas(params BrokerId[] all) => leader.Update(Image(all) with { PartitionEpoch = leader.PartitionEpoch + 1 }, TimeSpan.Zero);
+        void SetReplicas(params BrokerId[] all) =>
+            leader.Update(Image(all) with { PartitionEpoch = leader.PartitionEpoch + 1 }, TimeSpan.Zero);
     }
 
     [Theory]

@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Simulation.Brokers;
 
-/// <summary>The records of a replica's files that a read_committed consumer gets. Keys and values have one character for each byte.</summary>
+/// <summary>The records of a replica's files that a read_committed consumer gets. Strings have one character for each byte.</summary>
 internal sealed class CommittedLog
 {
     private readonly List<Entry> _committed = [];

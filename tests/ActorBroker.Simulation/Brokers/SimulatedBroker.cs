@@ -89,7 +89,8 @@ internal sealed class SimulatedBroker : IDisposable
     public static string HostOf(int id) => string.Create(CultureInfo.InvariantCulture, $"b{id}");
 
     /// <summary>Returns whether the broker's connections find its replica of a partition.</summary>
-    public bool Serves(string topic, int partition) => IsRunning && Broker is { } broker && broker.Replicas.TryFind(topic, partition, out _);
+    public bool Serves(string topic, int partition) =>
+        IsRunning && Broker is { } broker && broker.Replicas.TryFind(topic, partition, out _);
 
     /// <summary>Starts the process.</summary>
     public void Start()

@@ -8,6 +8,9 @@ internal sealed partial class SimulatedWorld
 {
     private bool _running;
 
+    /// <summary>Events that were due before this time run before any ready work.</summary>
+    private long _eventsFirstBefore;
+
     /// <summary>Runs the world for <paramref name="time"/>.</summary>
     public void RunFor(TimeSpan time)
     {
@@ -55,7 +58,7 @@ internal sealed partial class SimulatedWorld
             due = true;
         }
         var choices = _ready.Count + (due ? 1 : 0);
-        var choice = choices == 1 ? 0 : _choices.Next(choices);
+        var choice = choices == 1 || (due && next!.Due < _eventsFirstBefore) ? choices - 1 : _choices.Next(choices);
         Steps++;
         if (choice == _ready.Count) RunEvent(_events.Take());
         else RunWork(_ready.Take(choice), choice);

@@ -110,6 +110,8 @@ internal sealed partial class SimulatedWorld : IDisposable
     {
         if (node.State != NodeState.Paused) return;
         Say(node, "is resumed");
+        // The thread of the timers may run first. Then even a late timer's message is ahead of the work that the pause has interrupted.
+        if (_choices.Next(2) == 0) _eventsFirstBefore = _now;
         var (work, events) = node.Resume();
         foreach (var run in work) _ready.Add(node, run);
         foreach (var held in events) _events.Add(held);

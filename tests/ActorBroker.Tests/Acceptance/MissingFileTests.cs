@@ -77,7 +77,7 @@ public sealed class MissingFileTests : AcceptanceTest
     {
         await FillAsync();
         var cluster = (await Client.AskAsync(new DescribeClusterRequest())).ClusterId;
-        File.Delete(Path.Combine(Folder, "meta.properties"));
+        foreach (var file in Directory.GetFiles(Folder, "meta.properties", SearchOption.AllDirectories)) File.Delete(file);
         for (var round = 0; round < 2; round++)
         {
             await RestartAsync();

@@ -23,7 +23,7 @@ internal sealed class VoterStore : IDisposable
     private const int SegmentBytes = 64 << 20;
 
     private static readonly TopicPartition Entries = new("entries", 0);
-    private static readonly DirectoryOwner Owner = new("actorbroker.quorum", new BrokerId(0), new TopicId(1));
+    private static readonly DirectoryOwner Owner = new("actorbroker.quorum", new BrokerId(0), new TopicId(1)) { IsNested = true };
 
     private readonly ILogFileSystem _files;
     private readonly string _folder;

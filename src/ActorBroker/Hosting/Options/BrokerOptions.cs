@@ -19,7 +19,6 @@ public sealed record BrokerOptions(
     TopicOptions Topics,
     SocketOptions Sockets,
     GroupOptions Groups,
-    ProducerOptions Producers,
     TransactionOptions Transactions,
     ClusterOptions Cluster,
     BrokerSettings Settings,
@@ -47,7 +46,6 @@ public sealed record BrokerOptions(
         Topics: TopicOptions.From(settings),
         Sockets: SocketOptions.From(settings),
         Groups: GroupOptions.From(settings, problem),
-        Producers: ProducerOptions.From(settings),
         Transactions: TransactionOptions.From(settings),
         Cluster: ClusterOptions.From(settings, config, problem),
         settings,
@@ -63,7 +61,8 @@ public sealed record BrokerOptions(
 
 /// <summary>The data directories and the background work on all logs. <see cref="TopicSettings"/> has the configs that a topic can
 /// override.</summary>
-/// <param name="FlushSchedulerInterval">Null: there is no scheduled flush.</param>
+/// <param name="MaintenanceInterval">One pass over all logs applies retention, flushes, and expires producers. It has the shortest of
+/// the three intervals.</param>
 /// <param name="DeleteDelay">How long the folders of deleted partitions stay on disk at least.</param>
 public sealed record LogOptions(
     ImmutableArray<string> Directories,
@@ -71,7 +70,7 @@ public sealed record LogOptions(
     TimeSpan RecoveryPointInterval,
     TimeSpan StartOffsetInterval,
     TimeSpan HighWatermarkInterval,
-    TimeSpan? FlushSchedulerInterval,
+    TimeSpan MaintenanceInterval,
     TimeSpan DeleteDelay,
     int RecoveryThreadsPerDirectory)
 {
@@ -79,6 +78,9 @@ public sealed record LogOptions(
     public CleanerOptions? Cleaner { get; init; }
 
     private const int MinDiskThreads = 4;
+
+    private static readonly string[] MaintenanceKeys =
+        ["log.retention.check.interval.ms", "log.flush.scheduler.interval.ms", "producer.id.expiration.check.interval.ms"];
 
     /// <summary>Threads for one data directory.</summary>
     internal int ThreadsPerDirectory => Math.Max(MinDiskThreads / Directories.Length, RecoveryThreadsPerDirectory);
@@ -99,9 +101,7 @@ public sealed record LogOptions(
             RecoveryPointInterval: settings.Time("log.flush.offset.checkpoint.interval.ms"),
             StartOffsetInterval: settings.Time("log.flush.start.offset.checkpoint.interval.ms"),
             HighWatermarkInterval: settings.Time("replica.high.watermark.checkpoint.interval.ms"),
-            FlushSchedulerInterval: settings.Long("log.flush.scheduler.interval.ms") is var ms && ms < int.MaxValue
-                ? TimeSpan.FromMilliseconds(ms)
-                : null,
+            MaintenanceInterval: TimeSpan.FromMilliseconds(Math.Min(MaintenanceKeys.Min(settings.Long), int.MaxValue)),
             DeleteDelay: TimeSpan.FromMilliseconds(Math.Clamp(settings.Long("log.segment.delete.delay.ms"), 1000, int.MaxValue)),
             RecoveryThreadsPerDirectory: settings.Int("num.recovery.threads.per.data.dir"))
         {
@@ -220,13 +220,6 @@ public enum GroupMigration
     /// <summary>From the consumer to the classic protocol.</summary>
     Downgrade = 2,
     Bidirectional = Upgrade | Downgrade,
-}
-
-public sealed record ProducerOptions(TimeSpan IdExpiration, TimeSpan IdExpirationCheckInterval)
-{
-    internal static ProducerOptions From(BrokerSettings settings) => new(
-        IdExpiration: settings.Time("producer.id.expiration.ms"),
-        IdExpirationCheckInterval: settings.Time("producer.id.expiration.check.interval.ms"));
 }
 
 /// <summary>Transactions, and the topic <c>__transaction_state</c>.</summary>
