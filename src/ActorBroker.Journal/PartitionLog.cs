@@ -47,6 +47,8 @@ public sealed partial class PartitionLog : IDisposable
         (_cleanedUpTo, _removedBelow, _openedMs) = (recovered.CleanedUpTo.Value, recovered.RemovedBelow.Value, recovered.OpenedMs);
         _staged = new StagedBatches(recovered.LogEnd);
         _lastFlushMs = recovered.OpenedMs;
+        // Compaction waits for the flush of closed segments, and on a quiet log no later segment would cause that flush.
+        _hasRolledSinceFlush = recovered.RecoveryPoint < Active.BaseOffset && SegmentCount > 1;
         PublishTransactions();
         foreach (var dropped in recovered.Dropped) _deleted.Enqueue(new(dropped, recovered.OpenedMs + config.FileDeleteDelayMs));
     }

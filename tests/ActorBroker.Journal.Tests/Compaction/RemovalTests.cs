@@ -103,6 +103,19 @@ public sealed class RemovalTests
     }
 
     [Fact]
+    public void A_segment_that_was_closed_just_before_a_crash_is_flushed_without_a_further_record()
+    {
+        var config = Small with { MaxCompactionLagMs = 999 };
+        using (var log = _disk.Open(config))
+        {
+            log.Append(Batch(("a", "1")));
+            log.ApplyRetention(Later);
+        }
+        using var reopened = _disk.Open(config);
+        Assert.True(reopened.IsFlushDue(Later));
+    }
+
+    [Fact]
     public void A_power_cut_does_not_undo_a_finished_compaction()
     {
         var log = Filled(Small, Batch(("a", "1")), Batch(("a", null)), Batch(("x", "1")));
