@@ -69,7 +69,7 @@ public sealed class PendingFlush
         {
             foreach (var file in _written) Do(file, static opened => opened.StartFlush());
         }
-        catch (Exception e) when (LogStorageException.IsStorageError(e))
+        catch (Exception) // An exception of any type must not keep the other logs of the group from being flushed.
         {
             // Starting is only a hint. The flush itself reports the error.
         }

@@ -20,7 +20,7 @@ public sealed class GroupConfigTests
 
         var configs = Assert.Single(await admin.DescribeConfigsAsync([group])).Entries;
         Assert.Equal(("50000", false), (configs["consumer.session.timeout.ms"].Value, configs["consumer.session.timeout.ms"].IsDefault));
-        Assert.Equal("1000", configs["consumer.heartbeat.interval.ms"].Value);
+        Assert.Equal("5000", configs["consumer.heartbeat.interval.ms"].Value);
         Assert.Equal("broker", configs["group.assignment"].Value);
     }
 }

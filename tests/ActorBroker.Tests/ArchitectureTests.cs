@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Xml.Linq;
 using Microsoft.Extensions.Logging;
+using Mono.Cecil;
 
 namespace ActorBroker.Tests;
 
@@ -48,6 +49,35 @@ public class ArchitectureTests
             References(assembly),
             name => Assert.True(name.StartsWith("System", StringComparison.Ordinal) || name == "ActorBroker.Protocol", name));
 
+    /// <summary>Only the appender fills in a request's header, and a replica can append nothing without it. The
+    /// <c>VoterStore</c> has the controller's journal, which is no topic and has neither a leader nor a topic's rules.</summary>
+    [Fact]
+    public void There_is_one_way_into_a_log()
+    {
+        Assert.Equal(["LogAppender"], CallersOf("ActorBroker.Replicas.AppendRequest", "set_Header"));
+        Assert.Equal(["LogAppender"], CallersOf("ActorBroker.Protocol.Records.RecordBatchValidator", "CheckProduce", "CheckTopic"));
+        Assert.Equal(["LeaderAppends", "VoterStore"], CallersOf("ActorBroker.Journal.PartitionLog", "Stage"));
+    }
+
+    /// <summary>Fetch sends the files unread, and its receivers check the CRCs. The <c>VoterStore</c> checks the controller's
+    /// journal itself, and must not skip damage.</summary>
+    [Fact]
+    public void There_is_one_way_out_of_a_log()
+    {
+        Assert.Equal(["LogReader", "PartitionFetch"], CallersOf("ActorBroker.Replicas.ReadRequest", ".ctor"));
+        Assert.Equal(
+            ["LogReader", "ResponseStream", "VoterStore"], CallersOf("ActorBroker.Journal.Segments.LogRange", "Read", "ToArray", "get_File"));
+    }
+
+    /// <summary>Readers and coordinators need a leadership, and only the runner makes one.</summary>
+    [Fact]
+    public void There_is_one_runner_for_the_partitions_that_a_broker_leads() =>
+        Assert.Equal(["PartitionRunner"], CallersOf("ActorBroker.Leading.Leadership", ".ctor").Except(["Leadership"]));
+
+    [Fact]
+    public void The_broker_does_not_use_its_own_client_to_append_or_read() =>
+        Assert.Empty(CallersOf("ActorBroker.Client.Connections.KafkaClient", ".ctor"));
+
     [Fact]
     public void Logs_need_no_actors() => Assert.DoesNotContain(References("ActorBroker.Journal"), IsAkka);
 
@@ -79,6 +109,18 @@ public class ArchitectureTests
         Assert.True(ids.Count > 100);
         Assert.All(ids, id => Assert.True(id > 1000, $"{id} has no thousand: see the other files named Log.cs"));
         Assert.Empty(ids.GroupBy(id => id).Where(same => same.Count() > 1).Select(same => same.Key));
+    }
+
+    /// <summary>The broker's top-level types that call one of these methods, in alphabetical order.</summary>
+    private static List<string> CallersOf(string type, params string[] methods)
+    {
+        using var broker = ModuleDefinition.ReadModule(typeof(EmbeddedBroker).Assembly.Location);
+        return
+        [
+            .. broker.GetTypes().Where(each => each.Methods.Where(method => method.HasBody).SelectMany(method => method.Body.Instructions).Any(
+                    code => code.Operand is MethodReference called && called.DeclaringType.FullName == type && methods.Contains(called.Name)))
+                .Select(each => each.FullName.Split('/')[0].Split('.')[^1]).Distinct().Order(StringComparer.Ordinal),
+        ];
     }
 
     private static bool IsAkka(string assembly) => assembly == "Akka" || assembly.StartsWith("Akka.", StringComparison.Ordinal);

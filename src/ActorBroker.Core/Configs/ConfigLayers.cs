@@ -47,6 +47,7 @@ public static class ConfigLayers
         var values = ImmutableArray.CreateBuilder<ConfigValue>();
         if (overrides.TryGetValue(key.Name, out var own)) values.Add(new(key.Name, own, ConfigSource.TopicConfig));
         foreach (var synonym in key.Synonyms) values.AddRange(OfBroker(synonym.BrokerKey, image, broker, settings));
+        if (key.Default is { } value) values.Add(new(key.Name, value, ConfigSource.DefaultConfig));
         return values.DrainToImmutable();
     }
 

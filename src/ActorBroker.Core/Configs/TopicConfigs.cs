@@ -18,6 +18,9 @@ public readonly record struct Synonym(string BrokerKey, long Factor)
 public sealed record TopicConfigKey(ConfigKey Key, ImmutableArray<Synonym> Synonyms, string Doc)
 {
     public string Name => Key.Name;
+
+    /// <summary>The value of a key without a synonym, if the topic has none of its own; null: it has no value then.</summary>
+    public string? Default { get; init; }
 }
 
 /// <summary>The configs of topics, with Kafka's names.</summary>
@@ -32,6 +35,11 @@ public static class TopicConfigs
     public const string AcceptsDeadLetters = "errors.deadletterqueue.group.enable";
 
     public const string RetentionConsumed = "retention.consumed";
+
+    /// <summary>Kafka 3 has this one limit in the place of <c>message.timestamp.before.max.ms</c> and <c>after.max.ms</c> (KIP-937).</summary>
+    public const string TimestampDifference = "message.timestamp.difference.max.ms";
+
+    private const string NoRemoteStorage = "Has no effect, as in Kafka without tiered storage.";
 
     public static readonly ImmutableArray<TopicConfigKey> All =
     [
@@ -83,16 +91,23 @@ public static class TopicConfigs
         Key(
             "leader.replication.throttled.replicas", List, Replicas,
             "Replicas from which others fetch at most with leader.replication.throttled.rate, as PARTITION:BROKER; *: all."),
+        Fixed("local.retention.bytes", Long, AtLeast(-2), "-2", NoRemoteStorage),
+        Fixed("local.retention.ms", Long, AtLeast(-2), "-2", NoRemoteStorage),
         Key(
             "max.compaction.lag.ms", Long, AtLeast(1), "A record is compacted at the latest after this time.",
             "log.cleaner.max.compaction.lag.ms"),
         Key("max.message.bytes", Int, AtLeast(0), "Largest size of a record batch, after compression.", "message.max.bytes"),
+        Fixed("message.downconversion.enable", ConfigType.Boolean, Any, "true", "Has no effect: as in Kafka 4, batches are never converted."),
+        Fixed("message.format.version", ConfigType.String, Any, "3.0-IV1", "Has no effect: as in Kafka 3, all batches have format 2."),
         Key(
             "message.timestamp.after.max.ms", Long, AtLeast(0), "How far a record's time may lie after the broker's clock.",
             "log.message.timestamp.after.max.ms"),
         Key(
             "message.timestamp.before.max.ms", Long, AtLeast(0), "How far a record's time may lie before the broker's clock.",
             "log.message.timestamp.before.max.ms"),
+        Fixed(
+            TimestampDifference, Long, AtLeast(0), "9223372036854775807",
+            "The value of message.timestamp.before.max.ms and message.timestamp.after.max.ms, if the topic does not set these."),
         Key(
             "message.timestamp.type", ConfigType.String, OneOf("CreateTime", "LogAppendTime"),
             "The source of timestamps: the producer, or the broker on append.", "log.message.timestamp.type"),
@@ -108,6 +123,11 @@ public static class TopicConfigs
         Key(
             "preallocate", ConfigType.Boolean, Any, "Reserve the disk space of a new segment (not implemented yet).",
             "log.preallocate"),
+        Fixed("remote.copy.lag.bytes", Long, AtLeast(-1), "-1", NoRemoteStorage),
+        Fixed("remote.copy.lag.ms", Long, AtLeast(-1), "0", NoRemoteStorage),
+        Fixed("remote.log.copy.disable", ConfigType.Boolean, Any, "false", NoRemoteStorage),
+        Fixed("remote.log.delete.on.disable", ConfigType.Boolean, Any, "false", NoRemoteStorage),
+        Fixed("remote.storage.enable", ConfigType.Boolean, OneOf("false"), "false", "There is no tiered storage, so it can't be enabled."),
         Key(
             "retention.bytes", Long, AtLeast(-1), "Size of a partition above which its oldest segments are deleted; -1: no limit.",
             "log.retention.bytes"),
@@ -132,6 +152,10 @@ public static class TopicConfigs
 
     public static readonly FrozenDictionary<string, TopicConfigKey> ByName = All.ToFrozenDictionary(
         k => k.Name, StringComparer.Ordinal);
+
+    /// <summary>A key whose default no config of the broker changes. MirrorMaker 2 copies such keys from Kafka's topics.</summary>
+    private static TopicConfigKey Fixed(string name, ConfigType type, ConfigRule rule, string value, string doc) =>
+        Key(name, type, rule, doc) with { Default = value };
 
     private static TopicConfigKey Key(string name, ConfigType type, ConfigRule rule, string doc, params Synonym[] synonyms) =>
         new(new ConfigKey(name, type, rule), [.. synonyms], doc);

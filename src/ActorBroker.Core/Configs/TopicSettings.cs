@@ -37,6 +37,12 @@ public sealed record TopicSettings(
     long SegmentMs,
     bool UncleanLeaderElection)
 {
+    /// <summary>What each batch for the topic must obey.</summary>
+    public TopicRecordRules RecordRules => new(
+        MaxMessageBytes, SegmentBytes, RequiresKeys: Compact, LogAppendTime ? TimestampType.LogAppendTime : TimestampType.CreateTime,
+        TimestampBeforeMaxMs, TimestampAfterMaxMs, IsExchange ? Exchange.MaxDecompressedBytes : TopicRecordRules.Default.MaxDecompressedBytes,
+        Compression, DeliveryDelayMs, AllowsDeletion: Delete);
+
     public static TopicSettings Of(string topic, MetadataImage image, BrokerId broker, BrokerSettings settings)
     {
         var overrides = image.ConfigsOf(ConfigResource.Topic(topic));
@@ -54,8 +60,8 @@ public sealed record TopicSettings(
             IsExchange: overrides.ContainsKey(Exchange.TypeKey),
             MaxCompactionLagMs: Long("max.compaction.lag.ms"),
             MaxMessageBytes: Int("max.message.bytes"),
-            TimestampAfterMaxMs: Long("message.timestamp.after.max.ms"),
-            TimestampBeforeMaxMs: Long("message.timestamp.before.max.ms"),
+            TimestampAfterMaxMs: TimestampLimit("message.timestamp.after.max.ms"),
+            TimestampBeforeMaxMs: TimestampLimit("message.timestamp.before.max.ms"),
             LogAppendTime: Text("message.timestamp.type") == "LogAppendTime",
             MinCleanableDirtyRatio: double.Parse(Text("min.cleanable.dirty.ratio"), CultureInfo.InvariantCulture),
             MinCompactionLagMs: Long("min.compaction.lag.ms"),
@@ -88,6 +94,9 @@ public sealed record TopicSettings(
             "zstd" => new(CompressionCodec.Zstd, Int("compression.zstd.level")),
             _ => null, // producer
         };
+
+        long TimestampLimit(string name) =>
+            Long(!overrides.ContainsKey(name) && overrides.ContainsKey(TopicConfigs.TimestampDifference) ? TopicConfigs.TimestampDifference : name);
 
         long Long(string name) => long.Parse(Text(name), CultureInfo.InvariantCulture);
         int Int(string name) => int.Parse(Text(name), CultureInfo.InvariantCulture);

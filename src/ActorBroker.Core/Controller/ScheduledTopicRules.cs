@@ -14,7 +14,8 @@ internal static class ScheduledTopicRules
     /// <summary>A closed segment is deleted when none of its records waits.</summary>
     private const int SegmentBytes = 128 << 20;
 
-    private const string MinInSync = "min.insync.replicas";
+    /// <summary>These configs say what an acknowledgement means, so they hold for a waiting record as for any other of its topic.</summary>
+    private static readonly string[] Inherited = ["flush.messages", "flush.ms", "min.insync.replicas", "unclean.leader.election.enable"];
 
     /// <summary>Adds the internal topic in the same decision that sets the config, and deletes it with its topic.</summary>
     public static Decision After(MetadataImage image, Decision decision, Epoch firstEpoch)
@@ -26,14 +27,7 @@ internal static class ScheduledTopicRules
             if (change is MetadataEvent.TopicDeleted deleted && after.Topic(ScheduledTopic.NameOf(deleted.Topic)) is { } orphan)
                 events.Add(new MetadataEvent.TopicDeleted(orphan.Id));
             after = after.Apply(change);
-            var topic = change switch
-            {
-                MetadataEvent.PartitionsAdded added => after.TopicsById.GetValueOrDefault(added.Topic),
-                MetadataEvent.ConfigChanged { Resource.Type: ConfigResourceType.Topic } config => after.Topic(config.Resource.Name),
-                _ => null,
-            };
-            if (topic is null) continue;
-            foreach (var addition in Additions(after, topic, firstEpoch))
+            foreach (var addition in Affected(after, change).SelectMany(topic => Additions(after, topic, firstEpoch)))
             {
                 after = after.Apply(addition);
                 events.Add(addition);
@@ -41,6 +35,15 @@ internal static class ScheduledTopicRules
         }
         return events.Count == decision.Events.Length ? decision : decision with { Events = events.DrainToImmutable() };
     }
+
+    private static List<TopicImage> Affected(MetadataImage image, MetadataEvent change) => change switch
+    {
+        MetadataEvent.PartitionsAdded added when image.Topic(added.Topic) is { } topic => [topic],
+        MetadataEvent.ConfigChanged { Resource.Type: ConfigResourceType.Topic } config when image.Topic(config.Resource.Name) is { } topic => [topic],
+        // An earlier version has created internal topics that inherit fewer configs.
+        MetadataEvent.BrokerRegistered => [.. image.Topics.Values.Where(topic => image.Topic(ScheduledTopic.NameOf(topic.Id)) is not null)],
+        _ => [],
+    };
 
     private static IEnumerable<MetadataEvent> Additions(MetadataImage image, TopicImage topic, Epoch firstEpoch)
     {
@@ -68,8 +71,8 @@ internal static class ScheduledTopicRules
                 .Add("retention.ms", "-1")
                 .Add("segment.bytes", SegmentBytes.ToString(CultureInfo.InvariantCulture))
                 .Add("segment.ms", long.MaxValue.ToString(CultureInfo.InvariantCulture));
-        if (configs.GetValueOrDefault(MinInSync) is var minInSync && minInSync != current.GetValueOrDefault(MinInSync))
-            changes = changes.Add(MinInSync, minInSync);
+        foreach (var key in Inherited)
+            if (configs.GetValueOrDefault(key) is var value && value != current.GetValueOrDefault(key)) changes = changes.Add(key, value);
         if (changes.Count > 0) yield return new MetadataEvent.ConfigChanged(resource, changes);
     }
 

@@ -22,7 +22,7 @@ namespace ActorBroker.Core.Groups;
 /// <listheader><term>State</term><description>Transitions</description></listheader>
 /// <item><term>Empty</term><description>
 /// → PreparingRebalance when the first member joins.<br/>
-/// → Dead when the group is deleted, or when its last offset expires.
+/// → Dead when the group is deleted, or when a check for expired offsets leaves it without offsets.
 /// </description></item>
 /// <item><term>PreparingRebalance</term><description>
 /// → CompletingRebalance, in the next generation, when all members have joined or the rebalance timeout ends.<br/>
@@ -79,7 +79,7 @@ public sealed class Group
     public IReadOnlyDictionary<TopicPartition, CommittedOffset> Committed => _offsets.Committed;
 
     /// <summary>The group exists only because a request named it: it has no members and no records in the log.</summary>
-    public bool IsUnknown => State is GroupState.Empty && !_membership.IsStored && _offsets.IsEmpty && History.IsEmpty;
+    public bool IsUnknown => State is GroupState.Empty && !_membership.IsStored && _offsets.WereNeverUsed && History.IsEmpty;
 
     /// <summary>The partition of <c>__consumer_offsets</c> that has the group's records. Its leader coordinates the group.</summary>
     /// <remarks>The same as Kafka's, so that each reads the other's logs.</remarks>
@@ -260,12 +260,15 @@ public sealed class Group
         var tombstones = _offsets.Tombstones();
         if (_membership.IsStored) tombstones = tombstones.AddRange(_membership.Tombstones());
         if (!History.IsEmpty) tombstones = [new OffsetsRecord.HistoryDeleted(Id), .. tombstones];
-        _context.Append(tombstones, error =>
+        if (tombstones.IsEmpty) Deleted(ErrorCode.None);
+        else _context.Append(tombstones, Deleted);
+
+        void Deleted(ErrorCode error)
         {
             if (error is ErrorCode.None) _context.Remove();
             else _membership.Revive(emptySince);
             if (!replyTo.IsNone) _context.Reply(replyTo, new GroupReply.Answered(error));
-        });
+        }
     }
 
     /// <summary>Removes a group without members and records. It is left by a new member that did not return with its id, or by a request

@@ -12,6 +12,8 @@ internal sealed class GroupOffsets(GroupContext context)
     /// <summary>Commits that are being appended, for each partition.</summary>
     private readonly Dictionary<TopicPartition, int> _appending = [];
 
+    private bool _hadOffsets;
+
     public IReadOnlyDictionary<TopicPartition, CommittedOffset> Committed => _committed;
 
     /// <summary>Partitions whose offset is in the log above the high watermark, so that another leader may not have it.</summary>
@@ -20,7 +22,8 @@ internal sealed class GroupOffsets(GroupContext context)
     /// <summary>Offsets of open transactions.</summary>
     public PendingOffsets Pending { get; } = new();
 
-    public bool IsEmpty => _committed.Count == 0 && _appending.Count == 0 && Pending.IsEmpty;
+    /// <summary>The group has never had an offset. A group whose last offset was deleted stays until it is deleted or expires, as in Kafka.</summary>
+    public bool WereNeverUsed => !_hadOffsets && _committed.Count == 0 && _appending.Count == 0 && Pending.IsEmpty;
 
     /// <summary>Is the partition's committed offset safe from a change of the coordinator, from a commit that is being appended, and from the end of a
     /// transaction?</summary>
@@ -141,6 +144,7 @@ internal sealed class GroupOffsets(GroupContext context)
         {
             foreach (var partition in error is ErrorCode.None ? partitions : [])
             {
+                _hadOffsets = true;
                 _committed.Remove(partition);
                 Pending.Remove(partition);
             }

@@ -104,11 +104,12 @@ public sealed class SharePartition
     /// <param name="first">Not after <see cref="End"/>.</param>
     /// <param name="end">After the last record of the batch.</param>
     /// <param name="acquired">Gets the ranges, in order.</param>
-    /// <param name="limit">The largest number of records.</param>
+    /// <param name="size">Limits the records of the whole response; null: only these records are in it.</param>
     /// <param name="rangeSize">A range with so many records is not joined with the next one. It has more if they have the same state.</param>
     /// <returns>The number of records.</returns>
     public long Acquire(
-        string member, Offset first, Offset end, TimeSpan now, List<AcquiredRecords> acquired, long limit = long.MaxValue, int rangeSize = int.MaxValue)
+        string member, Offset first, Offset end, TimeSpan now, List<AcquiredRecords> acquired, DeliverySize? size = null,
+        int rangeSize = int.MaxValue)
     {
         ArgumentNullException.ThrowIfNull(acquired);
         Invariant.Holds(first <= End);
@@ -117,19 +118,22 @@ public sealed class SharePartition
         if (end <= first) return 0;
         var (from, to, count) = (Split(first), Split(end), 0L);
         var until = now + Settings.LockDuration;
-        for (var i = from; i < to && count < limit; i++)
+        size ??= new();
+        for (var i = from; i < to && !size.IsFull; i++)
         {
             var range = _ranges[i];
             if (range.State is not DeliveryState.Available || range.Until > now) continue;
-            if (range.Count > limit - count)
-            {
-                Split(range.First + (limit - count));
-                (range, to) = (_ranges[i], to + 1);
-            }
             if (range.Deliveries >= Settings.MaxDeliveries) // The limit was higher at the last delivery.
             {
                 Discard(i, DeadLetterCause.DeliveryLimit);
                 continue;
+            }
+            var added = size.Add(range.Count, range.Deliveries, Settings.MaxDeliveries);
+            if (added == 0) continue;
+            if (added < range.Count)
+            {
+                Split(range.First + added);
+                (range, to) = (_ranges[i], to + 1);
             }
             range = range with { State = DeliveryState.Acquired, Deliveries = (short)(range.Deliveries + 1), Member = member, Until = until };
             _ranges[i] = range;
@@ -233,24 +237,12 @@ public sealed class SharePartition
         return ErrorCode.None;
     }
 
-    /// <summary>The member is gone, or its session has ended. Others get its records.</summary>
-    /// <param name="wasDelivered">The member may have failed because of these records, so the delivery counts.</param>
-    public void Release(string member, bool wasDelivered, TimeSpan now)
+    /// <summary>The member is gone, or its session has ended. Others get its records. The delivery counts even after an orderly end, because
+    /// a program also closes its consumer when a record makes it fail (KAFKA-19972).</summary>
+    public void Release(string member, TimeSpan now)
     {
         for (var i = 0; i < _ranges.Count; i++)
-        {
-            var range = _ranges[i];
-            if (range.State is not DeliveryState.Acquired || range.Member != member) continue;
-            if (wasDelivered) Return(i, now);
-            else
-            {
-                Version++;
-                _ranges[i] = range with
-                {
-                    State = DeliveryState.Available, Deliveries = (short)(range.Deliveries - 1), Member = null, Until = TimeSpan.Zero,
-                };
-            }
-        }
+            if (_ranges[i].State is DeliveryState.Acquired && _ranges[i].Member == member) Return(i, now);
         Tidy(0, _ranges.Count);
     }
 

@@ -31,7 +31,7 @@ public sealed class TimeToLive(SharePartition partition)
         }
         catch (RecordFormatException)
         {
-            // The consumer gets the damaged batch, and reports it.
+            // An earlier version has stored this batch unread. The consumer gets the batch, and reports it.
         }
     }
 

@@ -1,22 +1,18 @@
 using System.Collections.Immutable;
-using System.Globalization;
 
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>
 /// Checks whether a client's batch may be appended. The caller first uses <see cref="CheckProduce"/>, which needs only the bytes,
-/// then <see cref="CheckTopic"/>. A compressed batch is decompressed only if the header is not enough to check the topic's rules.
+/// then <see cref="CheckTopic"/>. Together they read each record, also of a compressed batch, so no stored batch stops a consumer.
 /// </summary>
 public static class RecordBatchValidator
 {
-    /// <summary>The first Produce version with zstd (KIP-110).</summary>
-    private const short FirstProduceVersionWithZstd = 7;
-
     private static BatchError Ok => default;
 
     /// <summary>Checks format and CRC of the bytes that a Produce request has for one partition, which must be exactly one
     /// batch.</summary>
-    public static BatchError CheckProduce(ReadOnlySpan<byte> batch, short produceVersion, out RecordBatchHeader header)
+    public static BatchError CheckProduce(ReadOnlySpan<byte> batch, out RecordBatchHeader header)
     {
         if (!RecordBatchHeader.TryRead(batch, out header))
             return Corrupt(
@@ -41,12 +37,12 @@ public static class RecordBatchValidator
             return Invalid("Only compaction sets a delete horizon");
         if (header.HasProducerId && (header.ProducerEpoch < 0 || header.BaseSequence < 0))
             return Invalid($"Producer {header.ProducerId} sent epoch {header.ProducerEpoch} and sequence {header.BaseSequence}");
+        if (header.ProducerId == RecordBatchHeader.DelayedProducerId)
+            return Invalid($"Only brokers use the producer id {header.ProducerId}");
         if (header.Attributes.IsTransactional && !header.HasProducerId)
             return Invalid("A transactional batch needs a producer id");
         if (header.Attributes.Codec > CompressionCodec.Zstd)
             return new(ErrorCode.UnsupportedCompressionType, $"Compression codec {(int)header.Attributes.Codec} does not exist");
-        if (header.Attributes.Codec == CompressionCodec.Zstd && produceVersion < FirstProduceVersionWithZstd)
-            return new(ErrorCode.UnsupportedCompressionType, "zstd needs Produce version 7 or later");
         return header.Attributes.Codec == CompressionCodec.None ? CheckRecordsFillBatch(batch, header) : Ok;
     }
 
@@ -54,24 +50,15 @@ public static class RecordBatchValidator
     /// <param name="nowMs">The leader's clock, milliseconds since 1970.</param>
     public static BatchError CheckTopic(ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs)
     {
-        if (batch.Length > rules.MaxMessageBytes)
-            return new(
-                ErrorCode.MessageTooLarge,
-                $"The record batch has {batch.Length} bytes, more than max.message.bytes = {rules.MaxMessageBytes}");
-        if (batch.Length > rules.SegmentBytes)
-            return new(
-                ErrorCode.RecordListTooLarge,
-                $"The record batch has {batch.Length} bytes, more than segment.bytes = {rules.SegmentBytes}");
-
+        if (rules.CheckSize(batch.Length) is { IsNone: false } tooLarge) return tooLarge;
         var createTime = rules.TimestampType == TimestampType.CreateTime;
         if (createTime && header.Attributes.TimestampType == TimestampType.LogAppendTime)
             return new(ErrorCode.InvalidTimestamp, "The topic has message.timestamp.type=CreateTime, but the batch has LogAppendTime");
-        if (createTime && IsAfter(header.MaxTimestampMs, nowMs, rules.TimestampAfterMaxMs))
-            return TooFarAhead(header.MaxTimestampMs, nowMs, rules);
-
+        if (createTime && rules.CheckNotAhead(header.MaxTimestampMs, nowMs) is { IsNone: false } ahead) return ahead;
         // The header has neither the minimum timestamp nor the keys, so these rules need the records.
         var checkAge = createTime && rules.TimestampBeforeMaxMs != long.MaxValue;
-        return checkAge || rules.RequiresKeys || rules.RequiresReadable ? RecordScan.Check(batch, header, rules, nowMs) : Ok;
+        var isUnread = header.Attributes.Codec != CompressionCodec.None;
+        return isUnread || checkAge || rules.RequiresKeys ? RecordScan.Check(batch, header, rules, nowMs) : Ok;
     }
 
     /// <summary>
@@ -94,14 +81,6 @@ public static class RecordBatchValidator
         return Ok;
     }
 
-    internal static bool IsAfter(long timestampMs, long nowMs, long maxAheadMs) =>
-        maxAheadMs != long.MaxValue && timestampMs > nowMs && timestampMs - nowMs > maxAheadMs;
-
-    internal static BatchError TooFarAhead(long timestampMs, long nowMs, TopicRecordRules rules) =>
-        new(ErrorCode.InvalidTimestamp, string.Create(
-        CultureInfo.InvariantCulture,
-        $"Timestamp {timestampMs} is {timestampMs - nowMs} ms ahead, more than message.timestamp.after.max.ms = {rules.TimestampAfterMaxMs}"));
-
     /// <summary>
     /// Checks the lengths of the records, which takes nanoseconds for each, and refuses batches that no consumer could read.
     /// </summary>
@@ -111,7 +90,7 @@ public static class RecordBatchValidator
         var position = 0;
         for (var i = 0; i < header.RecordCount; i++)
         {
-            if (!RecordLayout.TryRead(records, ref position, out var record))
+            if (!RecordLayout.TryRead(records, ref position, out var record) || (record.HeaderCount > 0 && !record.HasWholeHeaders(records)))
                 return Invalid($"Record {i} of {header.RecordCount} is malformed");
             if (record.OffsetDelta != i) return Invalid($"Record {i} has offset delta {record.OffsetDelta}");
         }
@@ -120,7 +99,7 @@ public static class RecordBatchValidator
 
     private static BatchError Corrupt(string message) => new(ErrorCode.CorruptMessage, message);
 
-    internal static BatchError Invalid(string message) => new(ErrorCode.InvalidRecord, message);
+    private static BatchError Invalid(string message) => new(ErrorCode.InvalidRecord, message);
 }
 
 /// <summary>The reason why a batch is refused. <c>default</c>: it is valid.</summary>

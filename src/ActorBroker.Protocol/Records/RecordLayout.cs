@@ -37,8 +37,21 @@ internal struct RecordLayout
         return true;
     }
 
+    /// <summary>Whether the rest of the record consists of as many headers as the record says.</summary>
+    public readonly bool HasWholeHeaders(ReadOnlySpan<byte> records)
+    {
+        var record = records[..End];
+        var position = HeadersAt;
+        for (var i = 0; i < HeaderCount; i++)
+        {
+            if (!TryReadBytes(record, ref position, out _, out var keyLength) || keyLength < 0) return false;
+            if (!TryReadBytes(record, ref position, out _, out _)) return false;
+        }
+        return position == End;
+    }
+
     /// <summary>Replaces this record by the next one of its batch.</summary>
-    /// <remarks>The broker stores most compressed batches unchecked. With a forged offset delta, a record could pass for one of another batch.</remarks>
+    /// <remarks>Earlier versions stored compressed batches unchecked. With a forged offset delta, a record could pass for another one.</remarks>
     /// <param name="index">Of the next record in the batch.</param>
     /// <exception cref="RecordFormatException">The bytes are not a whole record, or its offset is out of order or outside of the batch.</exception>
     public void ReadNext(ReadOnlySpan<byte> records, ref int position, int index, in RecordBatchHeader batch)

@@ -1,70 +1,152 @@
+using System.Buffers;
+using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.Globalization;
+using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>
-/// Checks the rules that need each record of a batch: keys in compacted topics, the age of the oldest record, and that the broker can read
-/// all records.
+/// Reads all records of a producer's batch, as Kafka's LogValidator does: a consumer must be able to read them, and each one must obey the
+/// topic's rules. The scan reads the decompressed bytes piece by piece and keeps none of them, so its memory does not grow with the records.
 /// </summary>
-internal static class RecordScan
+internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rules, long nowMs) : IRecordSink
 {
     /// <summary>The answer names at most this many invalid records.</summary>
     private const int MaxRecordErrors = 10;
 
-    public static BatchError Check(ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs)
+    private const int PieceBytes = 64 << 10;
+
+    private byte[] _piece = [];
+    private ImmutableArray<RecordError> _errors = [];
+    private ErrorCode _code;
+
+    /// <summary>The number that the scan reads next, after it has skipped <see cref="_skip"/> bytes.</summary>
+    private Field _field;
+    private int _skip;
+
+    /// <summary>The bits of that number that earlier bytes had, and their count.</summary>
+    private ulong _raw;
+    private int _shift;
+
+    private int _index;
+    private long _recordEnd;
+    private long _timestampMs;
+    private int _headersLeft;
+
+    /// <summary>The variable-length numbers of a record, in their order.</summary>
+    private enum Field
+    {
+        Length,
+        TimestampDelta,
+        OffsetDelta,
+        KeyLength,
+        ValueLength,
+        HeaderCount,
+        HeaderKeyLength,
+        HeaderValueLength,
+    }
+
+    public int MaxBytes => header.Attributes.Codec == CompressionCodec.None ? int.MaxValue : rules.MaxDecompressedBytes;
+
+    public int Length { get; private set; }
+
+    public static BatchError Check(ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs) =>
+        new RecordScan(header, rules, nowMs).Check(batch[RecordBatchHeader.SizeBytes..]);
+
+    public Span<byte> GetSpan(int sizeHint = 0)
+    {
+        if (Math.Max(sizeHint, 1) > MaxBytes - Length) throw this.TooLarge();
+        if (_piece.Length < Math.Max(sizeHint, 1))
+        {
+            ReturnPiece();
+            _piece = ArrayPool<byte>.Shared.Rent(Math.Max(sizeHint, PieceBytes));
+        }
+        return _piece.AsSpan(0, Math.Min(_piece.Length, MaxBytes - Length));
+    }
+
+    public void Advance(int count) => Write(_piece.AsSpan(0, count));
+
+    public void Write(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.Length > MaxBytes - Length) throw this.TooLarge();
+        for (var at = 0; at < bytes.Length;)
+        {
+            var skipped = Math.Min(_skip, bytes.Length - at);
+            (at, _skip) = (at + skipped, _skip - skipped);
+            if (at == bytes.Length) break;
+            var octet = bytes[at++];
+            _raw |= (ulong)(octet & 0x7F) << _shift;
+            _shift += 7;
+            if (_shift > (_field is Field.TimestampDelta ? 70 : 35) || (_shift == 70 && octet > 1)) throw Malformed();
+            if (octet >= 0x80) continue;
+            var number = (long)(_raw >> 1) ^ -(long)(_raw & 1);
+            (_raw, _shift) = (0, 0);
+            Read(number, position: Length + at);
+        }
+        Length += bytes.Length;
+    }
+
+    private BatchError Check(ReadOnlySpan<byte> stored)
     {
         try
         {
-            using var records = RecordBatchReader.Open(batch, rules.MaxDecompressedBytes);
-            return Check(records, header, rules, nowMs);
+            var codec = header.Attributes.Codec;
+            if (codec == CompressionCodec.None) Write(stored);
+            else Compressors.For(codec).Decompress(stored, this);
+            if (_index < header.RecordCount || _skip > 0 || _shift > 0) throw Malformed();
+            // .NET accepts a gzip stream without its trailer, which ends with the length. Java's consumer fails on such a stream.
+            if (codec == CompressionCodec.Gzip && BinaryPrimitives.ReadInt32LittleEndian(stored[^sizeof(int)..]) != Length)
+                return new(ErrorCode.CorruptMessage, "The records are not one complete gzip stream");
+            return _code == ErrorCode.None ? default : new(_code, _errors[0].Message, _errors);
         }
         catch (RecordFormatException e)
         {
             return new(e.Code, e.Message);
         }
-    }
-
-    private static BatchError Check(in RecordBatchReader records, in RecordBatchHeader header, TopicRecordRules rules, long nowMs)
-    {
-        var errors = ImmutableArray.CreateBuilder<RecordError>();
-        var code = ErrorCode.None;
-        var index = 0;
-        foreach (var record in records)
+        finally
         {
-            if (record.OffsetDelta != index)
-                return RecordBatchValidator.Invalid($"Record {index} has offset delta {record.OffsetDelta}");
-            if (rules.RequiresReadable) ReadHeaders(record);
-            var (error, message) = Check(record, rules, nowMs);
-            if (error != ErrorCode.None && errors.Count < MaxRecordErrors)
-            {
-                code = code == ErrorCode.None ? error : code;
-                errors.Add(new(index, message!));
-            }
-            index++;
-        }
-        return code == ErrorCode.None ? default : new(code, errors[0].Message, errors.ToImmutable());
-    }
-
-    /// <exception cref="RecordFormatException">A header is malformed.</exception>
-    private static void ReadHeaders(in RecordView record)
-    {
-        foreach (var _ in record.Headers)
-        {
+            ReturnPiece();
         }
     }
 
-    private static (ErrorCode Code, string? Message) Check(in RecordView record, TopicRecordRules rules, long nowMs)
+    /// <param name="position">The position after the number, counted from the first record.</param>
+    private void Read(long number, int position)
     {
-        if (rules.RequiresKeys && !record.HasKey)
-            return (ErrorCode.InvalidRecord, "Records of a compacted topic must have a key");
-        var timestampMs = record.TimestampMs;
-        if (rules.TimestampType == TimestampType.LogAppendTime || timestampMs < 0) return default;
-        if (RecordBatchValidator.IsAfter(timestampMs, nowMs, rules.TimestampAfterMaxMs))
-            return (ErrorCode.InvalidTimestamp, RecordBatchValidator.TooFarAhead(timestampMs, nowMs, rules).Message);
-        if (rules.TimestampBeforeMaxMs != long.MaxValue && timestampMs < nowMs - rules.TimestampBeforeMaxMs)
-            return (ErrorCode.InvalidTimestamp, string.Create(CultureInfo.InvariantCulture,
-                $"Timestamp {timestampMs} is {nowMs - timestampMs} ms old, above message.timestamp.before.max.ms = {rules.TimestampBeforeMaxMs}"));
-        return default;
+        if (_field is not Field.TimestampDelta && (number < -1 || number > int.MaxValue)) throw Malformed();
+        switch (_field)
+        {
+            case Field.Length:
+                if (_index == header.RecordCount) throw new RecordFormatException(ErrorCode.InvalidRecord, "Bytes follow the last record");
+                (_recordEnd, _skip) = (position + number, 1); // The skipped byte has the record's attributes, of which none is defined.
+                break;
+            case Field.TimestampDelta: _timestampMs = unchecked(header.BaseTimestampMs + number); break;
+            case Field.OffsetDelta when number != _index:
+                throw new RecordFormatException(ErrorCode.InvalidRecord, $"Record {_index} has offset delta {number}");
+            case Field.OffsetDelta: break;
+            case Field.HeaderCount or Field.HeaderKeyLength when number < 0: throw Malformed();
+            case Field.HeaderCount: _headersLeft = (int)number; break;
+            default: _skip = (int)Math.Max(number, 0); break;
+        }
+        if (_field is Field.KeyLength) CheckRules(hasKey: number >= 0);
+        if (_field is Field.HeaderValueLength) _headersLeft--;
+        if (_field is not (Field.HeaderCount or Field.HeaderValueLength)) _field++;
+        else if (_headersLeft > 0) _field = Field.HeaderKeyLength;
+        else if ((long)position + _skip != _recordEnd) throw Malformed();
+        else (_field, _index) = (Field.Length, _index + 1);
     }
+
+    private void CheckRules(bool hasKey)
+    {
+        if (_errors.Length == MaxRecordErrors || rules.CheckRecord(hasKey, _timestampMs, nowMs) is not { IsNone: false } error) return;
+        if (_code == ErrorCode.None) _code = error.Code;
+        _errors = _errors.Add(new(_index, error.Message!));
+    }
+
+    private void ReturnPiece()
+    {
+        if (_piece.Length > 0) ArrayPool<byte>.Shared.Return(_piece);
+        _piece = [];
+    }
+
+    private RecordFormatException Malformed() => new(ErrorCode.InvalidRecord, $"Record {_index} of {header.RecordCount} is malformed");
 }

@@ -16,6 +16,12 @@ public readonly ref struct RecordView
             : unchecked(batch.BaseTimestampMs + layout.TimestampDeltaMs);
     }
 
+    internal RecordView(ReadOnlySpan<byte> records, scoped in RecordLayout layout, Offset offset, long timestampMs)
+    {
+        _records = records;
+        (_layout, Offset, TimestampMs) = (layout, offset, timestampMs);
+    }
+
     public Offset Offset { get; }
 
     /// <summary>Milliseconds since 1970; the batch's time where the topic's timestamps are the broker's.</summary>
@@ -48,4 +54,12 @@ public readonly ref struct RecordView
 
     /// <summary>The headers, in order; a key may occur more than once.</summary>
     public RecordHeaders Headers => new(HeaderBytes, _layout.HeaderCount);
+
+    /// <summary>Copies the record, so that it outlives its batch.</summary>
+    public RecordCopy Copy()
+    {
+        var start = _layout.KeyAt;
+        var moved = _layout with { KeyAt = 0, ValueAt = _layout.ValueAt - start, HeadersAt = _layout.HeadersAt - start, End = _layout.End - start };
+        return new(_records[start.._layout.End].ToArray(), moved, Offset, TimestampMs);
+    }
 }

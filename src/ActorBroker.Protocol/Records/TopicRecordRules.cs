@@ -1,6 +1,8 @@
+using System.Globalization;
+
 namespace ActorBroker.Protocol.Records;
 
-/// <summary>The topic configuration that applies to clients' batches.</summary>
+/// <summary>The configs of a topic that apply to each batch that is appended to it.</summary>
 /// <param name="MaxMessageBytes"><c>max.message.bytes</c>: maximum size of a whole compressed batch.</param>
 /// <param name="SegmentBytes"><c>segment.bytes</c>: a batch must fit into a segment.</param>
 /// <param name="RequiresKeys"><c>cleanup.policy</c> has <c>compact</c>.</param>
@@ -10,7 +12,7 @@ namespace ActorBroker.Protocol.Records;
 /// <param name="MaxDecompressedBytes">Maximum size of a batch's records when they must be decompressed.</param>
 /// <param name="Stored"><c>compression.type</c>; <c>null</c>: <c>producer</c>, so batches are stored as they are.</param>
 /// <param name="DeliveryDelayMs"><c>delivery.delay.ms</c>; -1: records never wait.</param>
-/// <param name="RequiresReadable">The broker itself must read all records, so it also checks their headers, and compressed records.</param>
+/// <param name="AllowsDeletion"><c>cleanup.policy</c> has <c>delete</c>, so DeleteRecords may remove the oldest records.</param>
 public sealed record TopicRecordRules(
     int MaxMessageBytes,
     int SegmentBytes,
@@ -21,10 +23,37 @@ public sealed record TopicRecordRules(
     int MaxDecompressedBytes,
     StoredCompression? Stored = null,
     long DeliveryDelayMs = -1,
-    bool RequiresReadable = false)
+    bool AllowsDeletion = true)
 {
     /// <summary>Kafka's defaults for a topic, with 128 MiB of decompressed records.</summary>
     public static readonly TopicRecordRules Default = new(
         MaxMessageBytes: 1_048_588, SegmentBytes: 1 << 30, RequiresKeys: false, TimestampType.CreateTime,
         TimestampBeforeMaxMs: long.MaxValue, TimestampAfterMaxMs: 3_600_000, MaxDecompressedBytes: 128 << 20);
+
+    /// <summary>The size of the largest batch that the topic accepts, in bytes.</summary>
+    public int MaxBatchBytes => Math.Min(MaxMessageBytes, SegmentBytes);
+
+    /// <summary>Checks the size of a batch, as it arrives and again as it is stored.</summary>
+    public BatchError CheckSize(int batchBytes) =>
+        batchBytes <= MaxBatchBytes ? default
+        : batchBytes > MaxMessageBytes
+            ? new(ErrorCode.MessageTooLarge, $"The record batch has {batchBytes} bytes, more than max.message.bytes = {MaxMessageBytes}")
+            : new(ErrorCode.RecordListTooLarge, $"The record batch has {batchBytes} bytes, more than segment.bytes = {SegmentBytes}");
+
+    /// <summary>Checks the rules that concern a single record: its key and its timestamp.</summary>
+    /// <param name="nowMs">The leader's clock, milliseconds since 1970.</param>
+    public BatchError CheckRecord(bool hasKey, long timestampMs, long nowMs)
+    {
+        if (RequiresKeys && !hasKey) return new(ErrorCode.InvalidRecord, "Records of a compacted topic must have a key");
+        if (TimestampType == TimestampType.LogAppendTime || timestampMs < 0) return default;
+        if (nowMs - timestampMs <= TimestampBeforeMaxMs) return CheckNotAhead(timestampMs, nowMs);
+        return new(ErrorCode.InvalidTimestamp, string.Create(
+            CultureInfo.InvariantCulture,
+            $"Timestamp {timestampMs} is {nowMs - timestampMs} ms old, above message.timestamp.before.max.ms = {TimestampBeforeMaxMs}"));
+    }
+
+    internal BatchError CheckNotAhead(long timestampMs, long nowMs) =>
+        timestampMs <= nowMs || timestampMs - nowMs <= TimestampAfterMaxMs ? default : new(ErrorCode.InvalidTimestamp, string.Create(
+            CultureInfo.InvariantCulture,
+            $"Timestamp {timestampMs} is {timestampMs - nowMs} ms ahead, more than message.timestamp.after.max.ms = {TimestampAfterMaxMs}"));
 }

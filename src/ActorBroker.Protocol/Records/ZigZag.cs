@@ -10,11 +10,15 @@ public static class ZigZag
 {
     public const int MaxBytesOfInt64 = 10;
 
+    /// <summary>Java's consumer fails on a longer encoding, also of a small number.</summary>
+    private const int MaxBytesOfInt32 = 5;
+
     /// <returns><c>false</c>: the bytes end within the number, or it has more than 32 bits. The position is then
     /// undefined.</returns>
     public static bool TryReadInt32(ReadOnlySpan<byte> bytes, ref int position, out int value)
     {
-        if (!TryReadInt64(bytes, ref position, out var wide) || wide != (int)wide)
+        var start = position;
+        if (!TryReadInt64(bytes, ref position, out var wide) || wide != (int)wide || position - start > MaxBytesOfInt32)
         {
             value = 0;
             return false;

@@ -1,27 +1,49 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using Akka.Actor;
 
 namespace ActorBroker.Appending;
 
 /// <summary><c>/user/broker/appends</c>: sends batches to the leaders on other brokers, and appends those that other brokers send.</summary>
+/// <remarks>Akka.Remote has a largest message and no back-pressure, and its connection also carries the cluster's heartbeats. So a large batch
+/// travels in parts, and each broker gets only <see cref="WindowBytes"/> that it has not confirmed.</remarks>
 internal sealed class RemoteAppends : ReceiveActor, IWithTimers
 {
+    /// <summary>A batch of Kafka's default maximum size needs only one message.</summary>
+    public const int PartBytes = (1 << 20) + 1024;
+
+    public const int WindowBytes = 4 << 20;
+
+    /// <summary>A smaller batch gets no <see cref="Received"/>, and does not count for the window.</summary>
+    private const int SmallBytes = 32 << 10;
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    private readonly AppendRouter _router;
+    private readonly LogAppender _appender;
     private readonly Func<BrokerId, ICanTell?> _brokerAt;
     private readonly TimeProvider _time;
-    private readonly Dictionary<long, (Forward Forward, TimeSpan Deadline)> _sent = [];
+    private readonly SortedDictionary<long, Outgoing> _unanswered = [];
+    private readonly Dictionary<BrokerId, Link> _links = [];
+
+    /// <summary>For each other broker, the parts of the batch that it is sending.</summary>
+    private readonly Dictionary<Address, (long Ticket, List<byte[]> Parts)> _incoming = [];
     private long _lastTicket;
 
-    /// <summary>From this broker's <see cref="AppendRouter"/>.</summary>
+    /// <summary>From this broker's <see cref="LogAppender"/>.</summary>
     public sealed record Forward(AppendRequest Request, TopicPartition Partition, BrokerId Leader);
 
+    /// <summary>To another broker: the next bytes of a batch whose <see cref="AppendBatch"/> follows. Answered by <see cref="Received"/>.</summary>
+    public sealed record BatchPart(long Ticket, byte[] Bytes);
+
     /// <summary>To another broker. Answered by <see cref="BatchAppended"/>.</summary>
-    public sealed record AppendBatch(long Ticket, TopicPartition Partition, short Acks, TimeSpan Timeout, byte[] Batch);
+    /// <param name="Batch">The bytes after those of the last <see cref="BatchPart"/>.</param>
+    /// <param name="TransactionalId">The first batch of this transaction adds the partition to it; null: there is no transaction.</param>
+    public sealed record AppendBatch(
+        long Ticket, TopicPartition Partition, short Acks, TimeSpan Timeout, byte[] Batch, AppendOrigin Origin, string? TransactionalId);
+
+    /// <summary>The bytes have left the connection between the brokers.</summary>
+    public sealed record Received(long Ticket, int Bytes);
 
     public sealed record BatchAppended(long Ticket, ErrorCode Error, string? Message);
 
@@ -30,23 +52,47 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
         public static readonly CheckDeadlines Instance = new();
     }
 
-    /// <param name="brokerAt">The <see cref="RemoteAppends"/> of another broker; null: its node is not known.</param>
-    public static Props Props(AppendRouter router, Func<BrokerId, ICanTell?> brokerAt, TimeProvider time) =>
-        Akka.Actor.Props.Create(() => new RemoteAppends(router, brokerAt, time));
-
-    public RemoteAppends(AppendRouter router, Func<BrokerId, ICanTell?> brokerAt, TimeProvider time)
+    private sealed record Outgoing(long Ticket, Forward Forward, TimeSpan Deadline)
     {
-        (_router, _brokerAt, _time) = (router, brokerAt, time);
-        Receive<Forward>(Send);
+        public int SentBytes { get; set; }
+
+        public int UnconfirmedBytes { get; set; }
+    }
+
+    /// <summary>The batches for one broker that are not sent completely, in order.</summary>
+    private sealed class Link
+    {
+        public Queue<Outgoing> Unsent { get; } = new();
+
+        public int UnconfirmedBytes { get; set; }
+    }
+
+    /// <param name="brokerAt">The <see cref="RemoteAppends"/> of another broker; null: its node is not known.</param>
+    public static Props Props(LogAppender appender, Func<BrokerId, ICanTell?> brokerAt, TimeProvider time) =>
+        Akka.Actor.Props.Create(() => new RemoteAppends(appender, brokerAt, time));
+
+    public RemoteAppends(LogAppender appender, Func<BrokerId, ICanTell?> brokerAt, TimeProvider time)
+    {
+        (_appender, _brokerAt, _time) = (appender, brokerAt, time);
+        Receive<Forward>(Enqueue);
+        Receive<BatchPart>(Collect);
         Receive<AppendBatch>(Append);
+        Receive<Received>(received =>
+        {
+            if (!_unanswered.TryGetValue(received.Ticket, out var outgoing)) return;
+            Confirm(outgoing, Math.Min(received.Bytes, outgoing.UnconfirmedBytes));
+            SendTo(outgoing.Forward.Leader);
+        });
         Receive<BatchAppended>(answer =>
         {
-            if (_sent.Remove(answer.Ticket, out var sent)) Answer(sent.Forward, answer.Error, answer.Message);
+            if (!_unanswered.TryGetValue(answer.Ticket, out var outgoing)) return;
+            Answer(outgoing, answer.Error, answer.Message);
+            SendTo(outgoing.Forward.Leader);
         });
-        Receive<CheckDeadlines>(_ => Refuse(sent => sent.Deadline <= Now, ErrorCode.RequestTimedOut));
+        Receive<CheckDeadlines>(_ => Refuse(each => each.Deadline <= Now, ErrorCode.RequestTimedOut));
         // The batch may be in the log. If the producer repeats it, the next leader finds that out.
         Receive<MetadataImage>(image =>
-            Refuse(sent => image.Partition(sent.Forward.Partition)?.Leader != sent.Forward.Leader, ErrorCode.NotEnoughReplicas));
+            Refuse(each => image.Partition(each.Forward.Partition)?.Leader != each.Forward.Leader, ErrorCode.NotEnoughReplicas));
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
@@ -55,57 +101,105 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        _router.Others = Self;
+        _appender.Others = Self;
         Timers.StartPeriodicTimer(CheckDeadlines.Instance, CheckDeadlines.Instance, CheckInterval);
     }
 
     protected override void PostStop()
     {
-        _router.Others = ActorRefs.Nobody;
+        _appender.Others = ActorRefs.Nobody;
         Refuse(static _ => true, ErrorCode.NotEnoughReplicas);
     }
 
-    private void Send(Forward forward)
+    private void Enqueue(Forward forward)
     {
-        if (_brokerAt(forward.Leader) is not { } leader)
-        {
-            Answer(forward, ErrorCode.NotEnoughReplicas, $"Broker {forward.Leader}, which leads {forward.Partition}, is not reachable.");
-            return;
-        }
-        var (request, ticket) = (forward.Request, ++_lastTicket);
-        _sent.Add(ticket, (forward, Now + request.Timeout + CheckInterval));
-        leader.Tell(new AppendBatch(ticket, forward.Partition, request.Acks, request.Timeout, request.Batch.ToArray()), Self);
+        var outgoing = new Outgoing(++_lastTicket, forward, Now + forward.Request.Timeout + CheckInterval);
+        _unanswered.Add(outgoing.Ticket, outgoing);
+        if (!_links.TryGetValue(forward.Leader, out var link)) _links.Add(forward.Leader, link = new());
+        link.Unsent.Enqueue(outgoing);
+        SendTo(forward.Leader);
     }
 
-    private void Append(AppendBatch append)
+    private void SendTo(BrokerId broker)
     {
-        if (!RecordBatchHeader.TryRead(append.Batch, out var header))
+        var link = _links[broker];
+        while (link.UnconfirmedBytes < WindowBytes && link.Unsent.TryPeek(out var next))
         {
-            Sender.Tell(new BatchAppended(append.Ticket, ErrorCode.CorruptMessage, null));
+            if (!_unanswered.ContainsKey(next.Ticket)) link.Unsent.Dequeue();
+            else if (_brokerAt(broker) is { } leader) SendPart(link, next, leader);
+            else Answer(next, ErrorCode.NotEnoughReplicas, $"Broker {broker}, which leads {next.Forward.Partition}, is not reachable.");
+        }
+    }
+
+    private void SendPart(Link link, Outgoing outgoing, ICanTell leader)
+    {
+        var (request, partition, _) = outgoing.Forward;
+        var bytes = request.Batch.Slice(outgoing.SentBytes, Math.Min(PartBytes, request.Batch.Length - outgoing.SentBytes)).ToArray();
+        outgoing.SentBytes += bytes.Length;
+        if (bytes.Length >= SmallBytes) Confirm(outgoing, -bytes.Length);
+        if (outgoing.SentBytes < request.Batch.Length)
+        {
+            leader.Tell(new BatchPart(outgoing.Ticket, bytes), Self);
             return;
         }
-        _router.Append(
-            new FromOther(Sender, append.Ticket) { Batch = append.Batch, Header = header, Acks = append.Acks, Timeout = append.Timeout },
+        link.Unsent.Dequeue();
+        leader.Tell(new AppendBatch(outgoing.Ticket, partition, request.Acks, request.Timeout, bytes, request.Origin, request.TransactionalId), Self);
+    }
+
+    private void Confirm(Outgoing outgoing, int bytes)
+    {
+        outgoing.UnconfirmedBytes -= bytes;
+        _links[outgoing.Forward.Leader].UnconfirmedBytes -= bytes;
+    }
+
+    private void Collect(BatchPart part)
+    {
+        var from = Sender.Path.Address;
+        if (!_incoming.TryGetValue(from, out var batch) || batch.Ticket != part.Ticket) _incoming[from] = batch = (part.Ticket, []);
+        batch.Parts.Add(part.Bytes);
+        Sender.Tell(new Received(part.Ticket, part.Bytes.Length));
+    }
+
+    /// <summary>If a part was lost, the appender finds that the bytes are no batch, and the sender repeats it.</summary>
+    private void Append(AppendBatch append)
+    {
+        if (append.Batch.Length >= SmallBytes) Sender.Tell(new Received(append.Ticket, append.Batch.Length));
+        var bytes = append.Batch;
+        if (_incoming.Remove(Sender.Path.Address, out var earlier) && earlier.Ticket == append.Ticket) bytes = Joined([.. earlier.Parts, bytes]);
+        _appender.Append(
+            new FromOther(append.Origin, Sender, append.Ticket)
+            {
+                Batch = bytes, Acks = append.Acks, Timeout = append.Timeout, TransactionalId = append.TransactionalId, AddsPartition = true,
+            },
             append.Partition);
     }
 
-    private void Refuse(Func<(Forward Forward, TimeSpan Deadline), bool> which, ErrorCode error)
+    private static byte[] Joined(List<byte[]> parts)
     {
-        foreach (var (ticket, sent) in _sent)
+        var (all, at) = (new byte[parts.Sum(static part => part.Length)], 0);
+        foreach (var part in parts)
         {
-            if (!which(sent)) continue;
-            _sent.Remove(ticket);
-            Answer(sent.Forward, error, null);
+            part.CopyTo(all, at);
+            at += part.Length;
         }
+        return all;
     }
 
-    private static void Answer(Forward forward, ErrorCode error, string? message)
+    private void Refuse(Func<Outgoing, bool> which, ErrorCode error)
     {
-        if (error == ErrorCode.None) forward.Request.Appended(Offset.None, Offset.None);
-        else forward.Request.Refused(error, message);
+        foreach (var outgoing in _unanswered.Values.Where(which).ToList()) Answer(outgoing, error, null);
+        foreach (var broker in _links.Keys) SendTo(broker);
     }
 
-    private sealed class FromOther(IActorRef sender, long ticket) : AppendRequest
+    private void Answer(Outgoing outgoing, ErrorCode error, string? message)
+    {
+        _unanswered.Remove(outgoing.Ticket);
+        Confirm(outgoing, outgoing.UnconfirmedBytes);
+        if (error == ErrorCode.None) outgoing.Forward.Request.Appended(Offset.None, Offset.None);
+        else outgoing.Forward.Request.Refused(error, message);
+    }
+
+    private sealed class FromOther(AppendOrigin origin, IActorRef sender, long ticket) : AppendRequest(origin)
     {
         protected override void Answered() => sender.Tell(new BatchAppended(ticket, Error, Message), ActorRefs.NoSender);
     }

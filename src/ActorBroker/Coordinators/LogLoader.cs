@@ -1,8 +1,8 @@
-using System.Buffers;
-using ActorBroker.Journal.Segments;
+using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Reading;
 using ActorBroker.Replicas;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -43,7 +43,7 @@ internal sealed class LogLoader : ReceiveActor, IWithTimers
     private readonly LocalReplica _log;
     private readonly ILoadedState _state;
     private readonly ILogger _logger;
-    private readonly Read _read;
+    private readonly LogReader _reader;
     private long _records;
     private bool _isLoaded;
 
@@ -61,15 +61,20 @@ internal sealed class LogLoader : ReceiveActor, IWithTimers
 
     /// <param name="state">Empty.</param>
     /// <param name="bufferBytes">Bytes that are read at a time.</param>
-    public static Props Props(LocalReplica log, ILoadedState state, int bufferBytes, ILogger logger) =>
-        Akka.Actor.Props.Create(() => new LogLoader(log, state, bufferBytes, logger)).WithDispatcher(ReplicaDispatchers.Log);
+    public static Props Props(Leadership partition, ILoadedState state, int bufferBytes, ILogger logger) =>
+        Akka.Actor.Props.Create(() => new LogLoader(partition, state, bufferBytes, logger)).WithDispatcher(ReplicaDispatchers.Log);
 
-    public LogLoader(LocalReplica log, ILoadedState state, int bufferBytes, ILogger logger)
+    public LogLoader(Leadership partition, ILoadedState state, int bufferBytes, ILogger logger)
     {
-        (_log, _state, _logger) = (log, state, logger);
-        _read = new Read(Self) { From = Offset.Zero, MaxBytes = bufferBytes, MinOneBatch = true, ToLogEnd = true };
-        Receive<Read>(On);
-        Receive<Retry>(_ => SendRead());
+        (_log, _state, _logger) = (partition.Log, state, logger);
+        _reader = new(partition, Self, logger) { MaxBytes = bufferBytes, ToLogEnd = true };
+        Receive<LogReader.Request>(request =>
+        {
+            if (!_reader.IsReady(request)) return;
+            if (_isLoaded) AwaitCommit(_reader.Answer);
+            else Load(_reader.Answer);
+        });
+        Receive<Retry>(_ => _reader.Read(_reader.Position));
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
@@ -79,40 +84,21 @@ internal sealed class LogLoader : ReceiveActor, IWithTimers
         public static readonly Retry Instance = new();
     }
 
-    protected override void PreStart() => SendRead();
+    protected override void PreStart() => _reader.Read(Offset.Zero);
 
-    protected override void PostStop() => _read.Release();
+    protected override void PostStop() => _reader.Dispose();
 
-    private void SendRead()
+    private void Load(ReadRequest read)
     {
-        _read.Reset();
-        _log.Actor.Tell(_read);
-    }
-
-    private void On(Read read)
-    {
-        if (read.Error is ErrorCode.OffsetOutOfRange && read.From < read.LogStart)
-        {
-            // Old segments were deleted.
-            read.From = read.LogStart;
-            SendRead();
-            return;
-        }
-        if (_isLoaded)
-        {
-            AwaitCommit(read);
-            return;
-        }
         try
         {
-            if (read is { Error: ErrorCode.None, Range: { IsEmpty: false } range })
+            if (read.Range is not null)
             {
-                Apply(range);
-                read.Release();
-                SendRead();
+                foreach (var batch in _reader.Batches) Apply(batch);
+                _reader.Read(_reader.Position);
                 return;
             }
-            if (read.Error is ErrorCode.None && read.HighWatermark < read.From)
+            if (read.Error is ErrorCode.None && read.HighWatermark < _reader.Position)
             {
                 _isLoaded = !read.CanCommit && _state.ServesUncommitted;
                 if (_isLoaded) Context.Parent.Tell(new Loaded(_state, _records));
@@ -122,18 +108,17 @@ internal sealed class LogLoader : ReceiveActor, IWithTimers
             _state.MarkCommitted();
             Context.Parent.Tell(read.Error is ErrorCode.None ? new Loaded(_state, _records) : new Failed(read.Error, null));
         }
-        catch (Exception e) // Damaged records cause exceptions of many types. The coordinator logs them and loads again later.
+        catch (Exception e) // The disk and the records cause exceptions of many types. The coordinator logs them and loads again later.
         {
-            read.Release();
             Context.Parent.Tell(new Failed(ErrorCode.KafkaStorageError, e));
         }
         Context.Stop(Self);
     }
 
-    private void AwaitCommit(Read read)
+    private void AwaitCommit(ReadRequest read)
     {
-        read.Release(); // Records that the coordinator has appended since.
-        if (read.Error is not ErrorCode.None || read.HighWatermark < read.From)
+        read.Release(); // The coordinator has appended these records itself.
+        if (read.Error is not ErrorCode.None || read.HighWatermark < _reader.Position)
         {
             Timers.StartSingleTimer(Retry.Instance, Retry.Instance, CommitRetryDelay);
             return;
@@ -142,28 +127,13 @@ internal sealed class LogLoader : ReceiveActor, IWithTimers
         Context.Stop(Self);
     }
 
-    private void Apply(LogRange range)
-    {
-        var buffer = ArrayPool<byte>.Shared.Rent(range.LengthBytes);
-        try
-        {
-            var bytes = range.Read(buffer.AsSpan(0, range.LengthBytes));
-            foreach (var batch in new RecordBatches(buffer.AsSpan(0, bytes))) Apply(batch);
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-        }
-    }
-
     private void Apply(RecordBatchSlice batch)
     {
-        _read.From = batch.Header.NextOffset;
         if (batch.Header.Attributes.IsControl)
         {
             if (ControlRecord.Of(batch.Bytes) is { } marker)
                 _state.EndTransaction(
-                    batch.Header.ProducerId, marker.Type is ControlRecordType.Commit, batch.Header.LastOffset < _read.HighWatermark);
+                    batch.Header.ProducerId, marker.Type is ControlRecordType.Commit, batch.Header.LastOffset < _reader.Answer.HighWatermark);
             return;
         }
         using var records = RecordBatchReader.Open(batch.Bytes, maxDecompressedBytes: int.MaxValue);
@@ -172,7 +142,7 @@ internal sealed class LogLoader : ReceiveActor, IWithTimers
             _records++;
             try
             {
-                _state.Apply(record, batch.Header, isCommitted: record.Offset < _read.HighWatermark);
+                _state.Apply(record, batch.Header, isCommitted: record.Offset < _reader.Answer.HighWatermark);
             }
             catch (WireException e)
             {
@@ -180,13 +150,5 @@ internal sealed class LogLoader : ReceiveActor, IWithTimers
                 Log.UnreadableRecord(_logger, e, _log.Partition, record.Offset);
             }
         }
-    }
-
-    /// <summary>A read that the replica returns to the loader as a message.</summary>
-    private sealed class Read(IActorRef loader) : ReadRequest
-    {
-        protected override void Answered() => loader.Tell(this);
-
-        public override void Progress(long bytes) => throw new InvalidOperationException("The loader does not park its reads.");
     }
 }

@@ -1,8 +1,7 @@
+using ActorBroker.Leading;
 using ActorBroker.Protocol;
-using ActorBroker.Replicas;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
-using static ActorBroker.Coordinators.PartitionLeadership;
 
 namespace ActorBroker.Coordinators;
 
@@ -24,10 +23,7 @@ internal abstract class PartitionCoordinator(int partition, int loadBufferBytes,
     protected int Partition => partition;
 
     /// <summary>Null while another broker leads the partition.</summary>
-    protected LocalReplica? Replica { get; private set; }
-
-    /// <summary>The epoch in which this broker leads the partition, or has led it last.</summary>
-    protected Epoch Epoch { get; private set; } = Epoch.None;
+    protected Leadership? Leadership { get; private set; }
 
     /// <summary>Reads the partition. It also sends <see cref="LogLoader.Committed"/> later.</summary>
     protected IActorRef? Loader { get; private set; }
@@ -57,30 +53,31 @@ internal abstract class PartitionCoordinator(int partition, int loadBufferBytes,
     {
     }
 
-    protected override void PreStart()
+    protected override void PreStart() => Become(() => NotServing(ErrorCode.CoordinatorLoadInProgress)); // A Leadership is on its way.
+
+    protected override void PostRestart(Exception reason)
     {
-        Become(() => NotServing(ErrorCode.CoordinatorLoadInProgress)); // Lead is on its way.
-        Context.Parent.Tell(new Started(partition));
+        PreStart();
+        Context.Parent.Tell(new CoordinatorRunner.LoadAgain(partition));
     }
 
     /// <summary>Loads the state from the log, if this broker leads the partition.</summary>
     protected void Load()
     {
-        if (Replica is null || !CanLoad) return;
+        if (Leadership is null || !CanLoad) return;
         StopLoader();
-        Loader = Context.ActorOf(LogLoader.Props(Replica, NewState(), loadBufferBytes, log));
+        Loader = Context.ActorOf(LogLoader.Props(Leadership, NewState(), loadBufferBytes, log));
     }
 
     /// <summary>Refuses requests until the state is loaded again.</summary>
     protected void LoadAgain()
     {
         Stop();
-        Context.Parent.Tell(new Started(partition));
+        Context.Parent.Tell(new CoordinatorRunner.LoadAgain(partition));
     }
 
     private void NotServing(ErrorCode why)
     {
-        Receive<Lead>(Begin);
         ReceiveLeadership();
         Receive<LogLoader.Loaded>(
             loaded =>
@@ -92,7 +89,7 @@ internal abstract class PartitionCoordinator(int partition, int loadBufferBytes,
         Receive<LogLoader.Failed>(
             failed =>
             {
-                Log.LoadFailed(log, failed.Cause, failed.Error, Replica!.Partition);
+                Log.LoadFailed(log, failed.Cause, failed.Error, Leadership!.Log.Partition);
                 Timers.StartSingleTimer(RetryLoad.Instance, RetryLoad.Instance, RetryLoadDelay);
             },
             _ => Sender.Equals(Loader));
@@ -103,7 +100,6 @@ internal abstract class PartitionCoordinator(int partition, int loadBufferBytes,
 
     private void Serving()
     {
-        Receive<Lead>(Begin, lead => lead.Epoch != Epoch);
         ReceiveLeadership();
         Serve();
         ReceiveAny(static _ => { });
@@ -111,32 +107,23 @@ internal abstract class PartitionCoordinator(int partition, int loadBufferBytes,
 
     private void ReceiveLeadership()
     {
-        Receive<Resign>(_ => Stop());
-        Receive<Terminated>(stopped =>
-        {
-            if (!stopped.ActorRef.Equals(Replica?.Actor))
-            {
-                Stopped(stopped.ActorRef);
-                return;
-            }
-            LoadAgain(); // It will not answer the appends in its mailbox.
-        });
+        Receive<Leadership>(Begin);
+        Receive<CoordinatorRunner.Resign>(_ => Stop());
+        Receive<Terminated>(stopped => Stopped(stopped.ActorRef));
     }
 
     /// <summary>Loads again also if this broker was the leader before: another one may have led the partition in between.</summary>
-    private void Begin(Lead lead)
+    private void Begin(Leadership leadership)
     {
         Stop();
-        (Epoch, Replica) = (lead.Epoch, lead.Log);
-        Context.Watch(Replica.Actor);
+        Leadership = leadership;
         Become(() => NotServing(ErrorCode.CoordinatorLoadInProgress));
         Load();
     }
 
     private void Stop()
     {
-        if (Replica is not null) Context.Unwatch(Replica.Actor);
-        Replica = null;
+        Leadership = null;
         StopLoader();
         Timers.CancelAll();
         Clear();

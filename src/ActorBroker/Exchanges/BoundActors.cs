@@ -5,23 +5,15 @@ namespace ActorBroker.Exchanges;
 
 /// <summary>Sends records to the actors that are bound to an exchange, and waits for their answers. Not thread-safe.</summary>
 /// <param name="system">Finds the actors. With Akka.Remote, they can be in other processes.</param>
-/// <param name="cancellation">Ends all waits.</param>
-internal sealed class BoundActors(ActorSystem system, CancellationToken cancellation) : IDisposable
+internal sealed class BoundActors(ActorSystem system) : IDisposable
 {
-    /// <summary>Records without an answer.</summary>
-    private const int MaxUnanswered = 1000;
-
     private static readonly TimeSpan FindTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Also ends the wait for late answers. <c>Ask</c> has no timeout of its own: an actor's failure can be an
     /// <see cref="AskTimeoutException"/> too.</summary>
-    private readonly CancellationTokenSource _waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+    private readonly CancellationTokenSource _waiting = new();
     private readonly Dictionary<string, IActorRef> _found = new(StringComparer.Ordinal);
-    private readonly List<(string Path, Record<byte[]> Record, Task<object> Answer)> _sent = [];
-
-    /// <summary>The actors must answer before they get more.</summary>
-    public bool AreBusy => _sent.Count >= MaxUnanswered;
 
     public void Dispose()
     {
@@ -29,9 +21,18 @@ internal sealed class BoundActors(ActorSystem system, CancellationToken cancella
         _waiting.Dispose();
     }
 
-    /// <summary>Must be called before records are sent to an actor.</summary>
-    /// <exception cref="KafkaException">There is no such actor.</exception>
-    public async Task FindAsync(string path)
+    /// <summary>Sends the records in order, and waits until all have an answer.</summary>
+    /// <returns>Those that an actor does not accept: it has answered with a <see cref="Status.Failure"/>.</returns>
+    /// <exception cref="TimeoutException">An actor does not exist, or does not answer.</exception>
+    public async Task<List<(string Path, Record<byte[]> Record, Exception Why)>> DeliverAsync(List<(string Path, Record<byte[]> Record)> records)
+    {
+        foreach (var (path, _) in records) await FindAsync(path).ConfigureAwait(false);
+        return await AnsweredAsync(
+            [.. records.Select(each => (each.Path, each.Record, _found[each.Path].Ask<object>(each.Record, Timeout.InfiniteTimeSpan, _waiting.Token)))])
+            .ConfigureAwait(false);
+    }
+
+    private async Task FindAsync(string path)
     {
         if (_found.ContainsKey(path)) return;
         try
@@ -40,21 +41,15 @@ internal sealed class BoundActors(ActorSystem system, CancellationToken cancella
         }
         catch (ActorNotFoundException e)
         {
-            throw new KafkaException(Protocol.ErrorCode.RequestTimedOut, $"there is no actor {path}", e);
+            throw new TimeoutException($"there is no actor {path}", e);
         }
     }
 
-    public void Send(string path, Record<byte[]> record) =>
-        _sent.Add((path, record, _found[path].Ask<object>(record, Timeout.InfiniteTimeSpan, _waiting.Token)));
-
-    /// <summary>Waits until all records have an answer.</summary>
-    /// <returns>Those that an actor does not accept: it has answered with a <see cref="Status.Failure"/>.</returns>
-    /// <exception cref="KafkaException">An actor does not answer.</exception>
-    public async Task<List<(string Path, Record<byte[]> Record, Exception Why)>> AnsweredAsync()
+    private async Task<List<(string Path, Record<byte[]> Record, Exception Why)>> AnsweredAsync(List<(string, Record<byte[]>, Task<object>)> sent)
     {
         var refused = new List<(string, Record<byte[]>, Exception)>();
         _waiting.CancelAfter(AnswerTimeout);
-        foreach (var (path, record, answer) in _sent)
+        foreach (var (path, record, answer) in sent)
         {
             try
             {
@@ -62,7 +57,7 @@ internal sealed class BoundActors(ActorSystem system, CancellationToken cancella
             }
             catch (OperationCanceledException e) when (answer.IsCanceled)
             {
-                throw new KafkaException(Protocol.ErrorCode.RequestTimedOut, $"{path} does not answer", e);
+                throw new TimeoutException($"{path} does not answer", e);
             }
             catch (Exception e) // Akka throws the cause of a Status.Failure.
             {
@@ -70,7 +65,6 @@ internal sealed class BoundActors(ActorSystem system, CancellationToken cancella
             }
         }
         _waiting.CancelAfter(Timeout.InfiniteTimeSpan);
-        _sent.Clear();
         return refused;
     }
 }

@@ -1,182 +1,285 @@
-using System.Text;
+using ActorBroker.Appending;
 using ActorBroker.Client;
-using ActorBroker.Client.Connections;
-using ActorBroker.Client.Consuming;
-using ActorBroker.Client.Producing;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Exchanges;
-using ActorBroker.Metadata;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Transactions;
+using ActorBroker.Leading;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
-using ActorBroker.Protocol.Records;
+using ActorBroker.Protocol.Partitioning;
+using ActorBroker.Reading;
+using ActorBroker.Replicas;
 using Akka.Actor;
-using Microsoft.Extensions.Logging;
+using static ActorBroker.Exchanges.PositionMessages;
 
 namespace ActorBroker.Exchanges;
 
-/// <summary>Copies the records of one partition of an exchange to the bound targets. Runs on the broker that leads the partition.</summary>
+/// <summary>Copies the records of one partition of an exchange to the bound targets, while this broker leads it in one leader epoch.</summary>
 /// <remarks>
-/// <para>Records and the position in the exchange are committed in one transaction. So whatever fails, consumers with read_committed get each record
-/// once.</para>
-/// <para>Actors have to answer before the position advances. After a failure they get records again.</para>
-/// <para>Another leader takes over the transactional id before it reads the position. From then on, the last leader can't commit any more, even if it
-/// still works.</para>
+/// <code>
+/// InitProducer → ReadPosition → AddPosition → EndTransaction → read the log → bound actors → bound topics → AddPosition → ...
+/// </code>
+/// The records and the position in the exchange are committed in one transaction, so consumers with read_committed get each record once.
+/// Actors answer before the position advances, so they get each record at least once. After a failure that does not pass within
+/// <see cref="Patience"/> the forwarder stops, and its runner starts another one. That one takes over the transactional id before it reads the
+/// position, so neither this forwarder nor an earlier leader can commit any more.
 /// </remarks>
-internal sealed class ExchangeForwarder(
-    TopicPartition partition, ClientOptions options, ActorSystem system, MetadataCache metadata, Func<string, TopicSettings> settingsOf,
-    ExchangeCounts.OfExchange counts, ILogger log)
+internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
 {
-    /// <summary>A transaction with so many bytes, without compression, gets no further records. It must end within its timeouts.</summary>
-    private const int TransactionBytes = 4 << 20;
+    private const int ReadBytes = 2 << 20;
 
-    /// <summary>A record with another codec than the last one needs a new batch, which takes about as long as so many bytes.</summary>
-    private const int CodecChangeBytes = 64 << 10;
+    /// <summary>Limits each step. The next forwarder repeats the transaction by the newest bindings.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
-
-    /// <summary>After it, the transaction is repeated, by the newest bindings.</summary>
-    private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The position is committed again after this time without records, because a group's offsets expire.</summary>
     private static readonly TimeSpan IdleInterval = TimeSpan.FromHours(1);
 
-    private readonly RecordRoutes _routes = new(partition.Topic, settingsOf);
+    private readonly TopicPartition _source;
+    private readonly ExchangesEnvironment _environment;
+    private readonly string _group;
+    private readonly string _transactionalId;
+    private readonly LogReader _reader;
+    private readonly RecordWriter _writer;
+    private readonly RecordRoutes _routes;
+    private readonly KnownRules _rules;
+    private readonly BoundActors _actors;
 
-    /// <summary>Topics of which the log has a refusal. Further ones are only counted.</summary>
+    /// <summary>The broker's log has a refusal of each of these targets. Further refusals are only counted.</summary>
     private readonly HashSet<string> _refusing = new(StringComparer.Ordinal);
-    private long _routed, _unrouted, _refused, _bytes;
-    private CompressionCodec _codec;
+    private ProducerIdentity _producer = ProducerIdentity.None;
+
+    /// <summary>The offset after the records of the open transaction, or else after those that are committed.</summary>
+    private Offset _position;
+
+    /// <summary>The request that a coordinator has not answered yet, and the broker that has got it.</summary>
+    private (IRequest Request, BrokerId Broker)? _call;
+
+    /// <summary>The records of the open transaction; null: it has only the position, or there is none.</summary>
+    private ExchangeRound? _round;
+    private bool _isInTransaction;
+    private long _refused;
+    private uint _turn;
+
+    /// <summary>Why the present step has not ended yet.</summary>
+    private string _problem = "";
+
+    private enum Tick
+    {
+        Retry,
+        Watch,
+        Deadline,
+        Idle,
+    }
+
+    private sealed record ActorsAnswered(List<(string Path, Record<byte[]> Record, Exception Why)> Refused);
+
+    public static Props Props(Leadership partition, ExchangesEnvironment environment) =>
+        Akka.Actor.Props.Create(() => new ExchangeForwarder(partition, environment)).WithDispatcher(ReplicaDispatchers.Log);
+
+    public ExchangeForwarder(Leadership partition, ExchangesEnvironment environment)
+    {
+        (_source, _environment, _turn) = (partition.Log.Partition, environment, (uint)partition.Log.Partition.Partition);
+        _group = GroupOf(_source.Topic);
+        _transactionalId = $"{_group}-{_source.Partition}";
+        _reader = new(partition, Self, environment.Log) { MaxBytes = ReadBytes, OnlyCommitted = true };
+        _writer = new(environment.Appender, Self, environment.Time, Patience, (topic, record, why) => Refused(topic, record.Offset, why));
+        (_routes, _rules) = (new(_source.Topic), new(environment.Self, environment.Replicas.Metadata, environment.Settings));
+        _actors = new(Context.System);
+        Receive<Answer>(Answered, _ => _call is not null);
+        Receive<LogReader.Request>(request =>
+        {
+            if (_reader.IsReady(request)) Route();
+        });
+        Receive<ActorsAnswered>(answered =>
+        {
+            foreach (var (path, record, why) in answered.Refused) Refused(path, new(record.Offset), why.Message);
+            Write();
+        });
+        Receive<Status.Failure>(failure => GiveUp(failure.Cause.Message));
+        Receive<RecordWriter.Append>(Written);
+        Receive<Tick>(Ticked);
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
+
+    private MetadataImage Image => _environment.Replicas.Metadata.Current;
 
     /// <summary>The group whose offsets are the positions of all partitions of an exchange.</summary>
     public static string GroupOf(string exchange) => $"exchange-{exchange}";
 
-    /// <summary>Returns after the cancellation.</summary>
-    public async Task RunAsync(CancellationToken cancellation)
+    protected override void PreStart() => Call(new InitProducer(_transactionalId));
+
+    protected override void PostStop()
     {
-        while (!cancellation.IsCancellationRequested)
+        _reader.Dispose();
+        _actors.Dispose();
+        // If the exchange is gone, no other forwarder ends the transaction, and consumers of the bound topics would wait for its timeout.
+        if (_isInTransaction) SendTo(new EndTransaction(_transactionalId, _producer, Commits: false), ActorRefs.NoSender);
+    }
+
+    private void Ticked(Tick tick)
+    {
+        switch (tick)
         {
-            try
-            {
-                await ForwardAsync(cancellation).ConfigureAwait(false);
-            }
-            catch (Exception) when (cancellation.IsCancellationRequested)
-            {
-                // The transaction is aborted, or its result is unknown. The next leader finds out.
-            }
-            catch (Exception e) // For example a partition has no leader. No record may be lost, so there is no limit of attempts.
-            {
-                Log.Waits(log, partition, e.Message);
-                await Task.Delay(RetryDelay, options.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            case Tick.Deadline: GiveUp(_problem); break;
+            case Tick.Idle: AddPosition(); break;
+            case Tick.Watch when _call is var (request, broker) && CoordinatorOf(request) != broker:
+                GiveUp("its coordinator has moved"); // The last one may never answer, and its late answer must not count for another request.
+                break;
+            case Tick.Retry when _call is var (request, _): Send(request); break;
+            case Tick.Retry when _writer.IsDone: _reader.Read(_position, waits: true); break;
+            case Tick.Retry: _writer.Retry(); break;
         }
     }
 
-    private async Task ForwardAsync(CancellationToken cancellation)
+    private void Call(IRequest request)
     {
-        _routes.Use(metadata.Current);
-        var client = new KafkaClient(options);
-        await using var disconnecting = client.ConfigureAwait(false);
-        var group = GroupOf(partition.Topic);
-        var defaults = new ProducerOptions(options.Settings);
-        var producer = new TransactionalProducer(client, defaults with
-        {
-            TransactionalId = $"{group}-{partition.Partition}",
-            BatchBytes = Math.Min(defaults.BatchBytes, _routes.Topics.MaxBatchBytes),
-            DeliveryTimeout = DeliveryTimeout,
-            MaxRequestBytes = Exchange.MaxDecompressedBytes,
-        });
-        await using var ending = producer.ConfigureAwait(false);
-        // Ends the transaction of the last leader. Then its position is final.
-        await (await producer.BeginAsync(cancellation).ConfigureAwait(false)).AbortAsync().ConfigureAwait(false);
+        Await($"its coordinator does not answer {request.GetType().Name}");
+        Send(request);
+    }
 
-        var consumer = new RecordConsumer(client, new ConsumerOptions(options.Settings)
+    private void Send(IRequest request)
+    {
+        // Without the lease another broker may lead already, and InitProducer would fence its forwarder.
+        var broker = _environment.Replicas.Lease.IsHeld ? SendTo(request, Self) : BrokerId.None;
+        _call = (request, broker);
+        if (broker.IsNone) RetryLater("its coordinator is not reachable");
+        else if (broker != _environment.Self) Timers.StartPeriodicTimer(Tick.Watch, Tick.Watch, RetryDelay);
+    }
+
+    /// <returns>The broker that gets the request; none: the coordinator is not reachable.</returns>
+    private BrokerId SendTo(IRequest request, IActorRef? sender)
+    {
+        var broker = CoordinatorOf(request);
+        if (broker.IsNone || _environment.CallsAt(broker) is not { } calls) return BrokerId.None;
+        calls.Tell(request, sender);
+        return broker;
+    }
+
+    /// <summary>If the coordinators' topic is missing, this broker gets the request and creates the topic.</summary>
+    private BrokerId CoordinatorOf(IRequest request)
+    {
+        var (topic, key) = request is InitProducer or EndTransaction
+            ? (TopicImage.TransactionState, _transactionalId)
+            : (TopicImage.ConsumerOffsets, _group);
+        return Image.Topic(topic)?.Partitions is { } all ? all[JavaStringHash.PartitionOf(key, all.Length)].Leader : _environment.Self;
+    }
+
+    private void Answered(Answer answer)
+    {
+        var request = _call!.Value.Request;
+        Timers.Cancel(Tick.Watch);
+        if (answer.Error is not ErrorCode.None)
         {
-            GroupId = group,
-            AutoCommit = false,
-            IsolationLevel = IsolationLevel.ReadCommitted,
-            OffsetReset = OffsetReset.Earliest,
-        });
-        await using var closing = consumer.ConfigureAwait(false);
-        await consumer.AssignAsync(new Dictionary<TopicPartition, Offset> { [partition] = Offset.None }, cancellation).ConfigureAwait(false);
-        Log.Begins(log, partition, consumer.Partitions.Get(partition, p => p.Position));
-        using var actors = new BoundActors(system, cancellation);
-        // The first transaction has only the position. Until the group has one, retention.consumed does not wait for the exchange.
-        for (FetchedRecords? records = null; ; records = await NextAsync(consumer, cancellation).ConfigureAwait(false))
+            var problem = $"its coordinator answers {request.GetType().Name} with {answer.Error}";
+            if (answer.Error is ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator
+                or ErrorCode.ConcurrentTransactions or ErrorCode.UnstableOffsetCommit) RetryLater(problem);
+            else GiveUp(problem);
+            return;
+        }
+        _call = null;
+        switch (request)
         {
-            var transaction = await producer.BeginAsync(cancellation).ConfigureAwait(false);
-            await using var aborting = transaction.ConfigureAwait(false);
-            (_routed, _unrouted, _refused, _bytes) = (0, 0, 0, 0);
-            var hasResult = records is null;
-            while (records is not null)
-            {
-                hasResult |= await SendAsync(records, transaction, actors, cancellation).ConfigureAwait(false);
-                // A response may have only one record. Those that have arrived meanwhile need no transaction of their own.
-                if (_bytes >= TransactionBytes || actors.AreBusy || !consumer.TryNext(out records)) break;
-            }
-            if (!hasResult) continue;
-            var refused = await actors.AnsweredAsync().ConfigureAwait(false);
-            foreach (var (path, record, why) in refused) Log.Refused(log, path, new(record.Offset), partition, why.Message);
-            await consumer.CommitAsync(transaction, consumer.Partitions.Get(partition, EndOf), cancellation).ConfigureAwait(false);
-            await transaction.CommitAsync(cancellation).ConfigureAwait(false);
-            counts.Add(_routed, _unrouted, _refused + refused.Count);
+            case InitProducer:
+                _producer = answer.Producer;
+                Call(new ReadPosition(_group, _source));
+                break;
+            case ReadPosition:
+                _position = Offset.Max(answer.Position, Offset.Zero);
+                Log.Begins(_environment.Log, _source, _position);
+                // Until the group has a position, retention.consumed does not wait for the exchange.
+                if (answer.Position.IsNone) AddPosition();
+                else ReadNext();
+                break;
+            case PositionMessages.AddPosition: Call(new EndTransaction(_transactionalId, _producer, Commits: true)); break;
+            case EndTransaction:
+                if (_round is { } round) _environment.Counts.Of(_source.Topic).Add(round.Routed - _refused, round.Unrouted, _refused);
+                (_producer, _isInTransaction, _round, _refused) = (answer.Producer, false, null, 0);
+                ReadNext();
+                break;
         }
     }
 
-    /// <returns>Null: there were no records for <see cref="IdleInterval"/>.</returns>
-    private async Task<FetchedRecords?> NextAsync(RecordConsumer consumer, CancellationToken cancellation)
+    private void ReadNext()
     {
-        using var idle = new CancellationTokenSource(IdleInterval, options.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(idle.Token, cancellation);
-        try
-        {
-            return await consumer.NextAsync(either.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return null;
-        }
+        Timers.CancelAll();
+        Timers.StartSingleTimer(Tick.Idle, Tick.Idle, IdleInterval);
+        _reader.Read(_position, waits: true);
     }
 
-    /// <returns><c>false</c>: there are no records, only ends of transactions.</returns>
-    private async Task<bool> SendAsync(FetchedRecords records, Transaction transaction, BoundActors actors, CancellationToken cancellation)
+    private void Route()
     {
-        _routes.Use(metadata.Current);
-        foreach (var actor in _routes.Actors) await actors.FindAsync(actor).ConfigureAwait(false); // Before the topics get records.
-        var (hasRecords, nowMs) = (false, options.Time.GetUtcNow().ToUnixTimeMilliseconds());
-        while (records.MoveNext())
+        var (read, image) = (_reader.Answer, Image);
+        if (!image.ConfigsOf(ConfigResource.Topic(_source.Topic)).ContainsKey(Exchange.TypeKey)) return; // The runner is about to end this run.
+        if (read.Error is ErrorCode.OffsetOutOfRange) _position = read.LogStart; // The group's offset is that of another log.
+        if (read.Range is null && !_reader.IsAtEnd)
         {
-            var offset = records.Current.Offset;
-            hasRecords = true;
-            var targets = _routes.Find(records.Current, out var record);
-            record = record with { Codec = records.Codec }; // Consumers may lack the libraries for other codecs.
-            (_bytes, _codec) = (_bytes + record.MaxBytes + (records.Codec == _codec ? 0 : CodecChangeBytes), records.Codec);
-            if (targets.Count == 0) _unrouted++;
-            foreach (var target in targets)
-            {
-                if (Exchange.IsActor(target)) actors.Send(target, MessageOf(record, offset, records.Current.Timestamp));
-                else if (_routes.Topics.RefusalOf(target, record, nowMs) is { } why)
-                {
-                    _refused++;
-                    if (_refusing.Add(target)) Log.Refused(log, target, offset, partition, why);
-                    continue;
-                }
-                else await transaction.SendAsync(record with { Topic = target }, cancellation).ConfigureAwait(false);
-                _routed++;
-            }
-            records.Accept(offset);
-            if (_bytes >= TransactionBytes || actors.AreBusy) break;
+            RetryLater($"its log answers {read.Error}");
+            return;
         }
-        return hasRecords;
+        _writer.Begin((_transactionalId, _producer));
+        var round = new ExchangeRound(
+            _source, image, _routes, _rules, _writer, _turn++, (offset, why) => Log.Unreadable(_environment.Log, offset, _source, why));
+        _position = round.Route(_reader);
+        if (round.Records == 0)
+        {
+            _reader.Read(_position, waits: true);
+            return;
+        }
+        _round = round;
+        Timers.CancelAll();
+        // The actors come first, so that no transaction is open while the exchange waits for them.
+        if (round.ForActors.Count == 0) Write();
+        else _actors.DeliverAsync(round.ForActors).PipeTo(Self, success: static refused => new ActorsAnswered(refused));
     }
 
-    private Record<byte[]> MessageOf(in ProducerRecord record, Offset offset, DateTimeOffset timestamp) => new(
-        partition.Topic, record.Key is { } key ? Encoding.UTF8.GetString(key.Span) : null, record.Value?.ToArray())
+    private void Write()
     {
-        Partition = partition.Partition,
-        Offset = offset.Value,
-        Timestamp = timestamp,
-        Headers = record.Headers!,
-    };
+        _isInTransaction = true;
+        Await("a bound topic does not answer");
+        _writer.Send();
+        if (_writer.IsDone) AddPosition();
+    }
 
-    private static Dictionary<AssignedPartition, Offset> EndOf(AssignedPartition read) => new() { [read] = read.Position };
+    private void Written(RecordWriter.Append append)
+    {
+        var outcome = _writer.Answered(append);
+        if (outcome is RecordWriter.Outcome.Failed) GiveUp(append.Problem);
+        else if (outcome is RecordWriter.Outcome.Retriable) RetryLater(append.Problem);
+        else if (_writer.IsDone) AddPosition();
+        else Await(_problem); // A slow topic may take as long as it makes progress.
+    }
+
+    private void AddPosition()
+    {
+        _reader.Dispose();
+        Timers.CancelAll();
+        _isInTransaction = true;
+        Call(new AddPosition(_transactionalId, _producer, _group, _source, _position));
+    }
+
+    private void Refused(string target, Offset offset, string why)
+    {
+        _refused++;
+        if (Exchange.IsActor(target) || _refusing.Add(target)) Log.Refused(_environment.Log, target, offset, _source, why);
+    }
+
+    private void Await(string problem)
+    {
+        _problem = problem;
+        Timers.StartSingleTimer(Tick.Deadline, Tick.Deadline, Patience);
+    }
+
+    private void RetryLater(string problem)
+    {
+        _problem = problem;
+        if (!Timers.IsTimerActive(Tick.Retry)) Timers.StartSingleTimer(Tick.Retry, Tick.Retry, RetryDelay);
+    }
+
+    private void GiveUp(string problem)
+    {
+        Log.Waits(_environment.Log, _source, problem);
+        Context.Stop(Self);
+    }
 }

@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
+using ActorBroker.Coordinators;
 using ActorBroker.Core;
 using ActorBroker.Core.Groups;
+using ActorBroker.Core.Groups.Records;
+using ActorBroker.Leading;
 using ActorBroker.Protocol;
-using ActorBroker.Replicas;
+using ActorBroker.Protocol.Records;
 using Akka.Actor;
 
 namespace ActorBroker.Groups;
@@ -13,7 +16,7 @@ internal sealed class GroupActor : ReceiveActor, IWithTimers
 {
     private readonly Group _group;
     private readonly ImmutableArray<GroupEffect> _start;
-    private readonly LocalReplica _log;
+    private readonly Leadership _partition;
     private readonly GroupsEnvironment _environment;
     private readonly Dictionary<Ticket, GroupCall> _callers = [];
     private long _lastTicket;
@@ -28,13 +31,13 @@ internal sealed class GroupActor : ReceiveActor, IWithTimers
     /// <summary>To the parent: the group has offsets in the open transaction of a producer.</summary>
     public sealed record JoinedTransaction(long ProducerId, string Group);
 
-    public static Props Props(Group group, ImmutableArray<GroupEffect> start, LocalReplica log, GroupsEnvironment environment) =>
-        Akka.Actor.Props.Create(() => new GroupActor(group, start, log, environment));
+    public static Props Props(Group group, ImmutableArray<GroupEffect> start, Leadership partition, GroupsEnvironment environment) =>
+        Akka.Actor.Props.Create(() => new GroupActor(group, start, partition, environment));
 
     /// <param name="start">The effects of <see cref="Group.Restore"/>.</param>
-    public GroupActor(Group group, ImmutableArray<GroupEffect> start, LocalReplica log, GroupsEnvironment environment)
+    public GroupActor(Group group, ImmutableArray<GroupEffect> start, Leadership partition, GroupsEnvironment environment)
     {
-        (_group, _start, _log, _environment) = (group, start, log, environment);
+        (_group, _start, _partition, _environment) = (group, start, partition, environment);
         Receive<GroupCall>(call =>
         {
             var ticket = new Ticket(++_lastTicket);
@@ -91,11 +94,28 @@ internal sealed class GroupActor : ReceiveActor, IWithTimers
         ReportChange();
     }
 
+    /// <summary>Appends one batch, so that the log has all of the records or none.</summary>
     private void Append(GroupEffect.Append effect)
     {
-        var append = new OffsetsAppend(effect, Self, _environment.Time.GetUtcNow(), _environment.CommitTimeout, _log.Rules.MaxMessageBytes);
-        if (append.Header.TotalBytes > _log.Rules.MaxMessageBytes) append.Refused(ErrorCode.MessageTooLarge);
-        else _log.Actor.Tell(append);
+        using var builder = new RecordBatchBuilder(
+            effect.Transaction is { Producer: var producer }
+                ? new() { ProducerId = producer.Id, ProducerEpoch = producer.Epoch, IsTransactional = true }
+                : null);
+        var (self, nowMs) = (Self, _environment.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        foreach (var record in effect.Records)
+        {
+            var (key, value) = OffsetsRecordCodec.Write(record);
+            builder.Append(nowMs, key, value);
+        }
+        if (builder.UncompressedBytes > _partition.Log.Rules.MaxBatchBytes) builder.Options = builder.Options with { Codec = CompressionCodec.Zstd };
+        _environment.Appender.Append(
+            new CoordinatorAppend(
+                _partition, builder.Build(), _environment.CommitTimeout, error => self.Tell(new GroupInput.Appended(effect.Id, error), ActorRefs.NoSender))
+            {
+                TransactionalId = effect.Transaction?.TransactionalId,
+                AddsPartition = effect.Transaction is { AddsPartition: true },
+            },
+            _partition.Log);
     }
 
     private void ReportChange()

@@ -64,7 +64,7 @@ internal sealed class OffsetsCoordinator(int partition, GroupsEnvironment enviro
 
     protected override void Refuse(ErrorCode why)
     {
-        var isLoading = Replica is not null;
+        var isLoading = Leadership is not null;
         Receive<GroupRequest>(Wait, _ => isLoading);
         Receive<GroupRequest>(request => request.Refuse(why));
         Receive<LoadIsLong>(_ => RefuseWaiting(why));
@@ -75,10 +75,7 @@ internal sealed class OffsetsCoordinator(int partition, GroupsEnvironment enviro
 
     protected override void Serve()
     {
-        Receive<GroupRequest>(
-            request => request.Refuse(ErrorCode.CoordinatorLoadInProgress), request => _unstable.ContainsKey(request.Group));
-        Receive<GroupQuery>(query => query.Read(null), query => !_groups.ContainsKey(query.Group));
-        Receive<GroupRequest>(request => GroupOf(request.Group).Tell(request));
+        Receive<GroupRequest>(Route);
         Receive<LogLoader.Committed>(
             _ =>
             {
@@ -122,7 +119,7 @@ internal sealed class OffsetsCoordinator(int partition, GroupsEnvironment enviro
         Timers.Cancel(LoadIsLong.Instance);
         foreach (var ended in _ended) EndTransaction(ended);
         _ended.Clear();
-        foreach (var request in _waiting) Self.Tell(request);
+        foreach (var request in _waiting) Route(request); // Later requests may be in the mailbox already, so these must not go there.
         _waiting.Clear();
     }
 
@@ -151,6 +148,13 @@ internal sealed class OffsetsCoordinator(int partition, GroupsEnvironment enviro
         if (!_transactions.Remove(ended.ProducerId, out var groups) || !ended.Commits) return;
         foreach (var name in groups)
             if (_groups.TryGetValue(name, out var group)) group.Tell(ended);
+    }
+
+    private void Route(GroupRequest request)
+    {
+        if (_unstable.ContainsKey(request.Group)) request.Refuse(ErrorCode.CoordinatorLoadInProgress);
+        else if (request is GroupQuery query && !_groups.ContainsKey(query.Group)) query.Read(null);
+        else GroupOf(request.Group).Tell(request);
     }
 
     private void TellAll(GroupInput input)
@@ -184,7 +188,7 @@ internal sealed class OffsetsCoordinator(int partition, GroupsEnvironment enviro
     {
         // Numbered, because the last actor of this group may still be stopping.
         var name = string.Create(CultureInfo.InvariantCulture, $"{Uri.EscapeDataString(group.Id)}-{++_lastGroup}");
-        var actor = Context.ActorOf(GroupActor.Props(group, start, Replica!, environment), name);
+        var actor = Context.ActorOf(GroupActor.Props(group, start, Leadership!, environment), name);
         _groups.Add(group.Id, actor);
         return actor;
     }

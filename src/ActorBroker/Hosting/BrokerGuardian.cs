@@ -34,16 +34,17 @@ internal sealed class BrokerGuardian : ReceiveActor
     private const string GroupsName = "groups";
     private const string SharesName = "shares";
     private const string AppendsName = "appends";
+    private const string CallsName = "coordinator-calls";
 
     private readonly ILogger _log;
     private readonly IActorRef _metadata;
     private bool _isStopping;
     private bool _hasMetadata = true;
 
-    public static Props Props(BrokerParts parts, IActorRef controller) =>
-        Akka.Actor.Props.Create(() => new BrokerGuardian(parts, controller));
+    public static Props Props(BrokerParts parts, IActorRef controller, CoordinatorGateways gateways) =>
+        Akka.Actor.Props.Create(() => new BrokerGuardian(parts, controller, gateways));
 
-    public BrokerGuardian(BrokerParts parts, IActorRef controller)
+    public BrokerGuardian(BrokerParts parts, IActorRef controller, CoordinatorGateways gateways)
     {
         _log = parts.Environment.Logging.CreateLogger<BrokerGuardian>();
         var fetchers = Start(FetchersOf(parts), "fetchers");
@@ -81,8 +82,10 @@ internal sealed class BrokerGuardian : ReceiveActor
                 parts.Options.Logs.RetentionCheckInterval),
             "consumed-records");
         _metadata.Tell(new MetadataActor.Subscribe(
-            Start(RemoteAppends.Props(parts.Router, BrokersOf(parts, AppendsName), parts.Environment.Time), AppendsName)));
+            Start(RemoteAppends.Props(parts.Appender, BrokersOf(parts, AppendsName), parts.Environment.Time), AppendsName)));
         _metadata.Tell(new MetadataActor.Subscribe(Start(ScheduledOf(parts), "scheduled")));
+        Start(CoordinatorCalls.Props(gateways), CallsName);
+        _metadata.Tell(new MetadataActor.Subscribe(Start(ExchangesOf(parts), "exchanges")));
         Start(MetadataFollower.Props(FollowerPartsOf(parts, controller)), FollowerName);
 
         Receive<AlterPartitionManager.Use>(use =>
@@ -186,14 +189,14 @@ internal sealed class BrokerGuardian : ReceiveActor
         return TransactionCoordinators.Props(
             new TransactionsEnvironment(
                 parts.Options.Id, new TransactionSettings(options.MaxTimeout, options.IdExpiration), parts.Options.Groups.CommitTimeout,
-                options.LoadBufferBytes, options.TimeoutCheckInterval, parts.Metadata,
+                options.LoadBufferBytes, options.TimeoutCheckInterval, parts.Metadata, parts.Appender,
                 BrokersOf(parts, TransactionsName),
                 parts.Environment.Time, parts.Environment.Logging.CreateLogger<TransactionCoordinators>()),
             parts.Replicas, parts.Transactions, parts.Markers);
     }
 
     private static SharesEnvironment SharesOf(BrokerParts parts) => new(
-        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Metadata, parts.Router, BrokersOf(parts, SharesName),
+        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Metadata, parts.Appender, BrokersOf(parts, SharesName),
         parts.Environment.Time, parts.Environment.Logging.CreateLogger<ShareCoordinators>());
 
     /// <summary>Finds the child of that name on any broker; null: the broker's node is not known.</summary>
@@ -206,12 +209,17 @@ internal sealed class BrokerGuardian : ReceiveActor
     }
 
     private static Props ScheduledOf(BrokerParts parts) => ScheduledRecords.Props(new SchedulingEnvironment(
-        parts.Options.Id, parts.Replicas, parts.Metadata, parts.Router, parts.Environment.Time, parts.Environment.Logging.CreateLogger<ScheduledRecords>()));
+        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, parts.Waiting, parts.Environment.Time,
+        parts.Environment.Logging.CreateLogger<ScheduledRecords>()));
+
+    private static Props ExchangesOf(BrokerParts parts) => ExchangeForwarders.Props(new ExchangesEnvironment(
+        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, BrokersOf(parts, CallsName), parts.Exchanges,
+        parts.Environment.Time, parts.Environment.Logging.CreateLogger<ExchangeForwarder>()));
 
     private static Props GroupsOf(BrokerParts parts) => GroupCoordinators.Props(
         parts.Options.Id,
         GroupsEnvironment.From(
-            parts.Options, parts.Metadata, parts.Environment.Time, parts.Environment.Logging.CreateLogger<GroupCoordinators>()),
+            parts.Options, parts.Metadata, parts.Appender, parts.Environment.Time, parts.Environment.Logging.CreateLogger<GroupCoordinators>()),
         parts.Replicas, parts.Coordinators);
 }
 
@@ -244,10 +252,13 @@ internal sealed record BrokerParts(
     public ExchangeCounts Exchanges { get; } = new();
 
     /// <summary>Ends transactions in the partitions of this broker.</summary>
-    public TransactionMarkers Markers { get; } = new(Replicas, Coordinators, Environment.Time, Environment.Pool);
+    public TransactionMarkers Markers => new(Replicas, Appender, Coordinators, Environment.Time, Environment.Pool);
 
-    /// <summary>Sends batches of delayed records and dead letters to the leaders of their partitions.</summary>
-    public AppendRouter Router { get; } = new(Options.Id, Replicas, Options.Settings.Int("scheduled.records.max"));
+    /// <summary>The one way into the logs.</summary>
+    public LogAppender Appender { get; } = new(
+        Options.Id, Replicas, new(Options.Settings.Int("scheduled.records.max")), Environment.Time, Environment.Logging.CreateLogger<LogAppender>());
+
+    public WaitingRecords Waiting => Appender.Waiting;
 
     /// <summary>Identifies this process among all that had the broker's id.</summary>
     public UInt128 Incarnation { get; } = Environment.NewId();

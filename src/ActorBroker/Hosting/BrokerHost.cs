@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using ActorBroker.Controller;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Exchanges;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
@@ -37,7 +36,6 @@ internal sealed class BrokerHost : IAsyncDisposable
     private readonly IActorRef _guardian;
     private readonly Task _guardianEnded;
     private readonly ControllerClient _controller;
-    private readonly ExchangeForwarders _exchanges;
     private readonly ILogger _log;
     private bool _logsAreClosed;
 
@@ -51,16 +49,16 @@ internal sealed class BrokerHost : IAsyncDisposable
         _log = parts.Environment.Logging.CreateLogger<BrokerHost>();
         var controller = ControllerStart.Start(parts, metadataFolder);
         ControllerStart.StartFormation(parts);
-        _guardian = parts.System.Start(BrokerGuardian.Props(parts, controller), "broker");
-        _guardianEnded = _guardian.WatchAsync();
         _controller = new ControllerClient(
             controller, parts.Incarnation, parts.Metadata, parts.Options.Cluster.ControllerRetry, parts.Environment.Time);
+        var gateways = KafkaHandlers.GatewaysOf(parts, Controller);
+        _guardian = parts.System.Start(BrokerGuardian.Props(parts, controller, gateways), "broker");
+        _guardianEnded = _guardian.WatchAsync();
         _guardian.Tell(new AlterPartitionManager.Use(Controller));
-        var handlers = KafkaHandlers.Of(parts, Controller);
+        var handlers = KafkaHandlers.Of(parts, Controller, gateways);
         _listeners = parts.Environment.Listeners(parts, handlers);
-        Groups = new GroupGateway(parts.Options.Id, parts.Metadata, parts.Coordinators, parts.Environment.Pool);
+        Groups = gateways.Groups;
         ShareOffsets = new ShareOffsets(parts.Shares, Groups, parts.Metadata);
-        _exchanges = new ExchangeForwarders(parts);
         Metrics = new BrokerMetrics(parts, _listeners, handlers.Requests); // Last, because .NET keeps a meter until it is disposed.
     }
 
@@ -138,7 +136,6 @@ internal sealed class BrokerHost : IAsyncDisposable
             var stopped = Task.WhenAny(system.Stopped, host._guardianEnded); // The guardian stops at once if it can't start.
             var clusterId = await joining.RunAsync(foundId, newId, stopped, epoch => host._brokerEpoch = epoch).ConfigureAwait(false);
             host._listeners.Open();
-            host._exchanges.Start(host.Gateway);
             Log.Ready(log, options.Id, clusterId, host.BootstrapServers,
                 (long)environment.Time.GetElapsedTime(started).TotalMilliseconds);
             foreach (var listener in options.Listeners)
@@ -214,7 +211,6 @@ internal sealed class BrokerHost : IAsyncDisposable
         CloseListeners: async () =>
         {
             Log.Stopping(_log, _parts.Options.Id);
-            await _exchanges.DisposeAsync().ConfigureAwait(false);
             await _listeners.DisposeAsync().ConfigureAwait(false);
             return Done.Instance;
         },

@@ -1,4 +1,5 @@
 using ActorBroker.Controller;
+using ActorBroker.Exchanges;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Admin;
 using ActorBroker.Kafka.Cluster;
@@ -9,7 +10,6 @@ using ActorBroker.Kafka.Produce;
 using ActorBroker.Kafka.Shares;
 using ActorBroker.Kafka.Transactions;
 using ActorBroker.Protocol;
-using ActorBroker.Scheduling;
 using ActorBroker.Security;
 using ActorBroker.Security.Quotas;
 using ActorBroker.Security.Rights;
@@ -20,20 +20,25 @@ namespace ActorBroker.Hosting;
 /// <summary>Creates the handlers of all Kafka APIs.</summary>
 internal static class KafkaHandlers
 {
-    public static ApiHandlers Of(BrokerParts parts, IController controller)
+    /// <summary>The handlers share these with the exchanges.</summary>
+    public static CoordinatorGateways GatewaysOf(BrokerParts parts, IController controller)
     {
-        var (options, environment, directories, metadata, replicas, coordinators, _) = parts;
+        var (options, environment, _, metadata, _, groups, _) = parts;
+        return new(
+            new(options.Id, metadata, parts.Transactions, environment.Pool), new(options.Id, metadata, groups, environment.Pool),
+            new(controller, options.Id, environment.Pool), new(metadata, controller, new TopicIds(environment.NewId), options),
+            Timeout: TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerMinute, options.Transactions.MaxTimeout.Ticks)));
+    }
+
+    public static ApiHandlers Of(BrokerParts parts, IController controller, CoordinatorGateways gateways)
+    {
+        var (options, environment, directories, metadata, replicas, _, _) = parts;
         var topicIds = new TopicIds(environment.NewId);
         var loggers = new BrokerLoggers(options.Id, LoggerLevels.Of(environment.Logging));
-        var producerIds = new ProducerIds(controller, options.Id, environment.Pool);
-        var transactions = new TransactionGateway(options.Id, metadata, parts.Transactions, environment.Pool);
-        var groups = new GroupGateway(options.Id, metadata, coordinators, environment.Pool);
+        var (transactions, groups, producerIds, internalTopics, _) = gateways;
         var shareOffsets = new ShareOffsets(parts.Shares, groups, metadata);
-        var internalTopics = new InternalTopicCreation(metadata, controller, topicIds, options);
         return new ApiHandlers(
-            new ProduceHandler(
-                replicas, environment.Time, environment.Logging.CreateLogger<ProduceHandler>(),
-                new ScheduledAppends(options.Id, replicas, parts.Router)),
+            new ProduceHandler(replicas, parts.Appender),
             [
                 new ApiVersionsHandler(),
                 new SaslHandshakeHandler(),

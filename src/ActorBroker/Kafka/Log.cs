@@ -51,7 +51,4 @@ internal static partial class Log
 
     [LoggerMessage(7010, LogLevel.Error, "Listener {Name} can't start its actor system (akka-clients), so it accepts no clients")]
     public static partial void NotStarted(ILogger log, Exception cause, string name);
-
-    [LoggerMessage(7008, LogLevel.Error, "A batch for {Partition} is refused, because the broker failed to check it")]
-    public static partial void BatchFailed(ILogger log, Exception cause, TopicPartition partition);
 }

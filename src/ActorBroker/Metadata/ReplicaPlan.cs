@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replication;
 using ActorBroker.Journal;
@@ -14,9 +13,6 @@ namespace ActorBroker.Metadata;
 /// <remarks>Pure. The plan for a new image reuses the topics that have not changed.</remarks>
 internal sealed class ReplicaPlan
 {
-    /// <summary>The limit for a batch that the broker has to decompress.</summary>
-    private const int MaxDecompressedBytes = 128 << 20;
-
     public static readonly ReplicaPlan Empty = new(ImmutableDictionary<TopicId, Topic>.Empty);
 
     private readonly ImmutableDictionary<TopicId, Topic> _topics;
@@ -81,7 +77,7 @@ internal sealed class ReplicaPlan
         if (!topic.Partitions.Any(p => p.Replicas.Contains(broker))) return [];
         var values = TopicSettings.Of(topic.Name, image, broker, settings);
         var expirationMs = ConfigLayers.NumberOfBroker("producer.id.expiration.ms", image, broker, settings);
-        var (log, rules) = (LogOf(values, expirationMs), RulesOf(values));
+        var (log, rules) = (LogOf(values, expirationMs), values.RecordRules);
         return
         [
             .. topic.Partitions.Where(p => p.Replicas.Contains(broker)).Select(p => new Replica.Assign(
@@ -122,22 +118,7 @@ internal sealed class ReplicaPlan
         FileDeleteDelayMs = topic.FileDeleteDelayMs,
         FlushMessages = topic.FlushMessages,
         FlushMs = topic.FlushMs,
-        TimestampType = TypeOf(topic),
+        TimestampType = topic.RecordRules.TimestampType,
         ProducerIdExpirationMs = producerIdExpirationMs,
     };
-
-    private static TopicRecordRules RulesOf(TopicSettings topic) => new(
-        topic.MaxMessageBytes,
-        topic.SegmentBytes,
-        RequiresKeys: topic.Compact,
-        TypeOf(topic),
-        topic.TimestampBeforeMaxMs,
-        topic.TimestampAfterMaxMs,
-        topic.IsExchange ? Exchange.MaxDecompressedBytes : MaxDecompressedBytes,
-        topic.Compression,
-        topic.DeliveryDelayMs,
-        RequiresReadable: topic.IsExchange);
-
-    private static TimestampType TypeOf(TopicSettings topic) =>
-        topic.LogAppendTime ? TimestampType.LogAppendTime : TimestampType.CreateTime;
 }

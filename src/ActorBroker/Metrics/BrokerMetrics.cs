@@ -24,7 +24,7 @@ internal sealed class BrokerMetrics : IDisposable
         TrafficMetrics.AddTo(Meter, parts.Replicas, listeners, requests);
         DiskMetrics.AddTo(Meter, parts.Directories, parts.Disks, parts.Replicas);
         ExchangeMetrics.AddTo(Meter, parts.Exchanges);
-        QueueMetrics.AddTo(Meter, parts.Replicas, parts.Disks, parts.Router);
+        QueueMetrics.AddTo(Meter, parts.Replicas, parts.Disks, parts.Waiting);
     }
 
     public Meter Meter { get; }

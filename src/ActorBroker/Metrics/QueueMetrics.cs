@@ -1,13 +1,13 @@
 using System.Diagnostics.Metrics;
 using ActorBroker.Replicas;
-using ActorBroker.Appending;
+using ActorBroker.Scheduling;
 
 namespace ActorBroker.Metrics;
 
 /// <summary>Metrics of what waits in this broker.</summary>
 internal static class QueueMetrics
 {
-    public static void AddTo(Meter meter, LocalReplicas replicas, DiskQueues disks, AppendRouter delayed)
+    public static void AddTo(Meter meter, LocalReplicas replicas, DiskQueues disks, WaitingRecords delayed)
     {
         meter.CreateObservableGauge(
             "kafka_network_requestchannel_requestqueuesize",
@@ -26,7 +26,7 @@ internal static class QueueMetrics
             () => disks.All.Select(each => new Measurement<int>(each.Queue.WaitingCount, DiskMetrics.Directory(each.Directory))),
             description: "Work that waits for a thread of this data directory, such as flushes and reads from the disk");
         meter.CreateObservableGauge(
-            "actorbroker_delayed_records", () => delayed.Waiting, description: "Records that wait on this broker until they are due");
+            "actorbroker_delayed_records", () => delayed.Count, description: "Records that wait on this broker until they are due");
     }
 
     private static KeyValuePair<string, object?> Operation(string name) => new("delayedOperation", name);

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using ActorBroker.Appending;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
@@ -7,13 +9,16 @@ namespace ActorBroker.Replicas;
 /// A request to a replica to append one batch, and its answer. The replica answers exactly once. Until then it owns the batch's
 /// bytes, and writes offset and leader epoch into them.
 /// </summary>
-/// <remarks>The sender has checked the batch's format, CRC and the topic's rules. The replica checks role, acks and
-/// sequence.</remarks>
-internal abstract class AppendRequest
+/// <remarks>Only <see cref="LogAppender"/> sends it to a replica, after it has checked the batch's format, its CRC and the topic's rules. The
+/// replica checks role, leader epoch, acks and sequence.</remarks>
+internal abstract class AppendRequest(AppendOrigin origin)
 {
+    public AppendOrigin Origin => origin;
+
     /// <summary>The whole batch.</summary>
     public Memory<byte> Batch { get; set; }
 
+    /// <summary><see cref="LogAppender"/> sets it.</summary>
     public RecordBatchHeader Header { get; set; }
 
     /// <summary>0 or 1: answered when the leader has the records; -1: when the whole ISR has them.</summary>
@@ -43,6 +48,9 @@ internal abstract class AppendRequest
     /// <summary>More about the error, for people.</summary>
     public string? Message { get; private set; }
 
+    /// <summary>The invalid records, if the error concerns single records (KIP-467).</summary>
+    public ImmutableArray<RecordError> RecordErrors { get; private set; }
+
     /// <summary>Offset of the first record. A duplicate gets the offset of the first append.</summary>
     public Offset BaseOffset { get; private set; }
 
@@ -55,6 +63,12 @@ internal abstract class AppendRequest
 
     public void Refused(ErrorCode error, string? message = null) => Answer(error, message, Offset.None, Offset.None);
 
+    public void Refused(in BatchError error)
+    {
+        RecordErrors = error.Records;
+        Refused(error.Code, error.Message);
+    }
+
     /// <summary>Runs on the replica's thread: it must neither block nor start other work.</summary>
     protected abstract void Answered();
 
@@ -62,7 +76,7 @@ internal abstract class AppendRequest
     protected void Reset()
     {
         IsAnswered = false;
-        Refusal = ErrorCode.None;
+        (Refusal, RecordErrors) = (ErrorCode.None, default);
         (TransactionalId, AddsPartition) = (null, false);
         LogAppendTimeMs = -1;
     }

@@ -54,6 +54,9 @@ internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IAct
     /// <summary><c>min.insync.replicas</c>.</summary>
     public int MinInSync { get; set; }
 
+    /// <summary>The size of the ISR by the newest metadata.</summary>
+    public int InSyncCount { get; set; }
+
     public PartitionTraffic Traffic { get; } = new();
 
     /// <summary>Requests that wait on purpose: for followers, for records, or for the disk that uses the log.</summary>

@@ -36,6 +36,9 @@ internal static class Replica
     /// <summary>A read has failed, maybe because the disk has.</summary>
     public sealed record StorageFailed(Exception Cause);
 
+    /// <summary>The broker has read a damaged batch of this leader, and another replica is in sync. The replica goes offline.</summary>
+    public sealed record DamageFound(Epoch LeaderEpoch, Offset At);
+
     /// <summary>A leader checks which followers are in sync.</summary>
     public sealed record CheckInSync
     {

@@ -25,6 +25,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private readonly ReplicaEnvironment _environment;
     private readonly RefusedBatches _refused = new();
     private readonly Queue<(object Message, IActorRef Sender)> _deferred = new();
+
+    /// <summary>The sender of the message that is being handled, which may be a deferred one.</summary>
+    private IActorRef _asker = ActorRefs.Nobody;
     private Replica.Assign? _assigned;
     private (Replica.Stop How, IActorRef Asker)? _stop;
     private bool _isStopping;
@@ -61,6 +64,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     {
         try
         {
+            _asker = Sender;
             if (MustDefer(message)) _deferred.Enqueue((message, Sender));
             else HandleOrRefuse(message);
             if (_stop is not null) TryStop();
@@ -95,7 +99,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         }
         catch
         {
-            UndeliveredRequests.Refuse(message, ErrorCode.UnknownServerError, Sender);
+            UndeliveredRequests.Refuse(message, ErrorCode.UnknownServerError, _asker);
             throw;
         }
         // Not within the try block: if this fails, PostStop refuses all staged appends, and this message may be one of them.
@@ -121,21 +125,22 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 break;
             case Replica.Assign assign: Assign(assign); break;
             case Replica.StorageFailed failed: _disk?.TakesOffline(failed.Cause); break;
+            case Replica.DamageFound damage: GiveWayToGoodCopy(damage); break;
             case RetryOpen: if (_state is null && _stop is null) Assign(_assigned!); break;
             case Replica.FindOffset find: FindOffset(find); break;
             case Replica.FindEpochEnd find:
-                Sender.Tell(_offsets?.Find(_state!, find) ?? Replica.EpochEndFound.NotOpen, Self);
+                _asker.Tell(_offsets?.Find(_state!, find) ?? Replica.EpochEndFound.NotOpen, Self);
                 break;
             case Replica.DescribeProducers:
                 var error = _state?.CheckRead(Epoch.None) ?? ErrorCode.KafkaStorageError;
-                Sender.Tell(new Replica.ProducersDescribed(error, error == ErrorCode.None ? _disk!.PartitionLog!.Producers.Describe() : []));
+                _asker.Tell(new Replica.ProducersDescribed(error, error == ErrorCode.None ? _disk!.PartitionLog!.Producers.Describe() : []));
                 break;
             case Replica.DeleteRecords delete: DeleteRecords(delete); break;
             case Replica.Maintain: Maintain(); break;
             case Replica.ReplaceSegments replace: ReplaceSegments(replace); break;
             case Replica.CheckInSync or IsrProposer.Retry or AlterPartitionManager.Decided: HandleIsr(message); break;
             case Replica.EndDelayedRequests: _state?.EndDelayedRequests(ErrorCode.NotLeaderOrFollower); break;
-            case Replica.Stop stop: _stop ??= (stop, Sender); break;
+            case Replica.Stop stop: _stop ??= (stop, _asker); break;
             default: Unhandled(message); break;
         }
     }
@@ -152,11 +157,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         while (!_disk.IsBusy && _deferred.TryDequeue(out var next))
         {
             RunEffects();
-            // These are answered to their sender, which only the mailbox can restore.
-            if (next.Message is Replica.DescribeProducers or Replica.FindOffset or Replica.FindEpochEnd or Replica.DeleteRecords or Replica.ReplaceSegments or Replica.Stop
-                or Replica.Assign)
-                Self.Tell(next.Message, next.Sender);
-            else HandleOrRefuse(next.Message);
+            _asker = next.Sender;
+            HandleOrRefuse(next.Message);
         }
     }
 
@@ -202,8 +204,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void FindOffset(Replica.FindOffset find)
     {
-        if (_state is null) Sender.Tell(Replica.OffsetFound.Refused(ErrorCode.KafkaStorageError), Self);
-        else _offsets!.Find(_state, find, Sender);
+        if (_state is null) _asker.Tell(Replica.OffsetFound.Refused(ErrorCode.KafkaStorageError), Self);
+        else _offsets!.Find(_state, find, _asker);
     }
 
     private void HandleIsr(object message)
@@ -226,9 +228,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _disk = new ReplicaDisk(_environment, _replica, GoOffline);
             _environment.Replicas.Add(_replica);
         }
-        (_replica.Rules, _replica.MinInSync) = (assign.Rules, assign.MinInSync);
-        if (_state is null) Open(Sender);
-        else FlushAndTakeRole(_state, Sender);
+        (_replica.Rules, _replica.MinInSync, _replica.InSyncCount) = (assign.Rules, assign.MinInSync, assign.Image.Isr.Length);
+        if (_state is null) Open(_asker);
+        else FlushAndTakeRole(_state, _asker);
     }
 
     private void Open(IActorRef asker) => _disk!.Open(_assigned!.Log, failure =>
@@ -351,7 +353,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void ReplaceSegments(Replica.ReplaceSegments replace)
     {
-        var (log, segment, asker) = (_disk?.PartitionLog, replace.By, Sender);
+        var (log, segment, asker) = (_disk?.PartitionLog, replace.By, _asker);
         if (_state is null or OfflineState || _isStopping || log != segment.Log)
         {
             asker.Tell(new Replica.SegmentsReplaced(segment, false), Self);
@@ -372,11 +374,11 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         var error = _state?.CheckDeleteRecords(delete.Before, out start) ?? ErrorCode.KafkaStorageError;
         if (error != ErrorCode.None)
         {
-            Sender.Tell(new Replica.RecordsDeleted(error, Offset.None), Self);
+            _asker.Tell(new Replica.RecordsDeleted(error, Offset.None), Self);
             return;
         }
         if (WritesInBackground(delete)) return;
-        var (log, asker) = (_disk!.PartitionLog!, Sender);
+        var (log, asker) = (_disk!.PartitionLog!, _asker);
         _disk.TryRun("deleting records", () => log.AdvanceLogStart(start, _environment.NowMs), succeeded =>
         {
             if (succeeded)
@@ -395,7 +397,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     {
         _leaderAppends?.Write();
         if (_disk is not { IsBusy: true }) return false;
-        _deferred.Enqueue((message, Sender));
+        _deferred.Enqueue((message, _asker));
         return true;
     }
 
@@ -421,6 +423,14 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             asker.Tell(new Replica.Stopped(how.Replica), Self);
             Context.Stop(Self);
         }
+    }
+
+    private void GiveWayToGoodCopy(Replica.DamageFound damage)
+    {
+        if (_state is not LeaderState { IsrCount: > 1 } leader || leader.LeaderEpoch != damage.LeaderEpoch) return;
+        _disk!.GoOffline(new LogStorageException(
+            LogStorageFailure.Inaccessible, $"{_replica!.Partition}",
+            $"The batch at offset {damage.At} is damaged. Delete the partition's folder while this broker is stopped, and it copies the log again."));
     }
 
     /// <summary>The log has failed: requests get an error, and the controller elects another leader.</summary>

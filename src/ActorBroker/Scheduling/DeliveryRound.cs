@@ -6,8 +6,7 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Scheduling;
 
 /// <summary>Records that become one batch of their topic.</summary>
-/// <param name="Records">Each as a batch of its own.</param>
-internal sealed record DeliveryRound(DeliveryAttempt Attempt, List<byte[]> Records)
+internal sealed record DeliveryRound(DeliveryAttempt Attempt, List<RecordCopy> Records)
 {
     private const int MaxRecords = 1000;
 
@@ -16,26 +15,28 @@ internal sealed record DeliveryRound(DeliveryAttempt Attempt, List<byte[]> Recor
 
     /// <summary>Takes the records that are due, as far as they are copied.</summary>
     /// <param name="dueByMs">Records that are due later stay in the schedule.</param>
+    /// <param name="maxBatchBytes">The topic accepts no larger batch.</param>
     /// <param name="isMissing">A record that is due is not copied.</param>
     /// <returns>Null: no record can be delivered now.</returns>
-    public static DeliveryRound? Next(Schedule schedule, RecordCopies copies, DeliveryAttempt last, long dueByMs, long nowMs, out bool isMissing)
+    public static DeliveryRound? Next(
+        Schedule schedule, RecordCopies copies, DeliveryAttempt last, long dueByMs, long nowMs, int maxBatchBytes, out bool isMissing)
     {
         var due = schedule.Take(dueByMs, MaxRecords);
-        var (sent, dropped, records) = (ImmutableArray.CreateBuilder<Offset>(), ImmutableArray.CreateBuilder<Offset>(), new List<byte[]>());
-        var (count, bytes) = (0, 0L);
+        var (sent, dropped, records) = (ImmutableArray.CreateBuilder<Offset>(), ImmutableArray.CreateBuilder<Offset>(), new List<RecordCopy>());
+        var (count, bytes) = (0, (long)RecordBatchHeader.SizeBytes);
         isMissing = false;
         for (; count < due.Count; count++)
         {
             var offset = due[count].Offset;
             isMissing = !copies.TryGet(offset, out var copy);
-            if (isMissing || (copy is not null && records.Count > 0 && bytes + copy.Length > MaxBytes)) break;
+            if (isMissing || (copy is not null && records.Count > 0 && bytes + copy.MaxBytes > Math.Min(MaxBytes, maxBatchBytes))) break;
             copies.Use(offset);
-            if (copy is null || IsCancelled(copy, offset, schedule))
+            if (copy is null || schedule.IsCancelled(copy.View.Key, offset))
             {
                 dropped.Add(offset);
                 continue;
             }
-            bytes += copy.Length;
+            bytes += copy.MaxBytes;
             sent.Add(offset);
             records.Add(copy);
         }
@@ -47,7 +48,7 @@ internal sealed record DeliveryRound(DeliveryAttempt Attempt, List<byte[]> Recor
     /// <param name="copies">Has all records that the log still has.</param>
     public static DeliveryRound Again(DeliveryAttempt attempt, RecordCopies copies)
     {
-        var records = new List<byte[]>();
+        var records = new List<RecordCopy>();
         foreach (var offset in attempt.Sent)
             if (copies.TryGet(offset, out var copy) && copy is not null) records.Add(copy);
         return new(attempt, records);
@@ -64,22 +65,10 @@ internal sealed record DeliveryRound(DeliveryAttempt Attempt, List<byte[]> Recor
                 ProducerEpoch = Attempt.Epoch,
                 BaseSequence = Attempt.Sequence,
             },
-            initialBytes: Records.Sum(static record => record.Length));
-        foreach (var bytes in Records)
-        {
-            using var one = RecordBatchReader.Open(bytes, maxDecompressedBytes: int.MaxValue);
-            foreach (var record in one) builder.Append(record);
-        }
+            initialBytes: Records.Sum(static record => record.MaxBytes));
+        foreach (var record in Records) builder.Append(record.View);
         var batch = builder.Build();
         RecordBatchPatch.StampLogAppendTime(batch, Attempt.TimestampMs);
         return batch;
-    }
-
-    private static bool IsCancelled(byte[] copy, Offset offset, Schedule schedule)
-    {
-        using var one = RecordBatchReader.Open(copy, maxDecompressedBytes: int.MaxValue);
-        foreach (var record in one)
-            if (schedule.IsCancelled(record.Key, offset)) return true;
-        return false;
     }
 }

@@ -5,9 +5,6 @@ namespace ActorBroker.Scheduling;
 
 internal static partial class Log
 {
-    [LoggerMessage(3401, LogLevel.Error, "The scheduler {Name} has failed. The broker starts another one, which reads the partition again")]
-    public static partial void SchedulerFailed(ILogger log, Exception cause, string name);
-
     [LoggerMessage(3402, LogLevel.Debug, "{Partition}: {Records} records wait")]
     public static partial void Loaded(ILogger log, TopicPartition partition, int records);
 
@@ -16,7 +13,4 @@ internal static partial class Log
 
     [LoggerMessage(3404, LogLevel.Error, "{Partition} has lost the record at offset {Offset}, which is not delivered")]
     public static partial void RecordLost(ILogger log, TopicPartition partition, Offset offset);
-
-    [LoggerMessage(3405, LogLevel.Error, "{Partition} is damaged: its records from offset {From} up to {To} are lost and not delivered")]
-    public static partial void RecordsLost(ILogger log, TopicPartition partition, Offset from, Offset to);
 }

@@ -1,9 +1,10 @@
-using System.Buffers;
+using ActorBroker.Appending;
 using ActorBroker.Core.Scheduling;
-using ActorBroker.Journal.Segments;
+using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Reading;
 using ActorBroker.Replicas;
 using Akka.Actor;
 
@@ -41,13 +42,18 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
 
     private readonly LocalReplica _log;
     private readonly Epoch _epoch;
+    private readonly KnownRules _rules;
+
+    /// <summary>Reads each committed batch once, in order.</summary>
+    private readonly LogReader _tail;
+
+    /// <summary>Reads the records again that are due next.</summary>
+    private readonly LogReader _copier;
     private readonly TopicPartition _target;
     private readonly SchedulingEnvironment _environment;
 
     private readonly RecordCopies _copies = new();
     private Schedule? _schedule;
-    private Read? _tail;
-    private Offset _next = Offset.Zero;
     private Offset _openedAt = Offset.None;
     private bool _isLoaded;
 
@@ -103,35 +109,27 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
 
     private sealed record Retry(Step Step);
 
-    private sealed record Grown(Read Tail);
-
-    /// <param name="epoch">Of the leader, which is this broker.</param>
     /// <param name="target">Where the records are delivered.</param>
-    public static Props Props(LocalReplica log, Epoch epoch, TopicPartition target, SchedulingEnvironment environment) =>
-        Akka.Actor.Props.Create(() => new PartitionScheduler(log, epoch, target, environment)).WithDispatcher(ReplicaDispatchers.Log);
+    public static Props Props(Leadership partition, TopicPartition target, SchedulingEnvironment environment) =>
+        Akka.Actor.Props.Create(() => new PartitionScheduler(partition, target, environment)).WithDispatcher(ReplicaDispatchers.Log);
 
-    public PartitionScheduler(LocalReplica log, Epoch epoch, TopicPartition target, SchedulingEnvironment environment)
+    public PartitionScheduler(Leadership partition, TopicPartition target, SchedulingEnvironment environment)
     {
-        (_log, _epoch, _target, _environment) = (log, epoch, target, environment);
-        Receive<Read>(read =>
+        (_log, _epoch, _target, _environment) = (partition.Log, partition.Epoch, target, environment);
+        _rules = new(environment.Self, environment.Replicas.Metadata, environment.Settings);
+        _tail = new(partition, Self, environment.Log) { MaxBytes = ReadBytes };
+        _copier = new(partition, Self, environment.Log) { MaxBytes = CopyBytes };
+        Receive<LogReader.Request>(request =>
         {
-            if (read == _tail) ReadTail(read);
-            else CopyRecords(read);
+            if (_tail.IsReady(request)) ReadTail();
+            else if (_copier.IsReady(request)) CopyRecords();
         });
-        Receive<Grown>(
-            grown =>
-            {
-                _log.Actor.Tell(grown.Tail.EndDelay);
-                SendTail();
-            },
-            grown => grown.Tail == _tail);
         Receive<ReadAgain>(_ => SendTail());
         Receive<OwnAppend>(Appended);
         Receive<Retry>(retry => Run(retry.Step));
         Receive<Due>(_ => StartRound());
         Receive<Trim>(_ => TrimLog());
         Receive<Replica.RecordsDeleted>(static _ => { });
-        Receive<Terminated>(_ => Context.Stop(Self)); // The replica's actor. The parent starts another scheduler.
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
@@ -140,71 +138,45 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        Context.Watch(_log.Actor);
+        _environment.Waiting.Add(_log.Topic, schedulers: 1, records: 0);
         Timers.StartPeriodicTimer(Trim.Instance, Trim.Instance, TrimInterval);
         Run(Step.Open);
     }
 
     protected override void PostStop()
     {
-        if (_tail is not null) _log.Actor.Tell(_tail.EndDelay, ActorRefs.NoSender);
-        _environment.Router.AddWaiting(-_counted);
+        _tail.Dispose();
+        _copier.Dispose();
+        _environment.Waiting.Add(_log.Topic, schedulers: -1, -_counted);
     }
 
-    private void SendTail() => SendTail(new(Self) { From = _next, MaxBytes = ReadBytes, MinOneBatch = true });
+    private void SendTail() => _tail.Read(_tail.Position, waits: true);
 
-    private void SendTail(Read read) => _log.Actor.Tell(_tail = read);
-
-    /// <param name="damaged">Found no valid batch.</param>
-    private void SendTailAfter(Read damaged) =>
-        SendTail(new(Self) { From = damaged.From, MaxBytes = ReadBytes, MinOneBatch = true, SkipsDamage = true });
-
-    private void ReadTail(Read read)
+    private void ReadTail()
     {
-        if (read.Error == ErrorCode.OffsetOutOfRange && _next < read.LogStart)
+        var read = _tail.Answer;
+        if (read.Range is null && !_tail.IsAtEnd) // The replica has an error, or no file handle is free.
         {
-            _next = read.LogStart;
-            SendTail();
-            return;
-        }
-        if (read.IsDamaged)
-        {
-            SendTailAfter(read);
-            return;
-        }
-        if (read.Range is not { IsEmpty: false } range)
-        {
-            // An error, or no file handle is free.
-            if (read.Error != ErrorCode.None || read.From < read.HighWatermark)
-                Timers.StartSingleTimer(ReadAgain.Instance, ReadAgain.Instance, RetryDelay);
-            else
-            {
-                _log.Actor.Tell(read.Delay);
-                if (!_isLoaded || read.From <= _next) return;
-                SkipTo(read.From); // The last batches are damaged. Due records must not wait for them.
-                StartRound();
-            }
+            Timers.StartSingleTimer(ReadAgain.Instance, ReadAgain.Instance, RetryDelay);
             return;
         }
         _schedule ??= new Schedule(read.LogStart);
         var soonMs = _isLoaded ? NowMs + AheadMs : 0;
-        var last = _next;
-        Scan(read, range, batch => Add(batch, soonMs));
-        if (_next == last) SendTailAfter(read);
-        else SendTail();
+        foreach (var batch in _tail.Batches) Add(batch, soonMs);
+        NoteLostRecords();
+        SendTail();
         if (_isLoaded) StartRound();
-        else if (_next > _openedAt) Loaded();
+        else if (_tail.Position > _openedAt) Loaded();
         CountWaiting();
     }
 
     /// <param name="soonMs">Records that are due before are copied at once.</param>
     private void Add(RecordBatchSlice batch, long soonMs)
     {
-        if (batch.Header.BaseOffset > _next) SkipTo(batch.Header.BaseOffset);
-        _next = batch.Header.NextOffset;
+        NoteLostRecords();
         if ((_bytesAfterTrimPoint += batch.Bytes.Length) >= MinTrimBytes)
         {
-            _trimPoints.Enqueue(_next);
+            _trimPoints.Enqueue(_tail.Position);
             _bytesAfterTrimPoint = 0;
         }
         var isOfClient = batch.Header.BaseTimestampMs >= 0;
@@ -233,10 +205,9 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
         }
     }
 
-    private void SkipTo(Offset afterDamage)
+    private void NoteLostRecords()
     {
-        Log.RecordsLost(_environment.Log, _log.Partition, _next, afterDamage);
-        (_next, _mayMissLast) = (afterDamage, !_isLoaded);
+        if (_tail.HasLostRecords) (_tail.HasLostRecords, _mayMissLast) = (false, _mayMissLast || !_isLoaded);
     }
 
     private void Loaded()
@@ -255,8 +226,8 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
         var now = NowMs;
         if (_mayMissLast) (_last, _mayMissLast) = (_last.Next(now, [], []).InNewEpoch(), false);
         // Committed records that the scheduler has not read arrived after _receivedMs. They may be due before other records that are due by now.
-        var dueBy = _next < _log.HighWatermark ? Math.Min(now, _receivedMs) : now;
-        _round = DeliveryRound.Next(_schedule!, _copies, _last, dueBy, now, out var isMissing);
+        var dueBy = _tail.Position < _log.HighWatermark ? Math.Min(now, _receivedMs) : now;
+        _round = DeliveryRound.Next(_schedule!, _copies, _last, dueBy, now, _rules.Of(_target.Topic).MaxBatchBytes, out var isMissing);
         if (_round is not null)
         {
             _last = _round.Attempt;
@@ -278,7 +249,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
 
     private void Copy()
     {
-        if (_copies.NextMissing is { } offset) _log.Actor.Tell(new Read(Self) { From = offset, MaxBytes = CopyBytes, MinOneBatch = true });
+        if (_copies.NextMissing is { } offset) _copier.Read(offset);
         else if (_repeats)
         {
             _repeats = false;
@@ -289,17 +260,19 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
         else StartRound();
     }
 
-    private void CopyRecords(Read read)
+    private void CopyRecords()
     {
-        if (read.Range is { IsEmpty: false } range) Scan(read, range, _copies.AddFrom);
-        else if (read.Error != ErrorCode.OffsetOutOfRange && !read.IsDamaged)
+        var (wanted, read) = (_copies.NextMissing, _copier.Answer);
+        if (read.Range is null && read.Error is not ErrorCode.OffsetOutOfRange && !_copier.IsAtEnd)
         {
             Timers.StartSingleTimer(new Retry(Step.Copy), new Retry(Step.Copy), RetryDelay);
             return;
         }
-        if (_copies.NextMissing == read.From)
+        var isBeyondLog = read.Range is null;
+        foreach (var batch in _copier.Batches) _copies.AddFrom(batch);
+        if (_copies.NextMissing is { } missing && missing == wanted && (isBeyondLog || missing < _copier.Position))
         {
-            Log.RecordLost(_environment.Log, _log.Partition, read.From);
+            Log.RecordLost(_environment.Log, _log.Partition, missing);
             _copies.Lost();
         }
         Copy();
@@ -314,10 +287,8 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
             case Step.Attempt: AppendHere(step, _last); break;
             case Step.End: AppendHere(step, _last = _last.Next(NowMs, [], [])); break;
             case Step.Deliver:
-                var batch = _round!.ToBatch(_codec);
-                RecordBatchHeader.TryRead(batch, out var header);
-                _environment.Router.Send(
-                    new OwnAppend(Self, step) { Batch = batch, Header = header, Acks = -1, Timeout = AppendTimeout }, _target);
+                _environment.Appender.Send(
+                    new OwnAppend(AppendOrigin.Delayed, Self, step) { Batch = _round!.ToBatch(_codec), Acks = -1, Timeout = AppendTimeout }, _target);
                 break;
         }
     }
@@ -327,11 +298,8 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
     {
         using var builder = new RecordBatchBuilder();
         builder.Append(-1, OptionalBytes.Null, attempt is null ? OptionalBytes.Null : attempt.ToBytes()); // A client's batch has a time here.
-        var batch = builder.Build();
-        RecordBatchHeader.TryRead(batch, out var header);
-        _log.Actor.Tell(
-            new OwnAppend(Self, step) { Batch = batch, Header = header, Acks = -1, Timeout = AppendTimeout, KnownEpoch = _epoch },
-            ActorRefs.NoSender);
+        _environment.Appender.Append(
+            new OwnAppend(AppendOrigin.Control, Self, step) { Batch = builder.Build(), Acks = -1, Timeout = AppendTimeout, KnownEpoch = _epoch }, _log);
     }
 
     private void Appended(OwnAppend append)
@@ -375,7 +343,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
     private void CountWaiting()
     {
         var count = _schedule!.Count;
-        _environment.Router.AddWaiting(count - _counted);
+        _environment.Waiting.Add(_log.Topic, schedulers: 0, count - _counted);
         _counted = count;
     }
 
@@ -383,7 +351,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
     private void TrimLog()
     {
         if (!_isLoaded) return;
-        var before = Offset.Min(_schedule!.ForgetBefore(_next), _needed);
+        var before = Offset.Min(_schedule!.ForgetBefore(_tail.Position), _needed);
         var points = _trimPoints.Count;
         while (_trimPoints.TryPeek(out var point) && point <= before) _trimPoints.Dequeue();
         if (_trimPoints.Count < points) _log.Actor.Tell(new Replica.DeleteRecords(before));
@@ -396,36 +364,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
         return at;
     }
 
-    /// <summary>Skips damaged batches. Otherwise their records would be delivered with a valid CRC.</summary>
-    private static void Scan(Read read, LogRange range, Action<RecordBatchSlice> batchRead)
-    {
-        var buffer = ArrayPool<byte>.Shared.Rent(range.LengthBytes);
-        try
-        {
-            var bytes = range.Read(buffer.AsSpan(0, range.LengthBytes));
-            foreach (var batch in new RecordBatches(buffer.AsSpan(0, bytes)))
-            {
-                // The CRC does not cover the offset.
-                var isInRange = batch.Header.NextOffset > read.From && batch.Header.NextOffset <= read.HighWatermark;
-                if (isInRange && batch.Header.Crc == RecordBatchHeader.ComputeCrc(batch.Bytes)) batchRead(batch);
-            }
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(buffer);
-            read.Release();
-        }
-    }
-
-    /// <summary>A read that the replica returns as a message.</summary>
-    private sealed class Read(IActorRef scheduler) : ReadRequest
-    {
-        protected override void Answered() => scheduler.Tell(this, ActorRefs.NoSender);
-
-        public override void Progress(long bytes) => scheduler.Tell(new Grown(this), ActorRefs.NoSender);
-    }
-
-    private sealed class OwnAppend(IActorRef scheduler, Step step) : AppendRequest
+    private sealed class OwnAppend(AppendOrigin origin, IActorRef scheduler, Step step) : AppendRequest(origin)
     {
         public Step Step => step;
 

@@ -10,8 +10,8 @@ internal sealed class RecordCopies
     /// <summary>A single record may be larger.</summary>
     private const int MaxBytes = 4 << 20;
 
-    /// <summary>Each as a batch of its own; null: the log does not have the record any more.</summary>
-    private readonly Dictionary<Offset, byte[]?> _copies = [];
+    /// <summary>Null: the log does not have the record any more.</summary>
+    private readonly Dictionary<Offset, RecordCopy?> _copies = [];
     private Offset[] _wanted = [];
     private Offset[] _missing = [];
     private int _read;
@@ -57,7 +57,7 @@ internal sealed class RecordCopies
     /// <summary>The log does not have the next record any more.</summary>
     public void Lost() => _copies[_missing[_read++]] = null;
 
-    public bool TryGet(Offset offset, out byte[]? copy) => _copies.TryGetValue(offset, out copy);
+    public bool TryGet(Offset offset, out RecordCopy? copy) => _copies.TryGetValue(offset, out copy);
 
     /// <summary>The record will be delivered, or is lost.</summary>
     public void Use(Offset offset)
@@ -68,14 +68,12 @@ internal sealed class RecordCopies
 
     private void Store(in RecordView record)
     {
-        using var builder = new RecordBatchBuilder(initialBytes: 256);
-        builder.Append(record);
-        var copy = builder.Build();
-        if (_copies.TryAdd(record.Offset, copy)) _bytes += copy.Length;
+        var copy = record.Copy();
+        if (_copies.TryAdd(record.Offset, copy)) _bytes += copy.MaxBytes;
     }
 
     private void Remove(Offset offset)
     {
-        if (_copies.Remove(offset, out var copy)) _bytes -= copy?.Length ?? 0;
+        if (_copies.Remove(offset, out var copy)) _bytes -= copy?.MaxBytes ?? 0;
     }
 }

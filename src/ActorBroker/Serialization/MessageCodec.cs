@@ -6,6 +6,9 @@ namespace ActorBroker.Serialization;
 /// <summary>How brokers write and read one type of message.</summary>
 internal abstract record MessageCodec(string Manifest, Type Type)
 {
+    /// <summary>The codec itself writes and reads the tagged fields at the message's end, because the message has some.</summary>
+    public bool HasOwnTags { get; init; }
+
     public abstract void Write(WireWriter wire, object message);
 
     public abstract object Read(ref WireReader wire);

@@ -24,8 +24,9 @@ internal abstract class MessageSerializer(ExtendedActorSystem system, int identi
     {
         using var wire = new WireWriter();
         wire.Int16(Version);
-        _byType[obj.GetType()].Write(wire, obj);
-        wire.NoTags();
+        var codec = _byType[obj.GetType()];
+        codec.Write(wire, obj);
+        if (!codec.HasOwnTags) wire.NoTags();
         return wire.WrittenSpan.ToArray();
     }
 
@@ -37,7 +38,7 @@ internal abstract class MessageSerializer(ExtendedActorSystem system, int identi
             throw new WireException($"Version {version} of {manifest} is newer than this broker.");
         if (!_byManifest.TryGetValue(manifest, out var codec)) throw new WireException($"{manifest} is newer than this broker.");
         var message = codec.Read(ref wire);
-        wire.SkipTags();
+        if (!codec.HasOwnTags) wire.SkipTags();
         return message;
     }
 }

@@ -3,6 +3,7 @@ using ActorBroker.Coordinators;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using Akka.Actor;
 using static ActorBroker.Retention.ConsumedMessages;
 using static ActorBroker.Shares.ShareMessages;
@@ -14,6 +15,9 @@ namespace ActorBroker.Shares;
 internal sealed class ShareCoordinator(int partition, SharesEnvironment environment)
     : PartitionCoordinator(partition, environment.LoadBufferBytes, environment.Log)
 {
+    /// <summary>The batch must not exceed the topic's <c>max.message.bytes</c>.</summary>
+    private const int TombstonesInBatch = 1000;
+
     private Dictionary<ShareKey, StoredShare> _states = [];
 
     private long NowMs => environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -127,8 +131,8 @@ internal sealed class ShareCoordinator(int partition, SharesEnvironment environm
 
     private void DeleteWhere(Predicate<ShareKey> isDeleted)
     {
-        ImmutableArray<(ShareKey, StoredShare?)> deleted = [.. _states.Keys.Where(key => isDeleted(key)).Select(key => (key, (StoredShare?)null))];
-        if (!deleted.IsEmpty) Append(deleted, ActorRefs.Nobody, static error => new StateWritten(error));
+        foreach (var keys in _states.Keys.Where(key => isDeleted(key)).ToList().Chunk(TombstonesInBatch))
+            Append([.. keys.Select(key => (key, (StoredShare?)null))], ActorRefs.Nobody, static error => new StateWritten(error));
     }
 
     /// <summary>Changes the states at once, so that they have the same order as the log. If the log refuses the change, the next one of this
@@ -136,12 +140,17 @@ internal sealed class ShareCoordinator(int partition, SharesEnvironment environm
     /// <param name="answer">The answer to the asker when the log has the change, or has refused it.</param>
     private void Append(ImmutableArray<(ShareKey Key, StoredShare? State)> states, IActorRef asker, Func<ErrorCode, object> answer)
     {
+        using var builder = new RecordBatchBuilder();
         var nowMs = NowMs;
         foreach (var (key, state) in states)
         {
             if (state is null) _states.Remove(key);
             else _states[key] = state with { StoredMs = nowMs };
+            builder.Append(nowMs, ShareStateCodec.WriteKey(key), state is null ? OptionalBytes.Null : ShareStateCodec.WriteValue(state));
         }
-        Replica!.Actor.Tell(new ShareStateAppend(states, asker, answer, Epoch, nowMs, environment.WriteTimeout));
+        environment.Appender.Append(
+            new CoordinatorAppend(Leadership!, builder.Build(), environment.WriteTimeout, error =>
+                asker.Tell(answer(error is ErrorCode.None ? ErrorCode.None : ErrorCode.CoordinatorNotAvailable), ActorRefs.NoSender)),
+            Leadership!.Log);
     }
 }

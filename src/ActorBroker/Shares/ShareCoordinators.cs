@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using ActorBroker.Appending;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Configs;
@@ -15,59 +14,39 @@ namespace ActorBroker.Shares;
 
 /// <summary><c>/user/broker/shares</c>: starts a <see cref="ShareCoordinator"/> for each partition of <c>__share_group_state</c> that this broker
 /// leads. Sends each message for a group to its coordinator, which may be on another broker.</summary>
-internal sealed class ShareCoordinators : ReceiveActor, IWithTimers
+internal sealed class ShareCoordinators : CoordinatorRunner
 {
     private readonly SharesEnvironment _environment;
-    private readonly LocalCoordinators _coordinators = new(TopicImage.ShareGroupState);
-    private readonly Func<PartitionLeadership> _newLeadership;
-    private PartitionLeadership? _leadership;
-    private MetadataImage _image;
 
     public static Props Props(SharesEnvironment environment) => Akka.Actor.Props.Create(() => new ShareCoordinators(environment));
 
     public ShareCoordinators(SharesEnvironment environment)
+        : base(environment.Self, environment.Replicas, new(TopicImage.ShareGroupState), environment.Log)
     {
-        (_environment, _image) = (environment, environment.Metadata.Current);
-        _newLeadership = () => new PartitionLeadership(environment.Self, environment.Replicas, _coordinators, Timers, Start);
-        Receive<MetadataImage>(Update);
-        Receive<PartitionLeadership.Started>(started => _leadership!.Restarted(started.Partition));
-        Receive<PartitionLeadership.Retry>(retry => _leadership!.Update(retry.Partition));
+        _environment = environment;
         Receive<ShareMessages.IForGroup>(Send);
-        Receive<FindConsumed>(find => _coordinators.Forward(find, environment.Metadata));
+        Receive<FindConsumed>(find => Coordinators.Forward(find, environment.Metadata));
     }
 
-    public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
+    protected override Props CoordinatorOf(int partition) => ShareCoordinator.Props(partition, _environment);
 
-    protected override void PreStart()
+    protected override void Updated(MetadataImage before)
     {
-        _leadership = _newLeadership();
-        _leadership.Update(_image);
+        ImmutableArray<TopicId> deleted = [.. before.Topics.Values.Select(topic => topic.Id).Where(id => Image.Topic(id) is null)];
+        if (!deleted.IsEmpty) TellAll(new ShareCoordinator.TopicsDeleted(deleted));
     }
-
-    private void Update(MetadataImage image)
-    {
-        ImmutableArray<TopicId> deleted = [.. _image.Topics.Values.Select(topic => topic.Id).Where(id => image.Topic(id) is null)];
-        _image = image;
-        _leadership!.Update(image);
-        if (deleted.IsEmpty) return;
-        foreach (var coordinator in _coordinators.All) coordinator.Tell(new ShareCoordinator.TopicsDeleted(deleted));
-    }
-
-    private IActorRef Start(int partition) => Context.ActorOf(
-        ShareCoordinator.Props(partition, _environment), partition.ToString(CultureInfo.InvariantCulture));
 
     private void Send(ShareMessages.IForGroup message)
     {
-        var error = _coordinators.Send(message.Group, message, Sender, _environment.Self, _environment.Metadata, _environment.BrokerAt);
+        var error = Coordinators.Send(message.Group, message, Sender, _environment.Self, _environment.Metadata, _environment.BrokerAt);
         if (error is not ErrorCode.None) Sender.Tell(ShareCoordinator.Refusal(message, error));
     }
 }
 
 /// <summary>What the actors of share groups on a broker share.</summary>
-/// <param name="Router">Appends dead letters.</param>
 /// <param name="BrokerAt">The <see cref="ShareCoordinators"/> of a broker; null: its node is not known.</param>
 internal sealed record SharesEnvironment(
-    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, MetadataCache Metadata, AppendRouter Router, Func<BrokerId, ICanTell?> BrokerAt,
+    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, MetadataCache Metadata, LogAppender Appender, Func<BrokerId, ICanTell?> BrokerAt,
     TimeProvider Time, ILogger Log)
 {
     public int LoadBufferBytes { get; } = Settings.Int("share.coordinator.load.buffer.size");

@@ -1,7 +1,9 @@
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Shares;
+using ActorBroker.Leading;
 using ActorBroker.Protocol;
+using ActorBroker.Reading;
 using ActorBroker.Replicas;
 using Akka.Actor;
 using static ActorBroker.Shares.ShareMessages;
@@ -12,13 +14,18 @@ namespace ActorBroker.Shares;
 /// state, and ends locks and back-offs in time.</summary>
 internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 {
+    /// <summary>A member that wants more bytes sends the next request.</summary>
+    private const int LongestReadBytes = 1 << 20;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly ShareKey _key;
+    private readonly Leadership _leadership;
     private readonly LocalReplica _replica;
-    private readonly Epoch _leaderEpoch;
     private readonly SharesEnvironment _environment;
     private readonly IActorRef _coordinators;
+    private readonly LogReader _reader;
+    private readonly LogReader _watcher;
 
     /// <summary>Requests during the start.</summary>
     private readonly List<ShareRequest> _early = [];
@@ -30,8 +37,12 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     private readonly Queue<(long Version, AcknowledgeRecords Request)> _unstored = new();
     private SharePartition _partition = null!; // Serve sets it before the actor handles requests.
     private TimeToLive _timeToLive = null!; // Serve sets it too.
-    private ShareBatches? _read;
-    private RecordsWatch? _watch;
+
+    /// <summary>The request for which <see cref="_reader"/> reads, and the offset at which it began.</summary>
+    private (AcquireRecords Acquire, Offset From)? _read;
+
+    /// <summary>The offset at which <see cref="_watcher"/> waits for new records; none: it does not wait.</summary>
+    private Offset _watched = Offset.None;
     private MetadataImage? _image;
     private ShareConfigValues? _configs;
     private int _stateEpoch;
@@ -58,12 +69,14 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         public static readonly Wake Instance = new();
     }
 
-    public static Props Props(ShareKey key, LocalReplica replica, Epoch leaderEpoch, SharesEnvironment environment, IActorRef coordinators) =>
-        Akka.Actor.Props.Create(() => new SharePartitionActor(key, replica, leaderEpoch, environment, coordinators));
+    public static Props Props(ShareKey key, Leadership leadership, SharesEnvironment environment, IActorRef coordinators) =>
+        Akka.Actor.Props.Create(() => new SharePartitionActor(key, leadership, environment, coordinators));
 
-    public SharePartitionActor(ShareKey key, LocalReplica replica, Epoch leaderEpoch, SharesEnvironment environment, IActorRef coordinators)
+    public SharePartitionActor(ShareKey key, Leadership leadership, SharesEnvironment environment, IActorRef coordinators)
     {
-        (_key, _replica, _leaderEpoch, _environment, _coordinators) = (key, replica, leaderEpoch, environment, coordinators);
+        (_key, _leadership, _replica, _environment, _coordinators) = (key, leadership, leadership.Log, environment, coordinators);
+        _reader = new(leadership, Self, environment.Log) { MaxBytes = LongestReadBytes };
+        _watcher = new(leadership, Self, environment.Log) { MaxBytes = 0 };
         Become(Starting);
     }
 
@@ -81,11 +94,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         }
     }
 
-    protected override void PreStart()
-    {
-        Context.Watch(_replica.Actor);
-        ReadState();
-    }
+    protected override void PreStart() => ReadState();
 
     protected override void PostStop()
     {
@@ -95,13 +104,12 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         foreach (var (_, request) in _unstored) request.Refuse(why);
         foreach (var wait in _waits) wait.End();
         _read?.Acquire.Refuse(why);
-        _read?.Release();
-        EndWatch();
+        _reader.Dispose();
+        _watcher.Dispose();
     }
 
     private void Starting()
     {
-        Receive<Terminated>(_ => Context.Stop(Self)); // The replica's actor. The parent starts another share partition with the next request.
         Receive<ShareRequest>(_early.Add);
         Receive<Retry>(_ =>
         {
@@ -121,7 +129,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
             if (found.Error is not ErrorCode.None) RetryLater();
             // Stored before the first delivery. Otherwise the next leader could start after records that members have not finished.
             else _coordinators.Tell(new WriteState(
-                _key, Id: 0, new(0, _leaderEpoch, new(found.Offset.IsNone ? _replica.HighWatermark : found.Offset, [])), IsNew: true));
+                _key, Id: 0, new(0, _leadership.Epoch, new(found.Offset.IsNone ? _replica.HighWatermark : found.Offset, [])), IsNew: true));
         });
         Receive<StateWritten>(written =>
         {
@@ -132,29 +140,12 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 
     private void Serving()
     {
-        Receive<Terminated>(_ => Context.Stop(Self));
-        Receive<AcknowledgeRecords>(Acknowledge);
-        Receive<AcquireRecords>(acquire =>
+        Receive<ShareRequest>(Handle);
+        Receive<LogReader.Request>(request =>
         {
-            _requests++;
-            _members.Add(acquire.Member);
-            _acquires.Enqueue(acquire);
-            Continue();
+            if (_reader.IsReady(request)) Found();
+            else if (_watcher.IsReady(request)) Grown();
         });
-        Receive<AwaitRecords>(Await);
-        Receive<LeavePartition>(Leave);
-        Receive<ShareBatches>(Found, read => read == _read);
-        Receive<RecordsWatch>(watch =>
-        {
-            if (watch.HasRecords)
-            {
-                if (watch.Error is ErrorCode.OffsetOutOfRange && watch.From > _replica.HighWatermark) _partition.LogEndsAt(_replica.HighWatermark);
-                EndWatch();
-                EndFirstWait();
-            }
-            else _replica.Actor.Tell(watch.Delay, ActorRefs.NoSender);
-        }, watch => watch == _watch);
-        Receive<RecordsWatch>(static earlier => earlier.Release());
         Receive<StateWritten>(Written);
         Receive<DeadLetterWriter.Written>(written =>
         {
@@ -177,7 +168,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 
     private void ReadState()
     {
-        _coordinators.Tell(new ReadState(_key, _leaderEpoch));
+        _coordinators.Tell(new ReadState(_key, _leadership.Epoch));
         Timers.StartSingleTimer(Retry.Instance, Retry.Instance, _environment.WriteTimeout);
     }
 
@@ -212,39 +203,50 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         _timeToLive = new(_partition);
         Log.Started(_environment.Log, _key.Group, _replica.Partition, stored.State.Start);
         Become(Serving);
-        foreach (var request in _early) Self.Tell(request);
+        foreach (var request in _early) Apply(request); // Later requests may be in the mailbox already, so these must not go there.
         _early.Clear();
         Continue();
     }
 
-    private void Acknowledge(AcknowledgeRecords request)
+    private void Handle(ShareRequest request)
+    {
+        Apply(request);
+        Continue();
+    }
+
+    private void Apply(ShareRequest request)
     {
         _requests++;
+        switch (request)
+        {
+            case AcknowledgeRecords acknowledge: Acknowledge(acknowledge); break;
+            case AcquireRecords acquire:
+                _members.Add(acquire.Member);
+                _acquires.Enqueue(acquire);
+                break;
+            case AwaitRecords { Wait: var wait }: _waits.Add(wait); break;
+            case LeavePartition: Leave(request.Member); break;
+            default: throw new InvalidOperationException($"{request.GetType().Name} is no request of a member.");
+        }
+    }
+
+    private void Acknowledge(AcknowledgeRecords request)
+    {
         _partition.Expire(Now);
         var error = _partition.Acknowledge(request.Member, request.Batches, Now);
         if (error is ErrorCode.None && _partition.Version > _storedVersion) _unstored.Enqueue((_partition.Version, request));
         else request.Complete(error); // A renewed lock is not stored, and retention may have deleted the records.
-        Continue();
     }
 
-    private void Await(AwaitRecords request)
+    private void Leave(string member)
     {
-        _requests++;
-        _waits.Add(request.Wait);
-        Continue();
+        _members.Remove(member);
+        foreach (var acquire in _acquires) acquire.IsCancelled |= acquire.Member == member;
+        if (_read?.Acquire is { } current) current.IsCancelled |= current.Member == member;
+        _partition.Release(member, Now);
     }
 
-    private void Leave(LeavePartition leave)
-    {
-        _requests++;
-        _members.Remove(leave.Member);
-        foreach (var acquire in _acquires) acquire.IsCancelled |= acquire.Member == leave.Member;
-        if (_read?.Acquire is { } current) current.IsCancelled |= current.Member == leave.Member;
-        _partition.Release(leave.Member, leave.WasDelivered, Now);
-        Continue();
-    }
-
-    /// <summary>Does all that can be done now. Called after each change.</summary>
+    /// <summary>Ends locks, reads for the next member, stores the state and writes dead letters. Called after each change.</summary>
     private void Continue()
     {
         _partition.Settings = Configs.Deliveries;
@@ -268,7 +270,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         if (_deadLetters is null && _partition.NextDeadLetters() is { } next) _deadLetters = (next, _partition.Version);
         if (_isWritingDeadLetters || _deadLetters is not var (letters, version) || version > _storedVersion) return;
         _isWritingDeadLetters = true;
-        Context.ActorOf(DeadLetterWriter.Props(_key, _replica, letters, Configs, _environment, isPatient: !_lacksDeadLetterTopic));
+        Context.ActorOf(DeadLetterWriter.Props(_key, _leadership, letters, Configs, _environment, isPatient: !_lacksDeadLetterTopic));
     }
 
     private void ReadNext()
@@ -277,46 +279,48 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         {
             var from = acquire.IsCancelled ? Offset.None : _partition.NextAvailable(Now);
             if (from.IsNone || from >= _replica.HighWatermark) acquire.Complete(Acquisition.None);
-            else
-            {
-                _read = new ShareBatches(acquire, Self) { From = from, OnlyCommitted = Configs.OnlyCommitted };
-                _replica.Actor.Tell(_read, ActorRefs.NoSender);
-            }
+            else Read(acquire, from);
         }
     }
 
-    private void Found(ShareBatches read)
+    private void Read(AcquireRecords acquire, Offset from)
     {
-        try
+        _read = (acquire, from);
+        (_reader.MaxBytes, _reader.OnlyCommitted) = (Math.Clamp(acquire.MaxBytes, 0, LongestReadBytes), Configs.OnlyCommitted);
+        _reader.Read(from);
+    }
+
+    private void Found()
+    {
+        var ((acquire, from), answer) = (_read!.Value, _reader.Answer);
+        if (answer.LogStart > from) _partition.LogStartsAt(answer.LogStart);
+        var found = answer.Error is not ErrorCode.None ? new(ClientErrorOf(answer.Error), default, [])
+            : acquire.IsCancelled ? Acquisition.None
+            : ShareBatches.Acquire(acquire, _reader, from, _partition, _timeToLive, _environment.Time);
+        _read = null; // If the file can't be read, PostStop answers the request.
+        _reader.Dispose();
+        // All that was read may be markers, or retention has deleted it.
+        var next = _partition.NextAvailable(Now);
+        if (found is { Error: ErrorCode.None, Records.Length: 0 } && !acquire.IsCancelled && next > from && next < _replica.HighWatermark)
+            Read(acquire, next);
+        else
         {
-            if (read.Error is ErrorCode.OffsetOutOfRange && read.From < read.LogStart) _partition.LogStartsAt(read.LogStart);
-            else if (read.Error is not ErrorCode.None)
-            {
-                _read = null;
-                read.Acquire.Refuse(read.Error);
-                Continue();
-                return;
-            }
-            var found = read.Acquire.IsCancelled || read.Range is null ? Acquisition.None : read.AcquireFrom(_partition, _timeToLive, _environment.Time);
-            _read = null; // If the file can't be read, PostStop answers the request.
-            // All that was read may be markers, or retention has deleted it.
-            var next = _partition.NextAvailable(Now);
-            if (found.Records.Length == 0 && !read.Acquire.IsCancelled && !next.IsNone && next > read.From && next < _replica.HighWatermark)
-            {
-                _read = new ShareBatches(read.Acquire, Self) { From = next, OnlyCommitted = read.OnlyCommitted };
-                _replica.Actor.Tell(_read, ActorRefs.NoSender);
-            }
-            else
-            {
-                _replica.Traffic.Consumed(found.Records.Sum(static records => records.LastOffset - records.FirstOffset + 1), found.Batches.Length);
-                read.Acquire.Complete(found);
-            }
-        }
-        finally
-        {
-            read.Release();
+            _replica.Traffic.Consumed(found.Records.Sum(static records => records.LastOffset - records.FirstOffset + 1), found.Batches.Length);
+            acquire.Complete(found);
         }
         Continue();
+    }
+
+    /// <summary>The member has named no leader epoch, so it does not expect the errors about one.</summary>
+    private static ErrorCode ClientErrorOf(ErrorCode error) =>
+        error is ErrorCode.FencedLeaderEpoch or ErrorCode.UnknownLeaderEpoch ? ErrorCode.NotLeaderOrFollower : error;
+
+    private void Grown()
+    {
+        if (_watcher.Answer.Error is ErrorCode.OffsetOutOfRange && _watched > _replica.HighWatermark) _partition.LogEndsAt(_replica.HighWatermark);
+        _watcher.Dispose();
+        _watched = Offset.None;
+        EndFirstWait();
     }
 
     /// <summary>Writes the state, once at a time. So a write has all changes since the last one.</summary>
@@ -324,7 +328,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         if (_writingVersion is not null || _partition.Version == _storedVersion) return;
         _writingVersion = _partition.Version;
-        _coordinators.Tell(new WriteState(_key, _partition.Version, new(_stateEpoch, _leaderEpoch, _partition.Snapshot(Now)), IsNew: false));
+        _coordinators.Tell(new WriteState(_key, _partition.Version, new(_stateEpoch, _leadership.Epoch, _partition.Snapshot(Now)), IsNew: false));
         Timers.StartSingleTimer(Retry.Instance, Retry.Instance, 2 * _environment.WriteTimeout); // The other broker may have crashed.
     }
 
@@ -356,11 +360,10 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         // A new leader may not know yet that old records are committed. Then members wait until its high watermark moves. With read_committed,
         // an open transaction may have old records too.
         if (next < _partition.End && next < _replica.HighWatermark && !onlyCommitted) EndWaits();
-        else if (_watch is null || _watch.From != next)
+        else if (_watched != next)
         {
-            EndWatch();
-            _watch = new RecordsWatch(Self) { From = next, OnlyCommitted = onlyCommitted, MinOneBatch = true };
-            _replica.Actor.Tell(_watch, ActorRefs.NoSender);
+            (_watched, _watcher.OnlyCommitted) = (next, onlyCommitted);
+            _watcher.Read(next, waits: true);
         }
     }
 
@@ -378,13 +381,5 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         foreach (var wait in _waits) wait.End();
         _waits.Clear();
-    }
-
-    private void EndWatch()
-    {
-        if (_watch is null) return;
-        _replica.Actor.Tell(_watch.EndDelay, ActorRefs.NoSender);
-        _watch.Release();
-        _watch = null;
     }
 }

@@ -32,7 +32,7 @@ internal sealed class AcknowledgeRecords(ShareKey key, string member, Acknowledg
 }
 
 /// <summary>The member wants records. Answered at once, even if there are none.</summary>
-/// <param name="maxRecords">The last batch may exceed it, unless <see cref="HasRecordLimit"/> is set.</param>
+/// <param name="maxRecords">The last batch may exceed it, as far as <see cref="Size"/> allows.</param>
 /// <param name="maxBytes">The first batch may exceed it.</param>
 internal sealed class AcquireRecords(ShareKey key, string member, int maxRecords, int maxBytes, WorkPool? pool = null)
     : ShareRequest(key, member)
@@ -43,7 +43,8 @@ internal sealed class AcquireRecords(ShareKey key, string member, int maxRecords
 
     public int MaxBytes => maxBytes;
 
-    public bool HasRecordLimit { get; init; }
+    /// <summary>Counts the records of the member's whole response. It belongs to the share partition until the answer.</summary>
+    public DeliverySize Size { get; init; } = new();
 
     /// <summary>The best number of records for a range of the answer.</summary>
     public int RangeSize { get; init; } = int.MaxValue;
@@ -85,11 +86,8 @@ internal sealed class ShareWait(WorkPool? pool = null)
 }
 
 /// <summary>The member's session with this broker has ended. Others get its records.</summary>
-/// <param name="wasDelivered">The connection has closed, so the member may have failed because of the records.</param>
-internal sealed class LeavePartition(ShareKey key, string member, bool wasDelivered) : ShareRequest(key, member)
+internal sealed class LeavePartition(ShareKey key, string member) : ShareRequest(key, member)
 {
-    public bool WasDelivered => wasDelivered;
-
     /// <summary>Another leader does not know that the member had records.</summary>
     public override void Refuse(ErrorCode error) { }
 }

@@ -3,7 +3,9 @@ using ActorBroker.Coordinators;
 using ActorBroker.Core;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
+using ActorBroker.Leading;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using Akka.Actor;
 using static ActorBroker.Transactions.TransactionMessages;
 
@@ -37,6 +39,9 @@ internal sealed class TransactionCoordinator(int partition, TransactionsEnvironm
 
     /// <inheritdoc cref="RetryMarkers"/>
     private sealed record StopWaiting(string TransactionalId);
+
+    /// <summary>To the actor itself: the log has stored or refused a state.</summary>
+    private sealed record Stored(string TransactionalId, Leadership By, ErrorCode Error);
 
     public static Props Props(int partition, TransactionsEnvironment environment) =>
         Akka.Actor.Props.Create(() => new TransactionCoordinator(partition, environment));
@@ -73,13 +78,13 @@ internal sealed class TransactionCoordinator(int partition, TransactionsEnvironm
         Receive<TransactionCall>(call => Step(call.TransactionalId, call.InputFor(NewTicket(call.Complete))));
         Receive<TransactionsQuery>(query => query.Read(_producers));
         Receive<VerifyPartition>(Verify);
-        Receive<TransactionAppend.Stored>(
-            stored => Step(stored.TransactionalId, new TransactionInput.Appended(stored.Error)), stored => stored.CoordinatorEpoch == Epoch);
+        Receive<Stored>(
+            stored => Step(stored.TransactionalId, new TransactionInput.Appended(stored.Error)), stored => ReferenceEquals(stored.By, Leadership));
         Receive<MarkersWritten>(
             written => Step(
                 written.Request.TransactionalId, new TransactionInput.MarkersWritten(
                     written.Request.Attempt, written.Partitions, written.HasRefused)),
-            written => written.Request.CoordinatorEpoch == Epoch);
+            written => written.Request.CoordinatorEpoch == Leadership!.Epoch);
         Receive<MetadataChanged>(RetryAtNewLeaders);
         Receive<RetryMarkers>(retry => Step(retry.TransactionalId, new TransactionInput.Retry()));
         Receive<StopWaiting>(stop => Step(stop.TransactionalId, new TransactionInput.StopWaiting()));
@@ -145,10 +150,7 @@ internal sealed class TransactionCoordinator(int partition, TransactionsEnvironm
                 case TransactionEffect.Reply(var to, var message):
                     if (_callers.Remove(to, out var reply)) reply(message);
                     break;
-                case TransactionEffect.Append(var state):
-                    Replica!.Actor.Tell(new TransactionAppend(
-                        id, state, Self, Epoch, Now.ToUnixTimeMilliseconds(), environment.AppendTimeout));
-                    break;
+                case TransactionEffect.Append(var state): Store(id, state); break;
                 case TransactionEffect.WriteMarkers markers: Write(id, markers); break;
                 case TransactionEffect.RetryAfter(var delay):
                     Timers.StartSingleTimer(new RetryMarkers(id), new RetryMarkers(id), delay);
@@ -160,10 +162,23 @@ internal sealed class TransactionCoordinator(int partition, TransactionsEnvironm
         }
     }
 
+    /// <param name="state">Null: a tombstone.</param>
+    private void Store(string id, TransactionState? state)
+    {
+        using var builder = new RecordBatchBuilder();
+        builder.Append(
+            Now.ToUnixTimeMilliseconds(), TransactionCodec.WriteKey(id), state is null ? OptionalBytes.Null : TransactionCodec.WriteValue(state));
+        var (self, leadership) = (Self, Leadership!);
+        environment.Appender.Append(
+            new CoordinatorAppend(
+                leadership, builder.Build(), environment.AppendTimeout, error => self.Tell(new Stored(id, leadership, error), ActorRefs.NoSender)),
+            leadership.Log);
+    }
+
     /// <summary>Sends each leader its partitions. A partition without a leader gets its marker when it has one.</summary>
     private void Write(string id, TransactionEffect.WriteMarkers markers)
     {
-        var (request, metadata) = (new MarkerRequest(id, Epoch, markers.Attempt), environment.Metadata.Current);
+        var (request, metadata) = (new MarkerRequest(id, Leadership!.Epoch, markers.Attempt), environment.Metadata.Current);
         var partitions = markers.Partitions.Select(partition => (Partition: partition, Image: metadata.Partition(partition))).ToList();
         ImmutableArray<TopicPartition> deleted = [.. partitions.Where(each => each.Image is null).Select(each => each.Partition)];
         if (!deleted.IsEmpty) Self.Tell(new MarkersWritten(request, deleted, HasRefused: false));

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using System.Globalization;
+using ActorBroker.Appending;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
@@ -14,14 +14,10 @@ namespace ActorBroker.Transactions;
 
 /// <summary><c>/user/broker/transactions</c>: starts a <see cref="TransactionCoordinator"/> for each partition of <c>__transaction_state</c> that
 /// this broker leads. Coordinators and leaders of partitions on all brokers find each other by this actor.</summary>
-internal sealed class TransactionCoordinators : ReceiveActor, IWithTimers
+internal sealed class TransactionCoordinators : CoordinatorRunner
 {
     private readonly TransactionsEnvironment _environment;
-    private readonly LocalCoordinators _coordinators;
     private readonly TransactionMarkers _markers;
-    private readonly Func<PartitionLeadership> _newLeadership;
-    private PartitionLeadership? _leadership;
-    private MetadataImage _image = MetadataImage.Empty;
 
     public static Props Props(
         TransactionsEnvironment environment, LocalReplicas replicas, LocalCoordinators coordinators, TransactionMarkers markers) =>
@@ -29,44 +25,28 @@ internal sealed class TransactionCoordinators : ReceiveActor, IWithTimers
 
     public TransactionCoordinators(
         TransactionsEnvironment environment, LocalReplicas replicas, LocalCoordinators coordinators, TransactionMarkers markers)
+        : base(environment.Self, replicas, coordinators, environment.Log)
     {
-        (_environment, _coordinators, _markers) = (environment, coordinators, markers);
-        _newLeadership = () => new PartitionLeadership(environment.Self, replicas, coordinators, Timers, Start);
-        Receive<MetadataImage>(Update);
-        Receive<PartitionLeadership.Started>(started => _leadership!.Restarted(started.Partition));
-        Receive<PartitionLeadership.Retry>(retry => _leadership!.Update(retry.Partition));
+        (_environment, _markers) = (environment, markers);
         Receive<VerifyPartition>(Verify);
         Receive<WriteMarkers>(write => WriteAsync(write).PipeTo(Sender, Self));
-        Receive<TransactionCoordinator.CheckTimeouts>(check =>
-        {
-            foreach (var coordinator in _coordinators.All) coordinator.Tell(check);
-        });
+        Receive<TransactionCoordinator.CheckTimeouts>(TellAll);
     }
-
-    public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
     protected override void PreStart()
     {
         var check = TransactionCoordinator.CheckTimeouts.Instance;
         Timers.StartPeriodicTimer(check, check, _environment.TimeoutCheckInterval);
-        _leadership = _newLeadership();
-        _leadership.Update(_environment.Metadata.Current);
+        base.PreStart();
     }
 
-    private void Update(MetadataImage image)
-    {
-        _leadership!.Update(image);
-        var change = new TransactionCoordinator.MetadataChanged(_image, image);
-        foreach (var coordinator in _coordinators.All) coordinator.Tell(change);
-        _image = image;
-    }
+    protected override Props CoordinatorOf(int partition) => TransactionCoordinator.Props(partition, _environment);
 
-    private IActorRef Start(int partition) => Context.ActorOf(
-        TransactionCoordinator.Props(partition, _environment), partition.ToString(CultureInfo.InvariantCulture));
+    protected override void Updated(MetadataImage before) => TellAll(new TransactionCoordinator.MetadataChanged(before, Image));
 
     private void Verify(VerifyPartition verify)
     {
-        var error = _coordinators.Send(
+        var error = Coordinators.Send(
             verify.TransactionalId, verify, Sender, _environment.Self, _environment.Metadata, _environment.BrokerAt);
         if (error is not ErrorCode.None) Sender.Tell(new PartitionVerified(error));
     }
@@ -91,4 +71,4 @@ internal sealed class TransactionCoordinators : ReceiveActor, IWithTimers
 /// <param name="BrokerAt">The <see cref="TransactionCoordinators"/> of a broker; null: its node is not known.</param>
 internal sealed record TransactionsEnvironment(
     BrokerId Self, TransactionSettings Settings, TimeSpan AppendTimeout, int LoadBufferBytes, TimeSpan TimeoutCheckInterval,
-    MetadataCache Metadata, Func<BrokerId, ICanTell?> BrokerAt, TimeProvider Time, ILogger Log);
+    MetadataCache Metadata, LogAppender Appender, Func<BrokerId, ICanTell?> BrokerAt, TimeProvider Time, ILogger Log);

@@ -1,5 +1,5 @@
+using ActorBroker.Appending;
 using ActorBroker.Coordinators;
-using ActorBroker.Core;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
@@ -13,7 +13,8 @@ namespace ActorBroker.Transactions;
 
 /// <summary>Appends the markers that end transactions to the partitions that this broker leads.</summary>
 /// <param name="groups">Receive a message when a transaction with their offsets has ended.</param>
-internal sealed class TransactionMarkers(LocalReplicas replicas, LocalCoordinators groups, TimeProvider time, WorkPool? pool = null)
+internal sealed class TransactionMarkers(
+    LocalReplicas replicas, LogAppender appender, LocalCoordinators groups, TimeProvider time, WorkPool? pool = null)
 {
     /// <summary>After that, the coordinator tries again.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -27,21 +28,20 @@ internal sealed class TransactionMarkers(LocalReplicas replicas, LocalCoordinato
             return Task.FromResult(replicas.WhyMissing(partition.Topic, partition.Partition));
         var type = commits ? ControlRecordType.Commit : ControlRecordType.Abort;
         var batch = new ControlRecord(type, coordinatorEpoch).ToBatch(time.GetUtcNow().ToUnixTimeMilliseconds(), producer.Id, producer.Epoch);
-        Invariant.Holds(RecordBatchHeader.TryRead(batch, out var header));
         var append = new MarkerAppend(
             partition.Topic == TopicImage.ConsumerOffsets ? groups : null, partition.Partition, new(producer.Id, commits), pool)
         {
             Batch = batch,
-            Header = header,
             Acks = -1,
             Timeout = Timeout,
             KnownEpoch = leaderEpoch,
         };
-        replica.Actor.Tell(append, ActorRefs.NoSender);
+        appender.Append(append, replica);
         return append.Done;
     }
 
-    private sealed class MarkerAppend(LocalCoordinators? groups, int partition, GroupInput.TransactionEnded ended, WorkPool? pool) : AppendRequest
+    private sealed class MarkerAppend(LocalCoordinators? groups, int partition, GroupInput.TransactionEnded ended, WorkPool? pool)
+        : AppendRequest(AppendOrigin.Control)
     {
         private readonly Promise<ErrorCode> _done = new(pool);
 

@@ -50,13 +50,13 @@ internal sealed class TransactionSerializer(ExtendedActorSystem system) : Messag
             static (ref wire) => new(ReadRequest(ref wire), wire.Items(static (ref w) => w.Partition()), wire.Boolean())),
     ];
 
-    private static void Write(WireWriter wire, ProducerIdentity producer)
+    internal static void Write(WireWriter wire, ProducerIdentity producer)
     {
         wire.Int64(producer.Id);
         wire.Int16(producer.Epoch);
     }
 
-    private static ProducerIdentity ReadProducer(ref WireReader wire) => new(wire.Int64(), wire.Int16());
+    internal static ProducerIdentity ReadProducer(ref WireReader wire) => new(wire.Int64(), wire.Int16());
 
     private static void Write(WireWriter wire, MarkerRequest request)
     {

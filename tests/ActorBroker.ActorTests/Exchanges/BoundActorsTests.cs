@@ -15,9 +15,8 @@ public sealed class BoundActorsTests : TestKit
         Exception[] causes = [new InvalidOperationException("no address"), new AskTimeoutException("no answer"), new TaskCanceledException("stopped")];
         var actor = Sys.ActorOf(dsl => dsl.Receive<Record<byte[]>>((record, context) => context.Sender.Tell(new Status.Failure(causes[(int)record.Offset]))));
         var path = actor.Path.ToStringWithoutAddress();
-        using var actors = new BoundActors(Sys, default);
-        await actors.FindAsync(path);
-        for (var i = 0; i < causes.Length; i++) actors.Send(path, new("x", null, null) { Offset = i });
-        Assert.Equal(causes, (await actors.AnsweredAsync()).Select(refused => refused.Why));
+        using var actors = new BoundActors(Sys);
+        var refused = await actors.DeliverAsync([.. causes.Select((_, i) => (path, new Record<byte[]>("x", null, null) { Offset = i }))]);
+        Assert.Equal(causes, refused.Select(each => each.Why));
     }
 }

@@ -78,6 +78,6 @@ internal sealed class FakeReplica : ReceiveActor
         read.Found(found && !range.IsEmpty ? range : null, endsEarly: false, null);
         var committed = new Offset(end.Value - _uncommitted);
         read.CanCommit = _canCommit;
-        read.Answer(ErrorCode.None, committed, committed, _log.LogStartOffset, end);
+        read.Answer(ErrorCode.None, committed, committed, _log.LogStartOffset, Offset.Max(end, committed));
     }
 }

@@ -1,3 +1,4 @@
+using ActorBroker.ActorTests.Appending;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Groups;
@@ -21,14 +22,14 @@ public class GroupActorTests() : TestKit(
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private static readonly GroupsEnvironment Environment =
-        GroupsEnvironment.From(BrokerOptions.Load(), new MetadataCache(), TimeProvider.System, NullLogger.Instance);
+        GroupsEnvironment.From(BrokerOptions.Load(), new MetadataCache(), TestAppender.Of(), TimeProvider.System, NullLogger.Instance);
 
     private TestScheduler Scheduler => (TestScheduler)Sys.Scheduler;
 
     private LocalReplica Replica => new(new("__consumer_offsets", 0), new TopicId(7), TestActor, TopicRecordRules.Default);
 
     private IActorRef NewGroup(TestProbe parent) =>
-        parent.ChildActorOf(GroupActor.Props(new Group("g", Environment.Settings), [], Replica, Environment));
+        parent.ChildActorOf(GroupActor.Props(new Group("g", Environment.Settings), [], new(Epoch.Zero, Replica), Environment));
 
     private static GroupCall Join() => new("g", ticket => new GroupInput.Join(ticket, "", null, "client", "/h",
         TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(60), "consumer", [new MemberProtocol("range", default)],
@@ -124,7 +125,7 @@ public class GroupActorTests() : TestKit(
         stored.Apply(new OffsetsRecord.GroupStored("g", new GroupMetadata("consumer", 4, "range", "m", default, [member])));
         var (restored, start) = Group.Restore(
             stored, Environment.Settings, Environment.Time.GetUtcNow(), Environment.Metadata.Current);
-        var group = CreateTestProbe().ChildActorOf(GroupActor.Props(restored, start, Replica, Environment));
+        var group = CreateTestProbe().ChildActorOf(GroupActor.Props(restored, start, new(Epoch.Zero, Replica), Environment));
         Assert.Equal(GroupState.Stable, (await Describe(group))!.State);
         Scheduler.Advance(TimeSpan.FromSeconds(10.1));
         var append = await ExpectMsgAsync<AppendRequest>(Patience);

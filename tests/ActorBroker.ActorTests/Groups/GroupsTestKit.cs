@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ActorBroker.ActorTests.Appending;
 using ActorBroker.Controller;
+using ActorBroker.Coordinators;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Coordinators;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
@@ -37,7 +38,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
     private readonly IActorRef[] _replicas = new IActorRef[Partitions];
     private readonly ServingLease _lease = new(Self, TimeSpan.FromSeconds(3), TimeProvider.System);
     private readonly MetadataCache _metadata;
-    private readonly LocalReplicas _localReplicas = new();
+    private readonly LocalReplicas _localReplicas;
     private LocalCoordinators _coordinators = new(TopicImage.ConsumerOffsets);
     private IActorRef? _groups;
     private Dictionary<ApiKey, IApiHandler> _handlers = [];
@@ -47,6 +48,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
         : base(ReplicaDispatchers.Config)
     {
         _metadata = new MetadataCache { Lease = _lease };
+        _localReplicas = new() { Metadata = _metadata };
         HasLease(true);
         _logs = [.. Enumerable.Range(0, Partitions).Select(i => FakeReplica.NewLog(new(TopicImage.ConsumerOffsets, i)))];
         Publish(new MetadataEvent.ClusterCreated("test"), new MetadataEvent.BrokerRegistered(
@@ -195,7 +197,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
             new("offsets.topic.num.partitions", Partitions.ToString(CultureInfo.InvariantCulture)),
         ]);
         _coordinators = new LocalCoordinators(TopicImage.ConsumerOffsets);
-        var environment = GroupsEnvironment.From(options, _metadata, TimeProvider.System, NullLogger.Instance);
+        var environment = GroupsEnvironment.From(options, _metadata, TestAppender.Of(), TimeProvider.System, NullLogger.Instance);
         _groups = Sys.ActorOf(GroupCoordinators.Props(Self, environment, _localReplicas, _coordinators));
         var groups = new GroupGateway(Self, _metadata, _coordinators);
         _handlers = GroupHandlers.All(
@@ -208,7 +210,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
         var log = _logs[partition];
         _replicas[partition] = Sys.ActorOf(Props.Create(() => new FakeReplica(log)));
         var name = new TopicPartition(TopicImage.ConsumerOffsets, partition);
-        _localReplicas.Add(new LocalReplica(name, new TopicId(7), _replicas[partition], TopicRecordRules.Default));
+        _localReplicas.Add(new LocalReplica(name, IdOf(name.Topic), _replicas[partition], TopicRecordRules.Default));
     }
 
     void IDisposable.Dispose()

@@ -20,8 +20,7 @@ public sealed class LogLoaderTests() : TestKit(
     {
         var replica = CreateTestProbe();
         var log = new LocalReplica(new("__consumer_offsets", 0), new TopicId(7), replica.Ref, TopicRecordRules.Default);
-        var environment = GroupsEnvironment.From(BrokerOptions.Load(), new MetadataCache(), TimeProvider.System, NullLogger.Instance);
-        ActorOfAsTestActorRef<LogLoader>(LogLoader.Props(log, new LoadedOffsets(), 1000, NullLogger.Instance), TestActor);
+        ActorOfAsTestActorRef<LogLoader>(LogLoader.Props(new(Epoch.Zero, log), new LoadedOffsets(), 1000, NullLogger.Instance), TestActor);
         replica.ExpectMsg<ReadRequest>().Answer(ErrorCode.OffsetOutOfRange, new(9), new(9), logStart: new(5), new(9));
         var second = replica.ExpectMsg<ReadRequest>();
         Assert.Equal(new Offset(5), second.From);

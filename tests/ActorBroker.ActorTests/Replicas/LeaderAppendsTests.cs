@@ -1,3 +1,4 @@
+using ActorBroker.Appending;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replication;
 using ActorBroker.Journal;
@@ -127,6 +128,7 @@ public sealed class LeaderAppendsTests : TestKit
     private sealed class ReusedAppend : AppendRequest
     {
         public ReusedAppend()
+            : base(AppendOrigin.Producer)
         {
             var append = TestAppend.Of(1, acks: 1);
             (Batch, Header, Acks) = (append.Batch, append.Header, append.Acks);

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Appending;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
@@ -6,7 +7,7 @@ using ActorBroker.Replicas;
 namespace ActorBroker.ActorTests.Replicas;
 
 /// <summary>An append request; the test awaits its answer.</summary>
-internal sealed class TestAppend : AppendRequest
+internal sealed class TestAppend() : AppendRequest(AppendOrigin.Producer)
 {
     private readonly TaskCompletionSource<TestAppend> _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

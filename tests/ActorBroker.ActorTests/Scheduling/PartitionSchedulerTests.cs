@@ -1,9 +1,10 @@
 using System.Text;
+using ActorBroker.ActorTests.Appending;
 using ActorBroker.ActorTests.Groups;
 using ActorBroker.ActorTests.Replicas;
-using ActorBroker.Appending;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Scheduling;
+using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
@@ -85,8 +86,8 @@ public sealed class PartitionSchedulerTests() : TestKit(ReplicaDispatchers.Confi
         metadata.Publish(MetadataImage.Empty.Apply(new MetadataDelta(0, [new MetadataEvent.TopicCreated(Target)])));
         var replicas = new LocalReplicas { Metadata = metadata };
         replicas.Add(new LocalReplica(new(Target.Name, 0), Target.Id, TestActor, TopicRecordRules.Default));
-        Sys.ActorOf(PartitionScheduler.Props(replica, Epoch.Zero, new(Target.Name, 0), new SchedulingEnvironment(
-            Self, replicas, metadata, new AppendRouter(Self, replicas, maxWaiting: 10), TimeProvider.System, NullLogger.Instance)));
+        Sys.ActorOf(PartitionScheduler.Props(new(Epoch.Zero, replica), new(Target.Name, 0), new SchedulingEnvironment(
+            Self, BrokerOptions.Load().Settings, replicas, TestAppender.Of(replicas), new(max: 10), TimeProvider.System, NullLogger.Instance)));
     }
 
     private static List<string> ValuesOf(AppendRequest delivered)

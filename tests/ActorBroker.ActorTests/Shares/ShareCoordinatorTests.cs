@@ -1,9 +1,11 @@
+using ActorBroker.ActorTests.Appending;
 using ActorBroker.ActorTests.Groups;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Shares;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
+using ActorBroker.Leading;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -22,7 +24,7 @@ public sealed class ShareCoordinatorTests() : TestKit(ReplicaDispatchers.Config)
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly ShareKey Key = new("g", new TopicId(8), 0);
     internal static readonly SharesEnvironment Environment = new(
-        new BrokerId(1), BrokerOptions.Load().Settings, new LocalReplicas(), Metadata(), new(new BrokerId(1), new LocalReplicas(), maxWaiting: 0),
+        new BrokerId(1), BrokerOptions.Load().Settings, new LocalReplicas(), Metadata(), TestAppender.Of(),
         static _ => null, TimeProvider.System, NullLogger.Instance);
 
     private readonly PartitionLog _log = FakeReplica.NewLog(new(TopicImage.ShareGroupState, 0));
@@ -142,7 +144,7 @@ public sealed class ShareCoordinatorTests() : TestKit(ReplicaDispatchers.Config)
     }
 
     private void Lead(IActorRef coordinator, IActorRef replica) => coordinator.Tell(
-        new PartitionLeadership.Lead(Epoch.Zero, new LocalReplica(_log.Partition, new TopicId(7), replica, TopicRecordRules.Default)));
+        new Leadership(Epoch.Zero, new LocalReplica(_log.Partition, new TopicId(7), replica, TopicRecordRules.Default)));
 
     private StatesListed List(IActorRef coordinator)
     {

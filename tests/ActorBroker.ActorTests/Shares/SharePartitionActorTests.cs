@@ -19,7 +19,7 @@ public sealed class SharePartitionActorTests() : TestKit(ReplicaDispatchers.Conf
     {
         var key = new ShareKey("g", new TopicId(8), 0);
         var replica = new LocalReplica(new("t", 0), key.Topic, TestActor, TopicRecordRules.Default);
-        var partition = Sys.ActorOf(SharePartitionActor.Props(key, replica, Epoch.Zero, ShareCoordinatorTests.Environment, TestActor));
+        var partition = Sys.ActorOf(SharePartitionActor.Props(key, new(Epoch.Zero, replica), ShareCoordinatorTests.Environment, TestActor));
         var acquire = new AcquireRecords(key, "a", maxRecords: 10, maxBytes: 1000);
         partition.Tell(acquire);
         ExpectMsg<ReadState>(Patience);
@@ -33,7 +33,7 @@ public sealed class SharePartitionActorTests() : TestKit(ReplicaDispatchers.Conf
     {
         var key = new ShareKey("g", new TopicId(8), 0);
         var replica = new LocalReplica(new("t", 0), key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = new(9) };
-        var partition = Sys.ActorOf(SharePartitionActor.Props(key, replica, Epoch.Zero, ShareCoordinatorTests.Environment, TestActor));
+        var partition = Sys.ActorOf(SharePartitionActor.Props(key, new(Epoch.Zero, replica), ShareCoordinatorTests.Environment, TestActor));
         partition.Tell(new AcquireRecords(key, "a", maxRecords: 10, maxBytes: 1000));
         ExpectMsg<ReadState>(Patience);
         partition.Tell(new StateRead(ErrorCode.None, null));
@@ -44,22 +44,24 @@ public sealed class SharePartitionActorTests() : TestKit(ReplicaDispatchers.Conf
         partition.Tell(new StateWritten(ErrorCode.None, written.Id));
         ExpectMsg<ReadState>(Patience);
         partition.Tell(new StateRead(ErrorCode.None, written.State));
-        Assert.Equal(new(5), ExpectMsg<ShareBatches>(Patience).From);
+        Assert.Equal(new(5), ExpectMsg<ReadRequest>(Patience).From);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void It_stops_with_the_actor_of_its_replica(bool isServing)
+    /// <summary>The later request is in the mailbox when the state arrives.</summary>
+    [Fact]
+    public async Task Requests_that_waited_for_the_state_come_before_later_ones()
     {
         var key = new ShareKey("g", new TopicId(8), 0);
-        var log = Sys.ActorOf(Props.Empty);
-        var replica = new LocalReplica(new("t", 0), key.Topic, log, TopicRecordRules.Default);
-        var partition = Watch(Sys.ActorOf(SharePartitionActor.Props(key, replica, Epoch.Zero, ShareCoordinatorTests.Environment, TestActor)));
+        var replica = new LocalReplica(new("t", 0), key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = new(9) };
+        var partition = Sys.ActorOf(SharePartitionActor.Props(key, new(Epoch.Zero, replica), ShareCoordinatorTests.Environment, TestActor));
         ExpectMsg<ReadState>(Patience);
-        if (isServing) partition.Tell(new StateRead(ErrorCode.None, new(0, Epoch.Zero, new(Offset.Zero, []))));
-        Sys.Stop(log);
-        ExpectTerminated(partition, Patience);
+        AcquireRecords early = new(key, "a", maxRecords: 10, maxBytes: 1000), late = new(key, "b", maxRecords: 10, maxBytes: 2000);
+        ((IInternalActorRef)partition).Suspend();
+        partition.Tell(early);
+        partition.Tell(new StateRead(ErrorCode.None, new(0, Epoch.Zero, new(Offset.Zero, []))));
+        partition.Tell(late);
+        ((IInternalActorRef)partition).Resume();
+        Assert.Equal(early.MaxBytes, (await ExpectMsgAsync<ReadRequest>(Patience)).MaxBytes);
     }
 
     /// <summary>The group was read_uncommitted before, and a member has released a record of the transaction.</summary>
@@ -72,14 +74,20 @@ public sealed class SharePartitionActorTests() : TestKit(ReplicaDispatchers.Conf
         {
             Settings = BrokerOptions.Load(keys: new Dictionary<string, string?> { ["group.share.isolation.level"] = "read_committed" }).Settings,
         };
-        var partition = Sys.ActorOf(SharePartitionActor.Props(key, replica, Epoch.Zero, environment, TestActor));
+        var partition = Sys.ActorOf(SharePartitionActor.Props(key, new(Epoch.Zero, replica), environment, TestActor));
         ExpectMsg<ReadState>(Patience);
         partition.Tell(new StateRead(ErrorCode.None, new(0, Epoch.Zero, new(Offset.Zero, [new(Offset.Zero, Offset.Zero, DeliveryState.Available, 1, default, default)]))));
         var wait = new ShareWait();
         partition.Tell(new AwaitRecords(key, "a", wait));
-        var watch = ExpectMsg<RecordsWatch>(Patience);
+        var watch = ExpectMsg<ReadRequest>(Patience);
         Assert.Equal((Offset.Zero, true, false), (watch.From, watch.OnlyCommitted, wait.IsOver));
+        watch.Answer(ErrorCode.None, highWatermark: new(5), lastStable: Offset.Zero, Offset.Zero, seenUpTo: new(5));
+        ExpectMsg<ReadRequest.DelayFetch>(Patience);
+        Assert.False(wait.IsOver);
+
         watch.Progress(1);
+        ExpectMsg<ReadRequest.EndFetchDelay>(Patience);
+        ExpectMsg<ReadRequest>(Patience).Answer(ErrorCode.None, highWatermark: new(6), lastStable: new(6), Offset.Zero, seenUpTo: new(6));
         AwaitCondition(() => wait.IsOver, Patience, TimeSpan.FromMilliseconds(20));
     }
 }

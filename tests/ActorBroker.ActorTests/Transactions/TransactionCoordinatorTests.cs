@@ -1,9 +1,11 @@
+using ActorBroker.ActorTests.Appending;
 using ActorBroker.ActorTests.Groups;
 using ActorBroker.Coordinators;
 using ActorBroker.Core;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Journal;
+using ActorBroker.Leading;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -22,7 +24,6 @@ public sealed class TransactionCoordinatorTests : TestKit
 
     private readonly PartitionLog _log = FakeReplica.NewLog(new(TopicImage.TransactionState, 0));
     private readonly IActorRef _replica;
-    private readonly TestProbe _parent;
     private readonly IActorRef _coordinator;
     private readonly MetadataCache _metadata = new();
 
@@ -31,25 +32,22 @@ public sealed class TransactionCoordinatorTests : TestKit
     {
         var (log, minute, broker) = (_log, TimeSpan.FromMinutes(1), TestActor);
         _replica = Sys.ActorOf(Props.Create(() => new FakeReplica(log)));
-        _parent = CreateTestProbe();
-        _coordinator = _parent.ChildActorOf(TransactionCoordinator.Props(0, new TransactionsEnvironment(
+        _coordinator = CreateTestProbe().ChildActorOf(TransactionCoordinator.Props(0, new TransactionsEnvironment(
             new BrokerId(1), new TransactionSettings(minute, minute), AppendTimeout: minute, LoadBufferBytes: 1000, TimeoutCheckInterval: minute,
-            _metadata, _ => broker, TimeProvider.System, NullLogger.Instance)));
-        _parent.ExpectMsg<PartitionLeadership.Started>(Patience);
-        _coordinator.Tell(new PartitionLeadership.Lead(
+            _metadata, TestAppender.Of(), _ => broker, TimeProvider.System, NullLogger.Instance)));
+        _coordinator.Tell(new Leadership(
             Epoch.Zero, new LocalReplica(_log.Partition, new TopicId(7), _replica, TopicRecordRules.Default)));
         AwaitCondition(() => Init().Result.Error == ErrorCode.None, Patience);
     }
 
     [Fact]
-    public async Task When_the_replicas_actor_stops_the_requests_that_wait_for_it_are_refused_and_the_coordinator_starts_again()
+    public async Task When_the_run_ends_the_requests_that_wait_for_the_log_are_refused()
     {
         _replica.Tell(new FakeReplica.Hold());
         var waiting = Init();
         AwaitCondition(() => _log.LogEndOffset == new Offset(2), Patience);
-        Sys.Stop(_replica);
+        _coordinator.Tell(new CoordinatorRunner.Resign());
         Assert.Equal(ErrorCode.NotCoordinator, (await waiting).Error);
-        _parent.ExpectMsg<PartitionLeadership.Started>(Patience);
     }
 
     /// <summary>Otherwise it took the topic for a deleted one and omitted the marker, so the transaction stayed open in the partition.</summary>

@@ -41,7 +41,7 @@ internal static class JournalAppendAgainstWrite
             {
                 foreach (var batch in batches)
                 {
-                    var error = RecordBatchValidator.CheckProduce(batch, KafkaFrames.ProduceVersion, out var header);
+                    var error = RecordBatchValidator.CheckProduce(batch, out var header);
                     if (error.Code != ErrorCode.None) throw new InvalidDataException(error.Code.ToString());
                     log.Stage(batch, header, Epoch.Zero, nowMs: 0);
                 }

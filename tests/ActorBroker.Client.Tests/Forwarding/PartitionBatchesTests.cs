@@ -106,7 +106,7 @@ public sealed class PartitionBatchesTests
     {
         using var encoded = new PooledBuffer();
         batches.Encode(encoded);
-        Assert.True(RecordBatchValidator.CheckProduce(encoded.WrittenSpan, produceVersion: 9, out var header).IsNone);
+        Assert.True(RecordBatchValidator.CheckProduce(encoded.WrittenSpan, out var header).IsNone);
         using var reader = RecordBatchReader.Open(encoded.WrittenSpan, int.MaxValue);
         List<string> values = [];
         foreach (var record in reader)

@@ -20,6 +20,33 @@ public class ConfigRulesTests
         Assert.Equal([new("retention.ms", "2")], cluster.Image.ConfigsOf(Topic));
     }
 
+    /// <summary>MirrorMaker 2 deletes each config that has its default in the source cluster.</summary>
+    [Fact]
+    public void Any_name_can_be_deleted()
+    {
+        var cluster = WithTopic();
+        ConfigEdit unknown = new("of.a.later.kafka", ConfigOperation.Delete, null);
+        Assert.True(cluster.Configure(Topic, false, Set("retention.ms", "1"), unknown).IsOk);
+        Assert.True(cluster.Configure(ConfigResource.Group("g"), false, unknown).IsOk);
+        Assert.Equal([new("retention.ms", "1")], cluster.Image.ConfigsOf(Topic));
+    }
+
+    [Theory]
+    [InlineData("local.retention.bytes", "-2")]
+    [InlineData("local.retention.ms", "1000")]
+    [InlineData("message.downconversion.enable", "false")]
+    [InlineData("message.format.version", "2.8-IV1")]
+    [InlineData("message.timestamp.difference.max.ms", "5000")]
+    [InlineData("remote.log.copy.disable", "false")]
+    [InlineData("remote.log.delete.on.disable", "false")]
+    [InlineData("remote.storage.enable", "false")]
+    public void The_topic_configs_of_Kafka_3_and_4_can_be_set(string key, string value) =>
+        Assert.True(WithTopic().Configure(Topic, false, Set(key, value)).IsOk);
+
+    [Fact]
+    public void Tiered_storage_is_refused() =>
+        Assert.Equal(ErrorCode.InvalidConfig, WithTopic().Configure(Topic, false, Set("remote.storage.enable", "true")).Error);
+
     [Fact]
     public void AlterConfigs_replaces_all_keys()
     {
@@ -126,8 +153,8 @@ public class ConfigRulesTests
     public void Each_topic_config_has_a_broker_config_with_the_same_type_and_values()
     {
         // These are for one topic at a time: throttles, the permission to use a topic for dead letters, a delay, what a queue deletes,
-        // and the bindings of an exchange.
-        foreach (var key in TopicConfigs.All.Where(k => !k.Name.EndsWith(".throttled.replicas", StringComparison.Ordinal)
+        // and the bindings of an exchange. Keys that are only accepted from Kafka have a fixed default.
+        foreach (var key in TopicConfigs.All.Where(k => k.Default is null && !k.Name.EndsWith(".throttled.replicas", StringComparison.Ordinal)
             && k.Name is not (TopicConfigs.AcceptsDeadLetters or TopicConfigs.DeliveryDelay or TopicConfigs.RetentionConsumed)
             && !k.Name.StartsWith("exchange.", StringComparison.Ordinal)))
         {

@@ -29,6 +29,18 @@ public class ScheduledTopicRulesTests
     }
 
     [Fact]
+    public void It_flushes_as_the_topic_does()
+    {
+        var cluster = Clusters.Of(1);
+        var waiting = ConfigResource.Topic(ScheduledTopic.NameOf(cluster.Create("t", 1, 1, _delay, new("flush.messages", "1")).Topic!.Id));
+        Assert.Equal("1", cluster.Image.ConfigsOf(waiting)["flush.messages"]);
+        cluster.Configure(
+            ConfigResource.Topic("t"), replace: false, new ConfigEdit("flush.messages", ConfigOperation.Delete, null),
+            new ConfigEdit("flush.ms", ConfigOperation.Set, "9"));
+        Assert.Equal((false, "9"), (cluster.Image.ConfigsOf(waiting).ContainsKey("flush.messages"), cluster.Image.ConfigsOf(waiting)["flush.ms"]));
+    }
+
+    [Fact]
     public void It_is_created_when_the_config_is_set_and_stays_when_the_config_is_removed()
     {
         var cluster = Clusters.Of(1);

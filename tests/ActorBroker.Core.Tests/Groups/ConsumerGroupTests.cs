@@ -41,6 +41,23 @@ public class ConsumerGroupTests
         Assert.Equal("2 3", Partitions(Beat("b", 2)));
     }
 
+    /// <summary>librdkafka takes the interval as the time limit of a heartbeat.</summary>
+    [Fact]
+    public void Only_a_member_with_partitions_to_give_or_get_has_a_short_heartbeat_interval()
+    {
+        _bench.SetTopic("t", 3);
+        Assert.Equal(5, Join("a").HeartbeatInterval.TotalSeconds);
+        _bench.PassSeconds(2);
+        Assert.Equal(1, Join("b").HeartbeatInterval.TotalSeconds);
+        Assert.Equal(1, Beat("a", 1).HeartbeatInterval.TotalSeconds);
+        Assert.Equal(5, Beat("a", 1, owned: [0, 1]).HeartbeatInterval.TotalSeconds);
+        Assert.Equal(5, Beat("b", 2).HeartbeatInterval.TotalSeconds);
+
+        _bench.PassSeconds(2);
+        Assert.Equal(1, Join("c").HeartbeatInterval.TotalSeconds);
+        Assert.Equal(5, Beat("b", 2).HeartbeatInterval.TotalSeconds); // Only a and c exchange a partition.
+    }
+
     [Fact]
     public void Fifty_members_that_start_together_need_two_assignments()
     {

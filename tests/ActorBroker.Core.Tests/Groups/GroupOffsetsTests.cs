@@ -25,6 +25,19 @@ public class GroupOffsetsTests
 
     private void Expire() => _bench.Send(new GroupInput.ExpireOffsets());
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_group_whose_last_offset_was_deleted_stays_until_it_is_deleted_or_expires(bool isDeleted)
+    {
+        _bench.Commit("", -1);
+        Assert.Equal([ErrorCode.None], DeleteOffsets("t"));
+        Assert.Equal((GroupState.Empty, false, false), (_bench.Group.State, _bench.Group.IsUnknown, _bench.Removed));
+        if (isDeleted) Assert.Equal(ErrorCode.None, Delete());
+        else Expire();
+        Assert.True(_bench.Removed);
+    }
+
     [Fact]
     public void A_commit_is_answered_and_visible_when_the_log_has_it()
     {

@@ -81,6 +81,7 @@ public sealed class SharePartitionProperties
             var count = _partition.Acquire(member, first, end, _now, acquired);
             Assert.Equal(count, acquired.Sum(range => range.LastOffset - range.FirstOffset + 1));
             Assert.InRange(_partition.InFlight, 0, _settings.MaxLocks);
+            if (acquired.Any(range => range.DeliveryCount > 1 && range.DeliveryCount == _settings.MaxDeliveries)) Assert.Equal(1, count);
             foreach (var range in acquired)
             {
                 for (var offset = range.FirstOffset.Value; offset <= range.LastOffset.Value; offset++)
@@ -141,8 +142,8 @@ public sealed class SharePartitionProperties
 
         private void Leave(string member)
         {
-            _partition.Release(member, wasDelivered: false, _now);
-            foreach (var (offset, _, _) in _held.Where(each => each.Member == member)) _deliveries[offset]--;
+            _partition.Release(member, _now);
+            foreach (var (offset, _, _) in _held.Where(each => each.Member == member)) Failed(offset);
             _held.RemoveAll(each => each.Member == member);
         }
 

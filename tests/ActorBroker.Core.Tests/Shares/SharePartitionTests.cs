@@ -62,7 +62,7 @@ public sealed class SharePartitionTests
     public void A_member_gets_no_more_records_than_its_limit()
     {
         List<AcquiredRecords> acquired = [];
-        Assert.Equal(3, _partition.Acquire("a", new(0), new(10), Start, acquired, limit: 3));
+        Assert.Equal(3, _partition.Acquire("a", new(0), new(10), Start, acquired, new DeliverySize(limit: 3)));
         Assert.Equal(new AcquiredRecords(new(0), new(2), 1), Assert.Single(acquired));
         Assert.Equal(new(3), _partition.NextAvailable(Start));
     }
@@ -143,6 +143,44 @@ public sealed class SharePartitionTests
         Acquire("a", 3, 5);
         _partition.Skip(new(5), new(6));
         Assert.Equal((new(3), new(6), 2), (_partition.Start, _partition.End, _partition.InFlight));
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(3)]
+    [InlineData(5)]
+    [InlineData(40)]
+    public void A_record_that_kills_its_consumer_takes_no_other_record_along(int maxDeliveries)
+    {
+        const int count = 200, poison = 3;
+        _partition.Settings = Settings with { MaxDeliveries = maxDeliveries };
+        var (accepted, deaths) = (0L, 0);
+        while (_partition.Start.Value < count)
+        {
+            List<AcquiredRecords> acquired = [];
+            var records = _partition.Acquire("a", _partition.NextAvailable(Start), new(count), Start, acquired);
+            if (acquired.Any(range => range.FirstOffset.Value <= poison && poison <= range.LastOffset.Value))
+            {
+                _partition.Release("a", Start);
+                deaths++;
+                continue;
+            }
+            foreach (var range in acquired) Acknowledge("a", (int)range.FirstOffset.Value, (int)range.LastOffset.Value, AcknowledgeType.Accept);
+            accepted += records;
+        }
+        Assert.Equal((count - 1, maxDeliveries), (accepted, deaths));
+    }
+
+    [Fact]
+    public void A_last_delivery_shares_its_response_with_no_record_of_another_partition()
+    {
+        var other = SharePartition.Restore(new(Offset.Zero, []), Settings, Start);
+        var last = SharePartition.Restore(new(Offset.Zero, [new(new(0), new(9), DeliveryState.Available, 4, default, default)]), Settings, Start);
+        DeliverySize first = new(), second = new();
+        Assert.Equal(5, other.Acquire("a", new(0), new(5), Start, [], first));
+        Assert.Equal(0, last.Acquire("a", new(0), new(10), Start, [], first));
+        Assert.Equal(1, last.Acquire("a", new(0), new(10), Start, [], second));
+        Assert.Equal(0, other.Acquire("a", new(5), new(10), Start, [], second));
     }
 
     private void Acquire(string member, int first, int end) =>

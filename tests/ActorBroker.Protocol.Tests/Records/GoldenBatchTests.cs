@@ -6,8 +6,6 @@ namespace ActorBroker.Protocol.Tests.Records;
 public sealed class GoldenBatchTests
 {
     private const string Text = "the same words, the same words, the same words again";
-    private const short ProduceVersion = 11;
-
     public static TheoryData<string, string, string> Batches()
     {
         var data = new TheoryData<string, string, string>();
@@ -22,7 +20,7 @@ public sealed class GoldenBatchTests
     public void Batches_of_real_clients_are_accepted_and_read(string client, string codec, string hex)
     {
         var batch = Convert.FromHexString(hex);
-        Assert.Equal(default, RecordBatchValidator.CheckProduce(batch, ProduceVersion, out var header));
+        Assert.Equal(default, RecordBatchValidator.CheckProduce(batch, out var header));
         Assert.Equal(codec, header.Attributes.Codec.ToString(), ignoreCase: true);
 
         var records = Batch.Read(batch, maxDecompressedBytes: 1024);

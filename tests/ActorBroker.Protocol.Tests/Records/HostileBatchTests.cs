@@ -120,7 +120,7 @@ public sealed class HostileBatchTests
                 header.Write(batch);
             }
             ReadOrFail(batch);
-            RecordBatchValidator.CheckProduce(batch, 11, out _);
+            RecordBatchValidator.CheckProduce(batch, out _);
             RecordBatchValidator.CheckStored(batch, out _);
         }
     }

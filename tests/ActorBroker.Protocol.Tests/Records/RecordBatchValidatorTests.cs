@@ -4,13 +4,12 @@ namespace ActorBroker.Protocol.Tests.Records;
 
 public sealed class RecordBatchValidatorTests
 {
-    private const short LatestProduce = 11;
     private static readonly TopicRecordRules Rules = TopicRecordRules.Default;
 
     [Fact]
     public void A_producers_batch_is_accepted()
     {
-        Assert.Equal(default, RecordBatchValidator.CheckProduce(Batch.Of("a", "b", "c"), LatestProduce, out var header));
+        Assert.Equal(default, RecordBatchValidator.CheckProduce(Batch.Of("a", "b", "c"), out var header));
         Assert.Equal(3, header.RecordCount);
     }
 
@@ -81,15 +80,13 @@ public sealed class RecordBatchValidatorTests
     }
 
     [Fact]
-    public void A_malformed_header_is_refused_if_the_broker_must_read_the_records()
+    public void A_malformed_header_is_refused()
     {
         using var builder = new RecordBatchBuilder();
         builder.Append(1, OptionalBytes.Null, "a".Utf8(), [new("h", [1])]);
         var batch = builder.Build();
         batch[^2] = 100; // The length of the header's value.
-        var rules = TopicRecordRules.Default;
-        Assert.True(RecordBatchValidator.CheckTopic(batch, Batch.HeaderOf(batch), rules, nowMs: 1).IsNone);
-        Assert.False(RecordBatchValidator.CheckTopic(batch, Batch.HeaderOf(batch), rules with { RequiresReadable = true }, nowMs: 1).IsNone);
+        Assert.Equal(ErrorCode.InvalidRecord, Check(batch.With(h => h)));
     }
 
     [Fact]
@@ -103,11 +100,13 @@ public sealed class RecordBatchValidatorTests
     }
 
     [Fact]
-    public void Zstd_is_refused_in_old_Produce_versions()
+    public void A_producer_can_not_pass_for_the_scheduler_of_delayed_records() => Assert.Equal(
+        ErrorCode.InvalidRecord,
+        Check(Batch.Of(new RecordBatchOptions { ProducerId = RecordBatchHeader.DelayedProducerId, ProducerEpoch = 0, BaseSequence = 0 }, "a")));
+
+    [Fact]
+    public void An_unknown_codec_is_refused()
     {
-        var batch = Batch.Of("a").With(h => h with { Attributes = new(4) });
-        Assert.Equal(ErrorCode.UnsupportedCompressionType, RecordBatchValidator.CheckProduce(batch, 6, out _).Code);
-        Assert.Equal(ErrorCode.None, RecordBatchValidator.CheckProduce(batch, 7, out _).Code);
         Assert.Equal(ErrorCode.UnsupportedCompressionType, Check(Batch.Of("a").With(h => h with { Attributes = new(5) })));
     }
 
@@ -165,7 +164,7 @@ public sealed class RecordBatchValidatorTests
         Assert.Equal(1, Assert.Single(error.Records).Index);
     }
 
-    private static ErrorCode Check(byte[] batch) => RecordBatchValidator.CheckProduce(batch, LatestProduce, out _).Code;
+    private static ErrorCode Check(byte[] batch) => RecordBatchValidator.CheckProduce(batch, out _).Code;
 
     private static ErrorCode CheckTopic(byte[] batch, TopicRecordRules rules, long nowMs = 1000) =>
         RecordBatchValidator.CheckTopic(batch, Batch.HeaderOf(batch), rules, nowMs).Code;

@@ -42,7 +42,7 @@ internal sealed class ReplicaBroker : IAsyncDisposable, IDataDirectories
         ];
         Listener = new KafkaListener(
             "PLAINTEXT", new(IPAddress.Loopback, 0), BrokerOptions.Load().Sockets,
-            new(new ProduceHandler(_replicas, TimeProvider.System, NullLogger.Instance), handlers),
+            new(new ProduceHandler(_replicas, new(Self, _replicas, new(max: 0), TimeProvider.System, NullLogger.Instance)), handlers),
             TimeProvider.System, NullLogger.Instance);
         Listener.Start();
     }

@@ -73,7 +73,7 @@ internal sealed class ReplicationNode : IAsyncDisposable, IDataDirectories
         ];
         _listener = new KafkaListener(
             "PLAINTEXT", new(IPAddress.Loopback, 0), BrokerOptions.Load().Sockets,
-            new(new ProduceHandler(_replicas, time, log), handlers), time, log);
+            new(new ProduceHandler(_replicas, new(id, _replicas, new(max: 0), time, log)), handlers), time, log);
         _listener.Start();
     }
 

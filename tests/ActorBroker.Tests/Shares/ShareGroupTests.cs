@@ -133,6 +133,20 @@ public sealed class ShareGroupTests : AcceptanceTest
     }
 
     [Fact]
+    public async Task A_consumer_that_closes_without_an_answer_has_had_a_delivery()
+    {
+        await Client.CreateAsync("t", 1);
+        await Client.ProduceAsync("t", 0, "1");
+        for (var delivery = 1; delivery <= 5; delivery++)
+        {
+            var member = await ShareMember.JoinAsync(Client, $"m{delivery}", "t");
+            Assert.Equal([new(0, "1", delivery)], await member.FetchAsync(LongMs));
+            await member.LeaveAsync();
+        }
+        await UntilAsync(async () => await StartAsync() == 1);
+    }
+
+    [Fact]
     public async Task Deliveries_survive_a_restart()
     {
         var (a, _) = await TwoMembersAsync("1", "2", "3");
@@ -229,15 +243,20 @@ public sealed class ShareGroupTests : AcceptanceTest
         Configs["group.errors.deadletterqueue.topic.name"] = "dead";
         await RestartAsync();
         await Client.CreateAsync("dead", 1, ("errors.deadletterqueue.group.enable", "true"));
-        var (a, _) = await TwoMembersAsync("1");
-        using var builder = new RecordBatchBuilder(new() { Codec = CompressionCodec.Zstd });
-        builder.Append(TestBatch.TimestampMs, OptionalBytes.Null, "2"u8.ToArray());
-        var garbage = builder.Build();
-        garbage.AsSpan(RecordBatchHeader.SizeBytes).Fill(7);
-        RecordBatchHeader.TryRead(garbage, out var header);
-        (header with { Crc = RecordBatchHeader.ComputeCrc(garbage) }).Write(garbage);
-        await Client.ProduceAsync("t", 0, garbage);
+        await TwoMembersAsync("1");
+        var zstd = TestBatch.Of(new RecordBatchOptions { Codec = CompressionCodec.Zstd }, "2");
+        await Client.ProduceAsync("t", 0, zstd);
         await Client.ProduceAsync("t", 0, "3");
+        await StopAsync();
+        // An earlier version has stored such batches unread.
+        var (path, start) = (Path.Combine(Folder, "t-0", "00000000000000000000.log"), TestBatch.Of("1").Length);
+        var file = await File.ReadAllBytesAsync(path);
+        var garbage = file[start..(start + zstd.Length)];
+        garbage.AsSpan(RecordBatchHeader.SizeBytes).Fill(7);
+        TestBatch.With(garbage, header => header).CopyTo(file, start);
+        await File.WriteAllBytesAsync(path, file);
+        await InitializeAsync();
+        var a = await ShareMember.JoinAsync(Client, "a", "t");
 
         await a.TryFetchAsync(epoch: 0, LongMs);
         await a.TryFetchAsync(epoch: 1, acknowledged: new AcknowledgementBatch(new(0), new(2), [AcknowledgeType.Reject]));

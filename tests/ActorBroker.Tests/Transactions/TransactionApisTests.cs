@@ -44,6 +44,24 @@ public sealed class TransactionApisTests : IAsyncLifetime
         Assert.Equal(["a"], Values((await waits).Responses[0].Partitions[0]));
     }
 
+    /// <summary>Java's producer does not know STALE_MEMBER_EPOCH in these versions, and would stop for good.</summary>
+    [Fact]
+    public async Task Offsets_of_a_member_in_a_wrong_epoch_are_refused_with_illegal_generation()
+    {
+        await FindCoordinatorAsync(CoordinatorType.Group);
+        var join = new ConsumerGroupHeartbeatRequest
+        {
+            GroupId = Id, MemberId = "m", RebalanceTimeoutMs = 60_000, SubscribedTopicNames = ["t"], TopicPartitions = [],
+        };
+        await Waiting.UntilAsync(async () => (await _client.AskAsync(join)).ErrorCode == ErrorCode.None);
+        var committed = await _client.AskAsync(
+            new TxnOffsetCommitRequest(Id, Id, _producer.Id, _producer.Epoch, [new("t", [new(0, Offset.Zero, Epoch.None, "")])])
+            {
+                MemberId = "m", GenerationId = 99,
+            });
+        Assert.Equal(ErrorCode.IllegalGeneration, committed.Topics[0].Partitions[0].ErrorCode);
+    }
+
     [Fact]
     public async Task Aborted_records_are_named_in_the_response()
     {

@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Groups.Consumers;
 /// and leaves.</summary>
 internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers members, TargetAssigner assigner)
 {
-    /// <summary>The heartbeat interval of members while partitions move, so that these find their new owners soon.</summary>
+    /// <summary>The heartbeat interval of a member that has partitions to give or to get, so that these move soon.</summary>
     private static readonly TimeSpan RebalancingInterval = TimeSpan.FromSeconds(1);
 
     public void Answer(GroupInput.ConsumerHeartbeat request)
@@ -62,6 +62,7 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
 
     private void Beat(ConsumerMember member, GroupInput.ConsumerHeartbeat request)
     {
+        var before = member.Metadata;
         members.Update(member, MetadataOf(request, member.Metadata));
         assigner.AssignIfDue();
         var hasAdvanced = members.Owners.Advance(member, request.MemberEpoch == 0 ? [] : request.Owned?.ToSet());
@@ -73,15 +74,18 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
         var mustRevoke = member.State is ConsumerMemberState.UnrevokedPartitions;
         members.Journal.Reply(
             request.ReplyTo,
-            new GroupReply.Heartbeat(ErrorCode.None, null, member.Id, member.Epoch, HeartbeatInterval(),
+            new GroupReply.Heartbeat(ErrorCode.None, null, member.Id, member.Epoch, HeartbeatInterval(member, member.Metadata != before),
                 hasAdvanced || wantsAll || mustRevoke ? member.Assigned.Keys.ToTopics() : null),
             error => GroupReply.Heartbeat.Failed(error));
     }
 
-    private TimeSpan HeartbeatInterval()
+    /// <summary>librdkafka takes the interval as the time limit of its next heartbeat, and may lose its partitions in a longer pause of the
+    /// broker. So the other members keep the long interval while partitions move.</summary>
+    private TimeSpan HeartbeatInterval(ConsumerMember member, bool hasNewSubscription)
     {
         var interval = context.Configs.HeartbeatInterval;
-        return (members.IsAssignmentDue || members.Owners.AreChanging) && interval > RebalancingInterval ? RebalancingInterval : interval;
+        var awaitsAssignment = members.IsAssignmentDue && (hasNewSubscription || member.Target.Count == 0);
+        return (awaitsAssignment || members.Owners.IsBehind(member)) && interval > RebalancingInterval ? RebalancingInterval : interval;
     }
 
     /// <summary>Fields that the request leaves out have not changed. Equal topics keep their array, so that records of the same subscription are

@@ -13,6 +13,9 @@ internal sealed class PartitionOwners(GroupContext context, ConsumerJournal jour
 
     public bool AreChanging => _behind.Count > 0;
 
+    /// <summary>The member still has partitions to give up, or waits for partitions of other members.</summary>
+    public bool IsBehind(ConsumerMember member) => _behind.Contains(member);
+
     /// <summary>Restores what the member has. A partition that another member has already is left out.</summary>
     /// <param name="assigned">Each with the epoch since when.</param>
     public void Restore(ConsumerMember member, IEnumerable<(TopicIdPartition Partition, int Since)> assigned, IEnumerable<TopicIdPartition> revoking)

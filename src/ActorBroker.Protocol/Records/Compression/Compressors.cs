@@ -47,5 +47,5 @@ public interface ICompressor
 
     /// <summary>Fails when the output exceeds its maximum size, and never allocates more than that.</summary>
     /// <exception cref="RecordFormatException">The bytes are damaged, or too large for the output.</exception>
-    void Decompress(ReadOnlySpan<byte> compressed, PooledBuffer output);
+    void Decompress(ReadOnlySpan<byte> compressed, IRecordSink output);
 }

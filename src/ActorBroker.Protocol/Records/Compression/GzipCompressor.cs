@@ -16,6 +16,6 @@ internal sealed class GzipCompressor : ICompressor
         gzip.Write(records);
     }
 
-    public void Decompress(ReadOnlySpan<byte> compressed, PooledBuffer output) => StreamDecompression.Decompress(
+    public void Decompress(ReadOnlySpan<byte> compressed, IRecordSink output) => StreamDecompression.Decompress(
         compressed, output, static input => new GZipStream(input, CompressionMode.Decompress), "gzip");
 }

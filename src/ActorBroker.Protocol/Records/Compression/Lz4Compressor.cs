@@ -27,7 +27,7 @@ internal sealed class Lz4Compressor : ICompressor
         output.Write([0, 0, 0, 0]);
     }
 
-    public void Decompress(ReadOnlySpan<byte> compressed, PooledBuffer output)
+    public void Decompress(ReadOnlySpan<byte> compressed, IRecordSink output)
     {
         do compressed = Lz4FrameReader.ReadFrame(compressed, output);
         while (!compressed.IsEmpty);

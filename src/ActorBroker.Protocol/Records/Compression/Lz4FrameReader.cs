@@ -26,40 +26,52 @@ internal static class Lz4FrameReader
 
     /// <returns>The bytes after the frame.</returns>
     /// <exception cref="RecordFormatException">The bytes are not an lz4 frame, or too large for the output.</exception>
-    public static ReadOnlySpan<byte> ReadFrame(ReadOnlySpan<byte> compressed, PooledBuffer output)
+    public static ReadOnlySpan<byte> ReadFrame(ReadOnlySpan<byte> compressed, IRecordSink output)
     {
         if (TakeUInt32(ref compressed) != Magic) throw Corrupt();
         var descriptor = Descriptor.Take(ref compressed);
-        var start = output.Length;
+        var checksum = descriptor.HasContentChecksum ? new XxHash32() : null;
         var scratch = ArrayPool<byte>.Shared.Rent(descriptor.MaxBlockBytes);
+        var history = descriptor.HasIndependentBlocks ? [] : ArrayPool<byte>.Shared.Rent(MaxDistance);
         try
         {
-            scratch.AsSpan(0, (int)Math.Min(scratch.Length, (long)MaxRatio * compressed.Length)).Clear();
+            var remembered = 0;
             while (TakeUInt32(ref compressed) is var size and not 0)
             {
                 var block = Take(ref compressed, size & ~StoredBlock);
                 if (descriptor.HasBlockChecksums) Check(block, TakeUInt32(ref compressed));
-                var isStored = (size & StoredBlock) != 0;
-                output.Write(isStored ? block : Decode(block, scratch.AsSpan(0, descriptor.MaxBlockBytes), Before()));
+                if ((size & StoredBlock) == 0)
+                    block = Decode(block, scratch.AsSpan(0, descriptor.MaxBlockBytes), history.AsSpan(0, remembered));
+                checksum?.Append(block);
+                output.Write(block);
+                if (!descriptor.HasIndependentBlocks) remembered = Remember(block, history, remembered);
             }
         }
         finally
         {
             ArrayPool<byte>.Shared.Return(scratch);
+            ArrayPool<byte>.Shared.Return(history);
         }
-        if (descriptor.HasContentChecksum) Check(output.WrittenSpan[start..], TakeUInt32(ref compressed));
+        if (checksum is not null && checksum.GetCurrentHashAsUInt32() != TakeUInt32(ref compressed)) throw Corrupt();
         return compressed;
-
-        // The bytes that the next block may refer to.
-        ReadOnlySpan<byte> Before() => descriptor.HasIndependentBlocks
-            ? []
-            : output.WrittenSpan[Math.Max(start, output.Length - MaxDistance)..];
     }
 
     private static ReadOnlySpan<byte> Decode(ReadOnlySpan<byte> block, Span<byte> target, ReadOnlySpan<byte> before)
     {
+        target[..(int)Math.Min(target.Length, (long)MaxRatio * block.Length)].Clear();
         var length = LZ4Codec.Decode(block, target, before);
         return length > 0 ? target[..length] : throw Corrupt();
+    }
+
+    /// <summary>Keeps the last 64 KiB of the frame's content, to which the next block may refer.</summary>
+    /// <returns>The new number of bytes in the history.</returns>
+    private static int Remember(ReadOnlySpan<byte> block, Span<byte> history, int length)
+    {
+        var added = Math.Min(block.Length, MaxDistance);
+        var kept = Math.Min(length, MaxDistance - added);
+        history[(length - kept)..length].CopyTo(history);
+        block[^added..].CopyTo(history[kept..]);
+        return kept + added;
     }
 
     private static void Check(ReadOnlySpan<byte> bytes, uint checksum)

@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol.Records.Compression;
 /// <summary>
 /// A growing buffer from the shared pool with a maximum size. One owner, who returns the memory once by <see cref="Dispose"/>.
 /// </summary>
-public sealed class PooledBuffer(int maxBytes = int.MaxValue, int initialBytes = 4096) : IBufferWriter<byte>, IDisposable
+public sealed class PooledBuffer(int maxBytes = int.MaxValue, int initialBytes = 4096) : IBufferWriter<byte>, IRecordSink, IDisposable
 {
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(Math.Max(1, Math.Min(initialBytes, maxBytes)));
 
@@ -18,9 +18,6 @@ public sealed class PooledBuffer(int maxBytes = int.MaxValue, int initialBytes =
     public ReadOnlyMemory<byte> WrittenMemory => _bytes.AsMemory(0, Length);
 
     internal Span<byte> Written => _bytes.AsSpan(0, Length);
-
-    /// <summary>The buffer has its maximum size.</summary>
-    internal bool IsFull => Length == MaxBytes;
 
     /// <summary>The size that needs no new memory.</summary>
     private Span<byte> Free => _bytes.AsSpan(Length, Math.Min(_bytes.Length, MaxBytes) - Length);
@@ -61,13 +58,11 @@ public sealed class PooledBuffer(int maxBytes = int.MaxValue, int initialBytes =
         if (bytes.Length > 0) ArrayPool<byte>.Shared.Return(bytes);
     }
 
-    internal RecordFormatException TooLarge() => new(ErrorCode.MessageTooLarge, $"Records of more than {MaxBytes} bytes");
-
     private void Reserve(int count)
     {
         ObjectDisposedException.ThrowIf(_bytes.Length == 0, this);
         if (count <= Math.Min(_bytes.Length, MaxBytes) - Length) return;
-        if (count > MaxBytes - Length) throw TooLarge();
+        if (count > MaxBytes - Length) throw this.TooLarge();
         var size = (int)Math.Min(Math.Max((long)Length + count, 2L * _bytes.Length), MaxBytes);
         var larger = ArrayPool<byte>.Shared.Rent(size);
         Written.CopyTo(larger);

@@ -39,7 +39,7 @@ internal sealed class SnappyCompressor : ICompressor
         }
     }
 
-    public void Decompress(ReadOnlySpan<byte> compressed, PooledBuffer output)
+    public void Decompress(ReadOnlySpan<byte> compressed, IRecordSink output)
     {
         if (!compressed.StartsWith(Magic))
         {
@@ -58,7 +58,7 @@ internal sealed class SnappyCompressor : ICompressor
         }
     }
 
-    private static void DecompressBlock(ReadOnlySpan<byte> block, PooledBuffer output)
+    private static void DecompressBlock(ReadOnlySpan<byte> block, IRecordSink output)
     {
         if (!TryReadLength(block, out var length) || length > (long)MaxRatio * block.Length) throw Corrupt();
         if (length > output.MaxBytes - output.Length) throw output.TooLarge();

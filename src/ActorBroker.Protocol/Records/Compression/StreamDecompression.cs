@@ -7,7 +7,7 @@ internal static class StreamDecompression
     /// <param name="codec">The codec's name, for the error.</param>
     /// <exception cref="RecordFormatException">The bytes are damaged, or too large for the output.</exception>
     public static unsafe void Decompress(
-        ReadOnlySpan<byte> compressed, PooledBuffer output, Func<Stream, Stream> open, string codec)
+        ReadOnlySpan<byte> compressed, IRecordSink output, Func<Stream, Stream> open, string codec)
     {
         if (compressed.IsEmpty) throw Corrupt(codec);
         fixed (byte* start = compressed)
@@ -15,9 +15,9 @@ internal static class StreamDecompression
             using var input = new UnmanagedMemoryStream(start, compressed.Length);
             using var plain = open(input);
             Span<byte> probe = stackalloc byte[1]; // Checks whether the stream ends when the output is full.
-            while (Read(plain, output.IsFull ? probe : output.GetSpan(), codec) is var read and > 0)
+            while (Read(plain, output.Length == output.MaxBytes ? probe : output.GetSpan(), codec) is var read and > 0)
             {
-                if (output.IsFull) throw output.TooLarge();
+                if (output.Length == output.MaxBytes) throw output.TooLarge();
                 output.Advance(read);
             }
         }

@@ -8,10 +8,9 @@ internal sealed class ZstdCompressor : ICompressor
 {
     private const int DefaultLevel = 3;
 
-    /// <summary>
-    /// The largest window that a frame may need besides the output: 8 MiB, which RFC 8878 recommends to all readers.
-    /// </summary>
-    private const int MaxWindowLog = 23;
+    /// <summary>The largest window that a frame may ask for: 128 MiB, as Java's producer does at level 22. The decoder touches only as much
+    /// of the window as the frame has content.</summary>
+    private const int MaxWindowLog = 27;
 
     public CompressionCodec Codec => CompressionCodec.Zstd;
 
@@ -21,7 +20,7 @@ internal sealed class ZstdCompressor : ICompressor
         output.Advance(zstd.Wrap(records, output.GetSpan(Compressor.GetCompressBound(records.Length))));
     }
 
-    public void Decompress(ReadOnlySpan<byte> compressed, PooledBuffer output) =>
+    public void Decompress(ReadOnlySpan<byte> compressed, IRecordSink output) =>
         StreamDecompression.Decompress(compressed, output, Open, "a zstd frame");
 
     private static DecompressionStream Open(Stream input)

@@ -23,8 +23,12 @@ internal sealed class DeleteRecordsHandler(LocalReplicas replicas) : ApiHandler<
     private async Task<DeleteRecordsResponse.Partition> DeleteAsync(
         string topic, DeleteRecordsRequest.Partition requested, int timeoutMs, RequestContext context)
     {
-        var deleted = replicas.TryFind(topic, requested.Index, out var replica) && replica.IsInternal
-            ? new Replica.RecordsDeleted(ErrorCode.InvalidTopicException, Offset.None)
+        var refusal = !replicas.TryFind(topic, requested.Index, out var replica) ? ErrorCode.None
+            : replica.IsInternal ? ErrorCode.InvalidTopicException
+            // The oldest records of a topic that is only compacted may be the only values of their keys.
+            : replica.Rules.AllowsDeletion ? ErrorCode.None : ErrorCode.PolicyViolation;
+        var deleted = refusal is not ErrorCode.None
+            ? new Replica.RecordsDeleted(refusal, Offset.None)
             : await replicas.AskAsync(topic, requested.Index, new Replica.DeleteRecords(requested.Offset),
                 static error => new Replica.RecordsDeleted(error, Offset.None), timeoutMs).ConfigureAwait(false);
         AuditLog.Changed(context, $"deletion of records of {new TopicPartition(topic, requested.Index)} below {requested.Offset}", deleted.Error);

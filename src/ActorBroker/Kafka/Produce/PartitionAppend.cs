@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Appending;
 using ActorBroker.Kafka.Transactions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -8,7 +9,7 @@ using ActorBroker.Replicas;
 namespace ActorBroker.Kafka.Produce;
 
 /// <summary>One partition of a <see cref="PendingProduce"/>.</summary>
-internal sealed class PartitionAppend(PendingProduce request) : AppendRequest
+internal sealed class PartitionAppend(PendingProduce request) : AppendRequest(AppendOrigin.Producer)
 {
     private const long NoTimestamp = -1;
     private const short FirstVersionWithTransactionAbortable = 11;
@@ -18,14 +19,10 @@ internal sealed class PartitionAppend(PendingProduce request) : AppendRequest
     /// <summary>The replica that got the batch, to count its traffic.</summary>
     public LocalReplica? Replica { get; set; }
 
-    /// <summary>The invalid records, if the error concerns single records.</summary>
-    public ImmutableArray<RecordError> RecordErrors { get; set; }
-
     public void Start(int index)
     {
         Reset();
         _index = index;
-        RecordErrors = default;
     }
 
     public ProduceResponse.Partition ToResponse() => new()

@@ -1,13 +1,10 @@
 using System.Text;
+using ActorBroker.Appending;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
-using ActorBroker.Scheduling;
-using ActorBroker.Security.Rights;
-using Akka.Actor;
-using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Kafka.Produce;
 
@@ -23,132 +20,57 @@ internal interface IProduceHandler
     void Start(PendingProduce request, WireReader body, ClientRights? rights);
 }
 
-/// <summary>
-/// Produce: key 0, versions 3-13. Checks each batch on the connection's thread, without a copy, and sends it to the replica.
-/// </summary>
-/// <param name="scheduled">Gets the batches of topics with <c>delivery.delay.ms</c>; null: there are no such topics.</param>
-internal sealed class ProduceHandler(LocalReplicas replicas, TimeProvider time, ILogger log, ScheduledAppends? scheduled = null) : IProduceHandler
+/// <summary>Produce: key 0, versions 3-13. Passes each batch to the appender on the connection's thread, without a copy.</summary>
+internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appender) : IProduceHandler
 {
-    private const short FirstVersionWithTopicIds = 13;
+    /// <summary>KIP-110.</summary>
+    private const short FirstVersionWithZstd = 7;
 
     /// <summary>The first batch adds the partition to the transaction (KIP-890). Before, clients send AddPartitionsToTxn.</summary>
     private const short FirstVersionThatAddsPartition = 12;
 
-    private static readonly Need Write = TopicRules.Produce.Needs[0];
-    private static readonly Need WriteTransaction = TopicRules.Produce.Needs[1];
+    private const short FirstVersionWithTopicIds = 13;
 
     public void Start(PendingProduce request, WireReader body, ClientRights? rights)
     {
         var produce = new ProduceRequestReader(body, request.Version);
         var partitions = produce.CountPartitions(); // Throws if the request is malformed, before a replica gets a batch.
         request.Expect(partitions, produce.Acks, TimeSpan.FromMilliseconds(Math.Max(produce.TimeoutMs, 0)));
-        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var mayServe = replicas.Lease.IsHeld;
         while (produce.NextTopic())
         {
             request.AddTopic(produce.TopicName, produce.TopicId, produce.PartitionCount);
-            if (rights is null || MayWrite(rights, produce, request.Version))
-                while (produce.NextPartition()) Append(request, produce, nowMs, mayServe, rights);
-            else
-                while (produce.NextPartition()) request.AddPartition(produce.PartitionIndex).Refused(Write.Error, Write.Message);
+            string? name = null;
+            while (produce.NextPartition())
+            {
+                var part = request.AddPartition(produce.PartitionIndex);
+                var isHere = request.Version >= FirstVersionWithTopicIds
+                    ? replicas.TryFind(produce.TopicId, produce.PartitionIndex, out var replica)
+                    : replicas.TryFind(produce.TopicNameUtf8, produce.PartitionIndex, out replica);
+                if (isHere) Append(part, request, produce, replica!, rights);
+                else part.Refused(WhyMissing(name ??= NameOf(produce, request.Version), produce.PartitionIndex, rights));
+            }
         }
     }
 
-    /// <summary>For a topic that does not exist, the answer is the same.</summary>
-    private bool MayWrite(ClientRights rights, in ProduceRequestReader produce, short version) => version < FirstVersionWithTopicIds
-        ? rights.Check(Write.Right, produce.TopicNameUtf8)
-        : replicas.Metadata.Current.Topic(produce.TopicId) is not { } topic || rights.Check(Write.Right, topic.Name);
-
-    private void Append(PendingProduce request, in ProduceRequestReader produce, long nowMs, bool mayServe, ClientRights? rights)
+    private void Append(PartitionAppend part, PendingProduce request, in ProduceRequestReader produce, LocalReplica replica, ClientRights? rights)
     {
-        var part = request.AddPartition(produce.PartitionIndex);
-        var byId = request.Version >= FirstVersionWithTopicIds;
-        var isHere = byId
-            ? replicas.TryFind(produce.TopicId, produce.PartitionIndex, out var replica)
-            : replicas.TryFind(produce.TopicNameUtf8, produce.PartitionIndex, out replica);
-        if (!isHere)
-        {
-            part.Refused(byId
-                ? replicas.WhyMissing(produce.TopicId, produce.PartitionIndex)
-                : replicas.WhyMissing(Encoding.UTF8.GetString(produce.TopicNameUtf8), produce.PartitionIndex));
-            return;
-        }
-        if (replica!.IsInternal)
-        {
-            part.Refused(ErrorCode.InvalidTopicException, "Only the broker itself writes to an internal topic.");
-            return;
-        }
         var batch = produce.Records is { } range ? request.Frame.Memory.Slice(range.Start, range.Length) : default;
-        var error = Prepare(ref batch, request.Version, replica, nowMs, out var header);
-        if (!error.IsNone)
-        {
-            part.RecordErrors = error.Records;
-            part.Refused(error.Code, error.Message);
-            return;
-        }
-        (part.Replica, part.Batch, part.Header, part.Acks, part.Timeout) = (replica, batch, header, request.Acks, request.Timeout);
-        if (!mayServe) part.Refusal = ErrorCode.NotLeaderOrFollower;
-        if (header.Attributes.IsTransactional)
-        {
-            if (string.IsNullOrEmpty(produce.TransactionalId))
-            {
-                part.Refused(ErrorCode.TransactionalIdAuthorizationFailed, "A transactional batch needs a transactional id in its request.");
-                return;
-            }
-            if (rights?.Check(WriteTransaction.Right, produce.TransactionalId) is false)
-            {
-                part.Refused(WriteTransaction.Error, WriteTransaction.Message);
-                return;
-            }
-            (part.TransactionalId, part.AddsPartition) = (produce.TransactionalId, request.Version >= FirstVersionThatAddsPartition);
-        }
-        if (scheduled is not null && replica.Rules.DeliveryDelayMs >= 0) scheduled.Start(part, replica, nowMs);
-        else replica.Actor.Tell(part, ActorRefs.NoSender);
+        (part.Replica, part.Batch, part.Acks, part.Timeout) = (replica, batch, request.Acks, request.Timeout);
+        (part.TransactionalId, part.AddsPartition) = (produce.TransactionalId, request.Version >= FirstVersionThatAddsPartition);
+        if (request.Version < FirstVersionWithZstd && LogAppender.CheckRight(rights, replica.Partition.Topic).IsNone
+            && RecordBatchHeader.TryRead(batch.Span, out var header) && header.Attributes.Codec == CompressionCodec.Zstd)
+            part.Refused(ErrorCode.UnsupportedCompressionType, "zstd needs Produce version 7 or later");
+        else appender.Append(part, replica, rights);
     }
 
-    /// <summary>Checks a batch, and compresses it again if the topic's <c>compression.type</c> demands another codec.</summary>
-    /// <remarks>It does not throw, because replicas may have other batches of the frame already, and write into the frame.</remarks>
-    private BatchError Prepare(
-        ref Memory<byte> batch, short version, LocalReplica replica, long nowMs, out RecordBatchHeader header)
-    {
-        header = default;
-        try
-        {
-            var rules = replica.Rules;
-            var error = Check(batch.Span, version, rules, nowMs, out header);
-            if (error.IsNone && rules.Stored is { } stored && stored.Codec != header.Attributes.Codec)
-                error = Recompress(ref batch, ref header, stored, rules);
-            return error;
-        }
-        catch (Exception e)
-        {
-            Log.BatchFailed(log, e, replica.Partition);
-            return new(ErrorCode.UnknownServerError, $"The broker failed to check the batch: {e.Message}");
-        }
-    }
+    /// <returns>Null if the request has the id of a topic that does not exist.</returns>
+    private string? NameOf(in ProduceRequestReader produce, short version) => version >= FirstVersionWithTopicIds
+        ? replicas.Metadata.Current.Topic(produce.TopicId)?.Name
+        : Encoding.UTF8.GetString(produce.TopicNameUtf8);
 
-    private static BatchError Recompress(
-        ref Memory<byte> batch, ref RecordBatchHeader header, StoredCompression stored, TopicRecordRules rules)
-    {
-        try
-        {
-            batch = stored.Apply(batch.Span, rules.MaxDecompressedBytes);
-            RecordBatchHeader.TryRead(batch.Span, out header);
-            return batch.Length <= rules.MaxMessageBytes ? default : new(
-                ErrorCode.MessageTooLarge,
-                $"Compressed again, the batch has {batch.Length} bytes, more than max.message.bytes = {rules.MaxMessageBytes}");
-        }
-        catch (RecordFormatException e)
-        {
-            return new(e.Code, e.Message);
-        }
-    }
-
-    private static BatchError Check(
-        ReadOnlySpan<byte> batch, short version, TopicRecordRules rules, long nowMs, out RecordBatchHeader header)
-    {
-        var error = RecordBatchValidator.CheckProduce(batch, version, out header);
-        if (error.IsNone) error = RecordBatchValidator.CheckTopic(batch, header, rules, nowMs);
-        return error;
-    }
+    /// <summary>A client that may not write to the topic does not learn whether it exists.</summary>
+    private BatchError WhyMissing(string? topic, int partition, ClientRights? rights) =>
+        topic is null ? new(ErrorCode.UnknownTopicId, null)
+        : LogAppender.CheckRight(rights, topic) is { IsNone: false } forbidden ? forbidden
+        : new(replicas.WhyMissing(topic, partition), null);
 }

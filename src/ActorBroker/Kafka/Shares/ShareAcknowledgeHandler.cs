@@ -14,7 +14,7 @@ internal sealed class ShareAcknowledgeHandler(ShareSessions sessions, ShareAckno
         var error = sessions.Begin(request.GroupId, request.MemberId, request.ShareSessionEpoch, context.Closed, out var session);
         if (error is not ErrorCode.None) return new() { ErrorCode = error };
         var results = await acknowledgements.SendAsync(session, request.Topics, context.Closed).ConfigureAwait(false);
-        if (request.ShareSessionEpoch < 0) sessions.End(session, wasDelivered: false);
+        if (request.ShareSessionEpoch < 0) sessions.End(session);
         var partitions = results.ConvertAll(result => (result.Partition.Topic, Answer: new ShareAcknowledgeResponse.Partition(
             result.Partition.Partition, result.Error, null, acknowledgements.LeaderOf(result.Partition, result.Error))));
         return new()

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Security.Acls;
+using ActorBroker.Core.Shares;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -38,7 +39,7 @@ internal sealed class ShareFetchHandler(
                 CurrentLeader = answer.CurrentLeader.LeaderId.IsNone ? acknowledgements.LeaderOf(partition, result) : answer.CurrentLeader,
             };
         }
-        if (request.ShareSessionEpoch < 0) sessions.End(session, wasDelivered: false);
+        if (request.ShareSessionEpoch < 0) sessions.End(session);
         if (context.Quotas is { } quotas) context.ThrottleFor(quotas.Fetched(partitions.Values.Sum(each => (long)each.Records.Length)));
         return new()
         {
@@ -59,10 +60,16 @@ internal sealed class ShareFetchHandler(
         while (!session.IsOver)
         {
             var (records, left) = ((long)request.MaxRecords, bytes);
+            var size = new DeliverySize(request.ShareAcquireMode is ShareAcquireMode.RecordLimit ? records : long.MaxValue);
             foreach (var partition in inTurn)
             {
-                if (records <= 0 || left <= 0 || session.IsOver) break;
-                if (await AcquireAsync(session, partition, request, (int)records, left, context).ConfigureAwait(false) is not { } answer) continue;
+                if (records <= 0 || left <= 0 || size.IsFull || session.IsOver) break;
+                var acquire = new AcquireRecords(session.KeyOf(partition), session.Member, (int)records, left, pool)
+                {
+                    Size = size,
+                    RangeSize = request.BatchSize > 0 ? request.BatchSize : int.MaxValue,
+                };
+                if (await AcquireAsync(session, partition, acquire, context).ConfigureAwait(false) is not { } answer) continue;
                 found.Add(partition, answer);
                 left -= answer.Records.Length;
                 foreach (var range in answer.AcquiredRecords) records -= range.LastOffset - range.FirstOffset + 1;
@@ -81,7 +88,7 @@ internal sealed class ShareFetchHandler(
 
     /// <returns>Null if the partition has no records now.</returns>
     private async Task<ShareFetchResponse.Partition?> AcquireAsync(
-        ShareSession session, TopicIdPartition partition, ShareFetchRequest fetch, int records, int bytes, RequestContext context)
+        ShareSession session, TopicIdPartition partition, AcquireRecords request, RequestContext context)
     {
         Acquisition acquired;
         // The client's rights may have changed since the partition entered the session.
@@ -89,14 +96,9 @@ internal sealed class ShareFetchHandler(
             && !rights.Check(new(AclOperation.Read, AclResourceType.Topic), name)) acquired = new(ErrorCode.TopicAuthorizationFailed, default, []);
         else
         {
-            var request = new AcquireRecords(session.KeyOf(partition), session.Member, records, bytes, pool)
-            {
-                HasRecordLimit = fetch.ShareAcquireMode is ShareAcquireMode.RecordLimit,
-                RangeSize = fetch.BatchSize > 0 ? fetch.BatchSize : int.MaxValue,
-            };
             shares.Send(request);
             // The session may have ended just before. Then the end did not return these records.
-            if (session.IsOver) shares.Send(new LeavePartition(request.Key, session.Member, wasDelivered: false));
+            if (session.IsOver) shares.Send(new LeavePartition(request.Key, session.Member));
             acquired = await request.Answer.WaitAsync(context.Closed).ConfigureAwait(false);
         }
         return acquired is { Error: ErrorCode.None, Records.Length: 0 } ? null : new()

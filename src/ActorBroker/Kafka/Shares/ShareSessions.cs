@@ -81,12 +81,12 @@ internal sealed class ShareSessions(LocalShares shares, int maxSessions)
             var found = _all.GetValueOrDefault((group, member));
             if (epoch == 0)
             {
-                if (found is not null) End(found, wasDelivered: true);
+                if (found is not null) End(found);
                 if (_all.Count >= maxSessions) return ErrorCode.ShareSessionLimitReached;
                 session = new ShareSession(group, member);
                 _all.Add((group, member), session);
                 var opened = session;
-                session.OnClosed = closed.UnsafeRegister(_ => End(opened, wasDelivered: true), null);
+                session.OnClosed = closed.UnsafeRegister(_ => End(opened), null);
                 return ErrorCode.None;
             }
             if (found is null) return ErrorCode.ShareSessionNotFound;
@@ -98,15 +98,14 @@ internal sealed class ShareSessions(LocalShares shares, int maxSessions)
         }
     }
 
-    /// <param name="wasDelivered">The member may have failed because of the records that it has.</param>
-    public void End(ShareSession session, bool wasDelivered)
+    public void End(ShareSession session)
     {
         lock (_gate)
         {
             if (session.IsOver) return;
             session.IsOver = true;
             _all.Remove((session.Group, session.Member));
-            foreach (var partition in session.Used()) shares.Send(new LeavePartition(session.KeyOf(partition), session.Member, wasDelivered));
+            foreach (var partition in session.Used()) shares.Send(new LeavePartition(session.KeyOf(partition), session.Member));
         }
         session.OnClosed.Unregister();
     }

@@ -37,6 +37,8 @@ internal sealed class TxnOffsetCommitHandler(GroupGateway groups) : ApiHandler<T
         for (var i = 0; i < commits.Count; i++)
         {
             var result = reply is GroupReply.Committed { Error: ErrorCode.None } committed ? committed.Results[i] : reply.Error;
+            // These versions do not have STALE_MEMBER_EPOCH, and Java's producer would not recover from that error (KAFKA-20444).
+            if (result is ErrorCode.StaleMemberEpoch) result = ErrorCode.IllegalGeneration;
             results[commits[i].Partition] = TransactionErrors.For(result, knowsFenced: true, knowsAbortable: version >= 4);
         }
         return new(Array.ConvertAll(request.Topics, topic => new TransactionTopicResult(

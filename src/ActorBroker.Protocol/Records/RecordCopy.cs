@@ -1,0 +1,34 @@
+namespace ActorBroker.Protocol.Records;
+
+/// <summary>One record with its own memory, made by <see cref="RecordView.Copy"/>. It never changes.</summary>
+public sealed class RecordCopy
+{
+    /// <summary>A record needs at most so many bytes in a batch beside its key, its value and its headers.</summary>
+    private const int OverheadBytes = 32;
+
+    private readonly byte[] _bytes;
+    private readonly RecordLayout _layout;
+    private readonly long _timestampMs;
+
+    internal RecordCopy(byte[] bytes, in RecordLayout layout, Offset offset, long timestampMs) =>
+        (_bytes, _layout, Offset, _timestampMs) = (bytes, layout, offset, timestampMs);
+
+    /// <summary>The offset that the record had in its batch.</summary>
+    public Offset Offset { get; }
+
+    /// <summary>The record enlarges a batch without compression by at most this many bytes.</summary>
+    public int MaxBytes => _bytes.Length + OverheadBytes;
+
+    public RecordView View => new(_bytes, _layout, Offset, _timestampMs);
+
+    /// <summary>Makes a record of its parts.</summary>
+    public static RecordCopy Of(Offset offset, long timestampMs, OptionalBytes key, OptionalBytes value, ReadOnlySpan<RecordHeader> headers)
+    {
+        using var builder = new RecordBatchBuilder(new() { BaseOffset = offset });
+        builder.Append(timestampMs, key, value, headers);
+        using var batch = RecordBatchReader.Open(builder.BuildInPlace().Span, maxDecompressedBytes: 0);
+        var records = batch.GetEnumerator();
+        records.MoveNext();
+        return records.Current.Copy();
+    }
+}

@@ -1,0 +1,126 @@
+using ActorBroker.Core;
+using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Security.Acls;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Replicas;
+using ActorBroker.Scheduling;
+using ActorBroker.Security.Rights;
+using Akka.Actor;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Appending;
+
+/// <summary>
+/// The one way into a log, for each protocol and for the broker itself. It checks the writer's rights, the batch's format and the topic's
+/// rules, applies the topic's codec and delay, and passes the batch to the leader's replica. The replica then checks the leader epoch and the
+/// producer's sequence, and waits for <c>flush.messages</c> and for the ISR. Thread-safe; it runs on the caller's thread and never throws
+/// because of a batch.
+/// </summary>
+/// <param name="waiting">Limits the delayed records on this broker.</param>
+internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, WaitingRecords waiting, TimeProvider time, ILogger log)
+{
+    private static readonly Need Write = TopicRules.Produce.Needs[0];
+    private static readonly Need WriteTransaction = TopicRules.Produce.Needs[1];
+
+    public WaitingRecords Waiting => waiting;
+
+    /// <summary>The <see cref="RemoteAppends"/> of this broker, which sets it when it has started.</summary>
+    public IActorRef Others { get; set; } = ActorRefs.Nobody;
+
+    /// <summary>Appends to a replica on this broker. The request is answered exactly once.</summary>
+    /// <param name="rights">The rights of the writer; null: it may write to all topics.</param>
+    public void Append(AppendRequest request, LocalReplica replica, ClientRights? rights = null)
+    {
+        var rules = replica.Rules;
+        var error = Admit(request, replica, rules, rights);
+        if (!error.IsNone) request.Refused(error);
+        else if (request.Origin is AppendOrigin.Producer && rules.DeliveryDelayMs >= 0) Delay(request, replica, rules);
+        else replica.Actor.Tell(request, ActorRefs.NoSender);
+    }
+
+    /// <summary>Appends at the partition's leader, which may be another broker. Each error that a change of leaders can cause is one after
+    /// which Kafka's clients repeat the batch.</summary>
+    public void Send(AppendRequest request, TopicPartition partition)
+    {
+        var leader = replicas.Metadata.Current.Partition(partition)?.Leader ?? BrokerId.None;
+        if (leader == self) Append(request, partition);
+        else if (leader.IsNone || Others.IsNobody()) request.Refused(ErrorCode.NotEnoughReplicas, $"{partition} has no leader at the moment.");
+        else Others.Tell(new RemoteAppends.Forward(request, partition, leader), ActorRefs.NoSender);
+    }
+
+    /// <summary>Appends to the partition's replica on this broker, if there is one.</summary>
+    public void Append(AppendRequest request, TopicPartition partition)
+    {
+        if (replicas.TryFind(partition.Topic, partition.Partition, out var replica)) Append(request, replica);
+        else request.Refused(ErrorCode.NotEnoughReplicas, $"{partition} is not open yet.");
+    }
+
+    /// <summary>Returns the error for a writer that may not write to the topic, whether the topic exists or not.</summary>
+    public static BatchError CheckRight(ClientRights? rights, string topic) =>
+        rights is null || rights.Check(Write.Right, topic) ? default : new(Write.Error, Write.Message);
+
+    private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <remarks>It does not throw, because replicas may have other batches of the same frame already, and write into that frame.</remarks>
+    private BatchError Admit(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientRights? rights)
+    {
+        Invariant.Holds(request.Origin is not AppendOrigin.Coordinator || !request.KnownEpoch.IsNone);
+        try
+        {
+            var error = request.Origin is AppendOrigin.Producer ? CheckProducer(request, replica, rules, rights) : ReadHeader(request);
+            if (!error.IsNone || request.Origin is AppendOrigin.Control) return error;
+            if (rules.Stored is { } stored && stored.Codec != request.Header.Attributes.Codec)
+            {
+                request.Batch = stored.Apply(request.Batch.Span, rules.MaxDecompressedBytes);
+                ReadHeader(request);
+            }
+            if (request.Origin is not AppendOrigin.Delayed) return rules.CheckSize(request.Batch.Length);
+            return ScheduledTopic.Is(replica.Partition.Topic) ? waiting.Admit(replica.Topic) : default;
+        }
+        catch (RecordFormatException e)
+        {
+            return new(e.Code, e.Message);
+        }
+        catch (Exception e)
+        {
+            Log.BatchFailed(log, e, replica.Partition);
+            return new(ErrorCode.UnknownServerError, $"The broker failed to check the batch: {e.Message}");
+        }
+    }
+
+    private BatchError CheckProducer(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientRights? rights)
+    {
+        var error = CheckRight(rights, replica.Partition.Topic);
+        if (!error.IsNone) return error;
+        if (replica.IsInternal) return new(ErrorCode.InvalidTopicException, "Only the broker itself writes to an internal topic.");
+        error = RecordBatchValidator.CheckProduce(request.Batch.Span, out var header);
+        if (!error.IsNone) return error;
+        request.Header = header;
+        if (!header.Attributes.IsTransactional) request.TransactionalId = null;
+        else if (string.IsNullOrEmpty(request.TransactionalId))
+            return new(ErrorCode.TransactionalIdAuthorizationFailed, "A transactional batch needs a transactional id in its request.");
+        else if (rights?.Check(WriteTransaction.Right, request.TransactionalId) is false)
+            return new(WriteTransaction.Error, WriteTransaction.Message);
+        if (!replicas.Lease.IsHeld) request.Refusal = ErrorCode.NotLeaderOrFollower;
+        return RecordBatchValidator.CheckTopic(request.Batch.Span, header, rules, NowMs);
+    }
+
+    /// <summary>A broker has built or checked this batch, so only its header is read.</summary>
+    private static BatchError ReadHeader(AppendRequest request)
+    {
+        if (!RecordBatchHeader.TryRead(request.Batch.Span, out var header) || header.TotalBytes != request.Batch.Length)
+            return new(ErrorCode.CorruptMessage, "The bytes are not one record batch.");
+        request.Header = header;
+        return default;
+    }
+
+    /// <summary>Sends the batch to the partition where the topic's records wait. Only the topic's own leader does so.</summary>
+    private void Delay(AppendRequest request, LocalReplica replica, TopicRecordRules rules)
+    {
+        if (request.Refusal != ErrorCode.None || replicas.Metadata.Current.Partition(replica.Partition)?.Leader != self)
+            request.Refused(ErrorCode.NotLeaderOrFollower);
+        else if (WaitingAppend.Of(request, NowMs, rules.DeliveryDelayMs) is { } append)
+            Send(append, new(ScheduledTopic.NameOf(replica.Topic), replica.Partition.Partition));
+    }
+}

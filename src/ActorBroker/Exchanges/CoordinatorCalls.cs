@@ -1,0 +1,89 @@
+using ActorBroker.Controller;
+using ActorBroker.Core.Groups;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Transactions;
+using ActorBroker.Kafka.Groups;
+using ActorBroker.Kafka.Produce;
+using ActorBroker.Kafka.Transactions;
+using ActorBroker.Protocol;
+using Akka.Actor;
+using static ActorBroker.Exchanges.PositionMessages;
+
+namespace ActorBroker.Exchanges;
+
+/// <summary><c>/user/broker/coordinator-calls</c>: passes the <see cref="PositionMessages"/> of exchanges on any broker to this broker's
+/// coordinators, as the Kafka handlers do for a transactional producer.</summary>
+internal sealed class CoordinatorCalls : ReceiveActor
+{
+    /// <summary>Each transaction has its own producer epoch (KIP-890), so a late batch can't enter the next transaction.</summary>
+    private const short TransactionVersion = 2;
+
+    private readonly CoordinatorGateways _to;
+
+    public static Props Props(CoordinatorGateways gateways) => Akka.Actor.Props.Create(() => new CoordinatorCalls(gateways));
+
+    public CoordinatorCalls(CoordinatorGateways gateways)
+    {
+        _to = gateways;
+        // The only expected failure is a controller that does not allocate producer ids in time.
+        Receive<IRequest>(request => CallAsync(request).PipeTo(Sender, Self, failure: static _ => AnswerOf(ErrorCode.CoordinatorNotAvailable)));
+    }
+
+    private Task<Answer> CallAsync(IRequest request) => request switch
+    {
+        InitProducer init => InitAsync(init.TransactionalId),
+        ReadPosition read => ReadAsync(read),
+        AddPosition add => AddAsync(add),
+        EndTransaction end => EndAsync(end),
+        _ => throw new InvalidOperationException($"{request.GetType().Name} is no request of an exchange."),
+    };
+
+    private async Task<Answer> InitAsync(string id)
+    {
+        await _to.InternalTopics.EnsureAsync(TopicImage.TransactionState).ConfigureAwait(false);
+        var newId = await _to.ProducerIds.NextAsync().ConfigureAwait(false);
+        var reply = await _to.Transactions.CallAsync(id, ticket => new TransactionInput.Init(ticket, _to.Timeout, newId, Known: null), default)
+            .ConfigureAwait(false);
+        return new(reply.Error, reply.Producer, Offset.None);
+    }
+
+    private async Task<Answer> ReadAsync(ReadPosition read)
+    {
+        await _to.InternalTopics.EnsureAsync(TopicImage.ConsumerOffsets).ConfigureAwait(false);
+        var (error, answer) = await _to.Groups.ReadAsync(
+            read.Group,
+            group => group?.IsStable(read.Partition) is false
+                ? AnswerOf(ErrorCode.UnstableOffsetCommit)
+                : new Answer(ErrorCode.None, ProducerIdentity.None, group?.Committed.GetValueOrDefault(read.Partition)?.Offset ?? Offset.None),
+            default).ConfigureAwait(false);
+        return answer ?? AnswerOf(error);
+    }
+
+    private async Task<Answer> AddAsync(AddPosition add)
+    {
+        var reply = await _to.Groups.CallAsync(
+            add.Group,
+            ticket => new GroupInput.CommitOffsets(ticket, "", null, Generation: -1, Retention: null, [new(add.Partition, add.Position, Epoch.None, null)])
+            {
+                Transaction = new(add.TransactionalId, add.Producer, AddsPartition: true),
+            },
+            default).ConfigureAwait(false);
+        return AnswerOf(reply is GroupReply.Committed { Error: ErrorCode.None } committed ? committed.Results[0] : reply.Error);
+    }
+
+    private async Task<Answer> EndAsync(EndTransaction end)
+    {
+        var newId = end.Producer.IsExhausted ? await _to.ProducerIds.NextAsync().ConfigureAwait(false) : -1;
+        var reply = await _to.Transactions.CallAsync(
+            end.TransactionalId, ticket => new TransactionInput.End(ticket, end.Producer, end.Commits, TransactionVersion, newId), default)
+            .ConfigureAwait(false);
+        return new(reply.Error, reply.Producer, Offset.None);
+    }
+
+    private static Answer AnswerOf(ErrorCode error) => new(error, ProducerIdentity.None, Offset.None);
+}
+
+/// <summary>The ways to the coordinators of this broker.</summary>
+/// <param name="Timeout">The coordinator aborts a transaction of an exchange that is open for longer.</param>
+internal sealed record CoordinatorGateways(
+    TransactionGateway Transactions, GroupGateway Groups, ProducerIds ProducerIds, InternalTopicCreation InternalTopics, TimeSpan Timeout);

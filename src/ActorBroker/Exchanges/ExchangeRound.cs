@@ -1,0 +1,104 @@
+using System.Text;
+using ActorBroker.Appending;
+using ActorBroker.Client;
+using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Partitioning;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Reading;
+
+namespace ActorBroker.Exchanges;
+
+/// <summary>Routes the records of one transaction of an exchange: those for topics go to a <see cref="RecordWriter"/>, and those for actors
+/// to <see cref="ForActors"/>.</summary>
+/// <param name="turn">Selects the partition for records without a key. It differs from one transaction to the next.</param>
+/// <param name="unreadable">Gets the first offset of a batch that an earlier version has stored unread, and that is malformed.</param>
+internal sealed class ExchangeRound(
+    TopicPartition source, MetadataImage image, RecordRoutes routes, KnownRules rules, RecordWriter writer, uint turn, Action<Offset, string> unreadable)
+{
+    /// <summary>A transaction with so many bytes gets no further records, because it must end within its timeouts.</summary>
+    private const int MaxBytes = 4 << 20;
+
+    /// <summary>The actors must answer so many records before they get more.</summary>
+    private const int MaxForActors = 1000;
+
+    /// <summary>A record with another codec than the last one needs a new batch, which takes about as long as so many bytes.</summary>
+    private const int CodecChangeBytes = 64 << 10;
+
+    private long _bytes;
+    private CompressionCodec _codec;
+
+    public List<(string Path, Record<byte[]> Record)> ForActors { get; } = [];
+
+    /// <summary>The number of records that were read. It is zero if the log had only markers and aborted transactions.</summary>
+    public long Records { get; private set; }
+
+    /// <summary>A record counts once for each of its targets.</summary>
+    public long Routed { get; private set; }
+
+    public long Unrouted { get; private set; }
+
+    /// <summary>Routes the records that the reader has read, until the transaction is full.</summary>
+    /// <returns>The offset after the last record that was routed.</returns>
+    public Offset Route(LogReader reader)
+    {
+        var from = reader.Position;
+        routes.Use(image);
+        foreach (var batch in reader.Batches)
+        {
+            if (batch.Header.Attributes.IsControl) continue;
+            try
+            {
+                using var records = RecordBatchReader.Open(batch.Bytes, TopicRecordRules.Default.MaxDecompressedBytes);
+                foreach (var record in records)
+                {
+                    if (record.Offset < from) continue;
+                    if (_bytes >= MaxBytes || ForActors.Count >= MaxForActors) return record.Offset;
+                    Route(record, batch.Header.Attributes.Codec);
+                }
+            }
+            catch (RecordFormatException e)
+            {
+                Records++;
+                unreadable(batch.Header.BaseOffset, e.Message);
+            }
+        }
+        return reader.Position;
+    }
+
+    private void Route(in RecordView record, CompressionCodec codec)
+    {
+        Records++;
+        var targets = routes.Find(record);
+        if (targets.Count == 0) Unrouted++;
+        RecordCopy? copy = null;
+        foreach (var target in targets)
+        {
+            Routed++;
+            _bytes += record.Length + RecordBatchHeader.SizeBytes;
+            if (Exchange.IsActor(target)) ForActors.Add((target, MessageOf(record)));
+            else writer.Add(PartitionOf(record, image.Topic(target)!), rules.Of(target), copy ??= record.Copy(), codec);
+        }
+        if (codec != _codec) (_bytes, _codec) = (_bytes + CodecChangeBytes, codec);
+    }
+
+    /// <summary>A key selects the same partition as with Kafka's Java producer. Other records prefer a partition that has a leader.</summary>
+    private TopicPartition PartitionOf(in RecordView record, TopicImage topic)
+    {
+        var count = topic.Partitions.Length;
+        if (record.HasKey) return new(topic.Name, Murmur2.PartitionOf(record.Key, count));
+        var index = (int)(turn % count);
+        for (var tried = 1; tried < count && topic.Partitions[index].Leader.IsNone; tried++) index = (index + 1) % count;
+        return new(topic.Name, index);
+    }
+
+    private Record<byte[]> MessageOf(in RecordView record) =>
+        new(source.Topic, record.HasKey ? Encoding.UTF8.GetString(record.Key) : null, record.HasValue ? record.Value.ToArray() : null)
+        {
+            Partition = source.Partition,
+            Offset = record.Offset.Value,
+            Timestamp = record.Timestamp,
+            Headers = RecordRoutes.HeadersOf(record),
+        };
+}

@@ -1,0 +1,156 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Replicas;
+using Akka.Actor;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Leading;
+
+/// <summary>This broker leads the partition of <paramref name="Log"/> in <paramref name="Epoch"/>.</summary>
+internal sealed record Leadership(Epoch Epoch, LocalReplica Log);
+
+/// <summary>
+/// The one way to run an actor for each partition that this broker leads. A run lasts for one leader epoch and one actor of the replica. The
+/// runner ends it when either changes, and begins another one if the broker still leads the partition. It does the same, after a pause, when
+/// the run's actor stops or fails. The runner must subscribe to the metadata.
+/// </summary>
+internal abstract class PartitionRunner : ReceiveActor, IWithTimers
+{
+    private readonly BrokerId _self;
+    private readonly LocalReplicas _replicas;
+    private readonly ILogger _log;
+    private readonly Dictionary<RunKey, (Leadership Leadership, IActorRef Actor)> _runs = [];
+
+    /// <summary>The runs that end with an actor: that is their own one, or their replica's.</summary>
+    private readonly Dictionary<IActorRef, List<RunKey>> _dependent = [];
+
+    protected PartitionRunner(BrokerId self, LocalReplicas replicas, ILogger log)
+    {
+        (_self, _replicas, _log) = (self, replicas, log);
+        Receive<MetadataImage>(Update);
+        Receive<BeginAgain>(again => BeginIfWanted(again.Key));
+        Receive<Terminated>(stopped =>
+        {
+            foreach (var key in _dependent.GetValueOrDefault(stopped.ActorRef)?.ToList() ?? [])
+            {
+                End(key);
+                BeginLater(key);
+            }
+        });
+    }
+
+    /// <param name="Group">Distinguishes several runs for one partition.</param>
+    protected readonly record struct RunKey(TopicId Topic, int Partition, string Group = "");
+
+    /// <summary>To the runner itself, also as the key of its timer.</summary>
+    private sealed record BeginAgain(RunKey Key);
+
+    public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
+
+    /// <summary>The newest metadata that the runner has seen.</summary>
+    protected MetadataImage Image { get; private set; } = MetadataImage.Empty;
+
+    /// <summary>The time from the end of a run whose actor has stopped to the next run.</summary>
+    protected virtual TimeSpan Pause => TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Whether the topic's partitions have runs at all times. Runs that begin only by <see cref="TryRun"/> need no such topic.</summary>
+    protected abstract bool Selects(TopicImage topic);
+
+    /// <summary>Begins a run, usually by starting a child.</summary>
+    protected abstract IActorRef Begin(RunKey key, Leadership leadership);
+
+    /// <summary>Ends a run.</summary>
+    protected virtual void End(IActorRef actor) => Context.Stop(actor);
+
+    /// <summary>Called after the runs have been adapted to new metadata.</summary>
+    protected virtual void Updated(MetadataImage before)
+    {
+    }
+
+    protected override void PreStart() => Update(_replicas.Metadata.Current);
+
+    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
+        cause =>
+        {
+            var run = _dependent.TryGetValue(Sender, out var keys) ? _runs[keys[0]].Leadership : null;
+            Log.Failed(_log, cause, Self.Path.Name, run?.Log.Partition);
+            return Directive.Stop;
+        },
+        loggingEnabled: false);
+
+    /// <summary>Finds the actor of a run, and begins the run if there is none.</summary>
+    /// <returns>False if this broker does not lead the partition, or its replica is not open yet.</returns>
+    protected bool TryRun(RunKey key, out IActorRef actor)
+    {
+        // A client may know a leader before the runner has received the same metadata as a message.
+        if (!_runs.ContainsKey(key)) Update(_replicas.Metadata.Current);
+        actor = ActorOf(key) ?? TryBegin(key) ?? ActorRefs.Nobody;
+        return !actor.IsNobody();
+    }
+
+    /// <returns>Null if there is no such run.</returns>
+    protected IActorRef? ActorOf(RunKey key) => _runs.TryGetValue(key, out var run) ? run.Actor : null;
+
+    /// <summary>Ends a run, and begins the next one at once if its topic is selected.</summary>
+    protected void Restart(RunKey key)
+    {
+        End(key);
+        BeginIfWanted(key);
+    }
+
+    private void Update(MetadataImage image)
+    {
+        var before = Image;
+        if (ReferenceEquals(image, before) || image.Version < before.Version) return;
+        Image = image;
+        foreach (var (key, run) in _runs.ToList())
+            if (LedPartition(key)?.LeaderEpoch != run.Leadership.Epoch || (key.Group.Length == 0 && !IsWanted(key))) End(key);
+        foreach (var topic in image.Topics.Values.Where(Selects))
+            foreach (var partition in topic.Partitions)
+                if (partition.Leader == _self) BeginIfWanted(new(topic.Id, partition.Index));
+        Updated(before);
+    }
+
+    private bool IsWanted(RunKey key) => LedPartition(key) is not null && Selects(Image.Topic(key.Topic)!);
+
+    private PartitionImage? LedPartition(RunKey key) =>
+        Image.Topic(key.Topic)?.Partitions is { } all && (uint)key.Partition < (uint)all.Length && all[key.Partition].Leader == _self
+            ? all[key.Partition]
+            : null;
+
+    private void BeginIfWanted(RunKey key)
+    {
+        if (!_runs.ContainsKey(key) && IsWanted(key) && TryBegin(key) is null) BeginLater(key); // The replica is being started.
+    }
+
+    private void BeginLater(RunKey key)
+    {
+        if (IsWanted(key)) Timers.StartSingleTimer(new BeginAgain(key), new BeginAgain(key), Pause);
+    }
+
+    private IActorRef? TryBegin(RunKey key)
+    {
+        if (LedPartition(key) is not { } partition || !_replicas.TryFind(key.Topic, key.Partition, out var replica)) return null;
+        var leadership = new Leadership(partition.LeaderEpoch, replica);
+        var actor = Begin(key, leadership);
+        _runs.Add(key, (leadership, actor));
+        foreach (var watched in (IActorRef[])[actor, replica.Actor])
+        {
+            if (!_dependent.TryGetValue(watched, out var keys)) _dependent.Add(Context.Watch(watched), keys = []);
+            keys.Add(key);
+        }
+        return actor;
+    }
+
+    private void End(RunKey key)
+    {
+        if (!_runs.Remove(key, out var run)) return;
+        foreach (var watched in (IActorRef[])[run.Actor, run.Leadership.Log.Actor])
+        {
+            var keys = _dependent[watched];
+            keys.Remove(key);
+            if (keys.Count == 0) _dependent.Remove(Context.Unwatch(watched));
+        }
+        End(run.Actor);
+    }
+}
