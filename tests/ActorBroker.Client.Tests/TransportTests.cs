@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using System.Text;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
@@ -132,6 +133,16 @@ public sealed class TransportTests
         var connection = await client.AnyAsync(None);
         await connection.SendAsync(new CreateTopicsRequest([new() { Name = "t" }]), None);
         await UntilAsync(() => Volatile.Read(ref changes) > 0);
+    }
+
+    [Fact]
+    public async Task A_disposed_client_leaves_no_connection_and_the_next_client_makes_a_new_one()
+    {
+        await using var broker = await StartAsync();
+        await (await BrokerConnection.ConnectAsync(Address, OverAkka, None)).DisposeAsync();
+        await UntilAsync(() => !IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
+            .Any(connection => connection.RemoteEndPoint.Port == _port && connection.State == TcpState.Established));
+        await using var next = await BrokerConnection.ConnectAsync(Address, OverAkka, None);
     }
 
     [Fact]

@@ -16,8 +16,9 @@ internal sealed class RemoteSessions : ReceiveActor, IWithTimers
     /// <summary>Akka.Remote drops messages for a moment after a connection broke.</summary>
     private static readonly TimeSpan RepeatInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>After this time without a connection, new clients no longer use this system. After the same time again, it stops.</summary>
-    private static readonly TimeSpan MaxIdle = TimeSpan.FromMinutes(5);
+    /// <summary>After this time without a session, new clients no longer use this system. After the same time again, the system stops and
+    /// closes its connection. A client that reconnects or retries is quicker.</summary>
+    private static readonly TimeSpan MaxIdle = TimeSpan.FromSeconds(3);
 
     private readonly IActorRef _gateway;
     private readonly Func<Address, SocketAssociation?> _find;
@@ -45,7 +46,7 @@ internal sealed class RemoteSessions : ReceiveActor, IWithTimers
         Receive<AssociationErrorEvent>(failed => Lose(ReasonOf(failed.Cause)));
         Receive<ReceiveTimeout>(_ =>
         {
-            if (Connection is not null) return;
+            if (Connection is { SessionCount: > 0 }) return;
             if (_isRemoved) Context.System.Terminate();
             else remove();
             _isRemoved = true;

@@ -12,9 +12,11 @@ public sealed class SessionSerializer(ExtendedActorSystem system) : SerializerWi
 {
     private const bool Flexible = true;
 
-    private const string OpenName = "o";
-    private const string OpenedName = "O";
-    private const string RefusedName = "R";
+    internal const int Id = 9204;
+
+    internal const string OpenName = "o";
+    internal const string OpenedName = "O";
+    internal const string RefusedName = "R";
 
     /// <summary>Binds the messages to this serializer.</summary>
     public static Config Config { get; } = ConfigurationFactory.ParseString(
@@ -25,7 +27,7 @@ public sealed class SessionSerializer(ExtendedActorSystem system) : SerializerWi
         }
         """);
 
-    public override int Identifier => 9204;
+    public override int Identifier => Id;
 
     public override string Manifest(object o) => o switch
     {
@@ -63,10 +65,13 @@ public sealed class SessionSerializer(ExtendedActorSystem system) : SerializerWi
         return wire.WrittenSpan.ToArray();
     }
 
-    /// <exception cref="WireException">The bytes are no such message. Akka drops it.</exception>
-    public override object FromBinary(byte[] bytes, string manifest)
+    /// <inheritdoc cref="Read"/>
+    public override object FromBinary(byte[] bytes, string manifest) => Read(bytes, manifest);
+
+    /// <exception cref="WireException">The bytes are no such message.</exception>
+    internal static IMessage Read(ReadOnlySpan<byte> bytes, string manifest)
     {
-        var wire = new WireReader(bytes.AsSpan());
+        var wire = new WireReader(bytes);
         IMessage message = manifest switch
         {
             OpenName => new Open(wire.Int32(), wire.Int16(), wire.Int16(), wire.String(Flexible), wire.Int32()),

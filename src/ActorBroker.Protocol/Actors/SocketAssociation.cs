@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Text;
+using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -19,6 +20,9 @@ public sealed class SocketAssociation : AssociationHandle
 
     private const int AliveMs = 1000;
 
+    /// <summary>Akka's mailboxes have no limit, so a client may send only this much before its first login.</summary>
+    private const int MaxBytesBeforeLogin = 1 << 20;
+
     /// <summary>The last frames of a closed connection are dropped if the other side does not take them within this time.</summary>
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(5);
 
@@ -33,7 +37,8 @@ public sealed class SocketAssociation : AssociationHandle
     private readonly ConcurrentDictionary<int, SessionStream> _streams = new();
     private readonly TaskCompletionSource _loggedIn = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Action<SocketAssociation, string>? _identified;
+    private readonly Action<SocketAssociation, string>? _identified;
+    private readonly AkkaAllowList _allowList;
     private long _aliveAt; // The time of the last heartbeat for Akka, in milliseconds.
 
     /// <param name="identified">Called once on the broker's side, with the name of the client's actor system.</param>
@@ -42,7 +47,7 @@ public sealed class SocketAssociation : AssociationHandle
         : base(local, remote)
     {
         (_stream, _maxFrameBytes, _identified) = (stream, maxFrameBytes, identified);
-        _sender = new FrameSender(stream);
+        (_sender, _allowList) = (new FrameSender(stream), new AkkaAllowList(local.System));
         ReadHandlerSource.Task.ContinueWith(listener => ReceiveAsync(listener.Result), TaskScheduler.Default);
     }
 
@@ -64,8 +69,13 @@ public sealed class SocketAssociation : AssociationHandle
     /// <summary>Completes when the connection has ended.</summary>
     public Task Closed => _closed.Task;
 
+    /// <summary>Why this side has ended the connection, if the other side has sent a frame that is not allowed.</summary>
+    public string? Refusal { get; private set; }
+
     /// <summary>Called when the connection has ended.</summary>
     internal Action? Ended { get; set; }
+
+    public bool HasSession(int id) => _streams.ContainsKey(id);
 
     /// <summary>Starts a session that both sides have agreed on.</summary>
     /// <param name="id">That of <see cref="Session.Open"/>.</param>
@@ -110,6 +120,10 @@ public sealed class SocketAssociation : AssociationHandle
         {
             await ReceiveFramesAsync(listener).ConfigureAwait(false);
         }
+        catch (WireException e)
+        {
+            Refusal = e.Message;
+        }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
             // Akka and the streams need no reason.
@@ -126,25 +140,28 @@ public sealed class SocketAssociation : AssociationHandle
         foreach (var (_, stream) in _streams) stream.Fail("the other side has disconnected");
     }
 
-    /// <summary>Returns at the end of the connection, or if the other side does not speak this protocol.</summary>
+    /// <summary>Returns at the end of the connection.</summary>
+    /// <exception cref="WireException">The other side has sent a frame that is not allowed.</exception>
     private async Task ReceiveFramesAsync(IHandleEventListener listener)
     {
         var buffer = new byte[MinBufferBytes];
-        var (start, end) = (0, 0);
+        var (start, end, total) = (0, 0, 0L);
         while (await _stream.ReadAsync(buffer.AsMemory(end)).ConfigureAwait(false) is var received and > 0)
         {
             end += received;
+            if (_identified is not null && !LoggedIn.IsCompleted && (total += received) > MaxBytesBeforeLogin)
+                throw new WireException("the client sends too much before its login");
             var missing = 0; // The size of an incomplete frame.
             while (missing == 0 && end - start >= SizeBytes)
             {
                 var size = BinaryPrimitives.ReadInt32LittleEndian(buffer.AsSpan(start));
-                if (size < 0 || size > _maxFrameBytes) return;
+                if (size < 0 || size > _maxFrameBytes) throw new WireException("the bytes are no frame of Akka.Remote");
                 if (end - start < SizeBytes + size) missing = SizeBytes + size;
                 else
                 {
                     var frame = buffer.AsMemory(start + SizeBytes, size);
                     if (StreamFrameHeader.Starts(frame.Span)) Receive(frame, listener);
-                    else listener.Notify(new InboundPayload(ByteString.CopyFrom(frame.Span)));
+                    else PassToAkka(frame.Span, listener);
                     start += SizeBytes + size;
                 }
             }
@@ -154,6 +171,12 @@ public sealed class SocketAssociation : AssociationHandle
             buffer.AsSpan(start, end - start).CopyTo(next);
             (buffer, start, end) = (next, 0, end - start);
         }
+    }
+
+    private void PassToAkka(ReadOnlySpan<byte> frame, IHandleEventListener listener)
+    {
+        _allowList.Admit(frame);
+        listener.Notify(new InboundPayload(ByteString.CopyFrom(frame)));
     }
 
     private void Receive(ReadOnlyMemory<byte> frame, IHandleEventListener listener)
@@ -169,8 +192,9 @@ public sealed class SocketAssociation : AssociationHandle
         }
         else if (header.Kind == StreamFrame.Client)
         {
-            _identified?.Invoke(this, Encoding.UTF8.GetString(content.Span));
-            _identified = null;
+            var name = Encoding.UTF8.GetString(content.Span);
+            _allowList.AdmitName(name);
+            _identified?.Invoke(this, name);
         }
         else if (header.Kind == StreamFrame.Bytes && !_sender.HasBacklog) // The next frame gets an answer, if this one does not.
             Send(StreamFrame.Close, header.Session, "the session does not exist"u8);

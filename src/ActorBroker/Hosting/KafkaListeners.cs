@@ -98,6 +98,9 @@ internal sealed class KafkaListeners : IKafkaListeners
             var address = new IPEndPoint(AddressOf(listener), listener.Port);
             return listener.IsAkka
                 ? new AkkaListener(listener, address, options, environment, Connections(listener, LoginsOf(listener)), TlsOf(listener))
+                {
+                    Failed = () => parts.System.StopAsync(CoordinatedShutdown.UnknownReason.Instance),
+                }
                 : new KafkaListener(listener.Name, address, options.Sockets, handlers, environment.ClientTime, log)
                 {
                     Limits = Limits,
@@ -140,7 +143,7 @@ internal sealed class KafkaListeners : IKafkaListeners
 
     private static IPAddress AddressOf(ListenerOptions listener)
     {
-        if (listener.IsWildcard) return listener.Host is "::" ? IPAddress.IPv6Any : IPAddress.Any;
+        if (listener.Host.Length == 0) return Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any;
         if (IPAddress.TryParse(listener.Host, out var address)) return address;
         var found = Dns.GetHostAddresses(listener.Host);
         // Clients try IPv4 first for a name such as localhost.

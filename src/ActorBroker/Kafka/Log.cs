@@ -34,7 +34,7 @@ internal static partial class Log
     public static partial void LoginRefused(ILogger log, long id, string client, string why, int count);
 
     [LoggerMessage(7013, LogLevel.Warning,
-        "The client {Client} of the listener {Name} is disconnected: {Why}. Connections without a login since the last such line: {Count}")]
+        "The client {Client} of the listener {Name} is disconnected: {Why}. Refused connections since the last such line: {Count}")]
     public static partial void AkkaRefused(ILogger log, EndPoint client, string name, string why, int count);
 
     [LoggerMessage(7005, LogLevel.Error,
@@ -49,6 +49,6 @@ internal static partial class Log
     [LoggerMessage(7007, LogLevel.Error, "Listener {Name} can't accept a connection. It tries again")]
     public static partial void AcceptFailed(ILogger log, Exception cause, string name);
 
-    [LoggerMessage(7010, LogLevel.Error, "Listener {Name} can't start its actor system (akka-clients), so it accepts no clients")]
-    public static partial void NotStarted(ILogger log, Exception cause, string name);
+    [LoggerMessage(7010, LogLevel.Critical, "The actor system of the listener {Name} (akka-clients) has failed. The broker stops")]
+    public static partial void ListenerFailed(ILogger log, Exception? cause, string name);
 }

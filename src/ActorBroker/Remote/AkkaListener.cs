@@ -34,6 +34,7 @@ internal sealed class AkkaListener : IClientListener
     private readonly SocketConnections _sockets = new();
     private readonly Task<ActorSystem> _system;
     private Task _started = Task.CompletedTask;
+    private volatile bool _isDisposed;
 
     /// <param name="tls">Null: the connections are not encrypted.</param>
     /// <inheritdoc cref="PortListener(string, IPEndPoint, SocketOptions, TimeProvider, ILogger)"/>
@@ -49,9 +50,13 @@ internal sealed class AkkaListener : IClientListener
             CultureInfo.InvariantCulture, $"akka.remote.client-tcp {{ hostname = \"{Dns.GetHostName()}\", port = {Address.Port} }}"));
         var setup = BootstrapSetup.Create()
             .WithConfig(own.WithFallback(SessionSerializer.Config).WithFallback(options.Config.GetValue("akka-clients").AtKey("akka")))
-            .And(new LoggingSetup(environment.Logging)).And(_sockets);
+            .And(new LoggingSetup(new ThrottledLogging(environment.Logging, _time))).And(_sockets);
         _system = CreateSystemAsync(environment.Pool, setup);
     }
+
+    /// <summary>Called if the listener can't serve clients any more. A broker that ran on without it would pass its health
+    /// checks.</summary>
+    public required Action Failed { get; init; }
 
     public IPEndPoint Address => _port.Address;
 
@@ -61,6 +66,7 @@ internal sealed class AkkaListener : IClientListener
 
     public async ValueTask DisposeAsync()
     {
+        _isDisposed = true;
         await _started.ConfigureAwait(false);
         await _port.DisposeAsync().ConfigureAwait(false);
         await _connections.DisposeAsync().ConfigureAwait(false);
@@ -79,13 +85,21 @@ internal sealed class AkkaListener : IClientListener
         try
         {
             var system = await _system.ConfigureAwait(false);
-            system.ActorOf(ClientGateway.Props(_connections, _sockets.Find), Session.GatewayName);
+            var gateway = system.ActorOf(ClientGateway.Props(_connections, _sockets.Find), Session.GatewayName);
+            _ = Task.WhenAny(gateway.WatchAsync(), system.WhenTerminated).ContinueWith(_ => Fail(null), TaskScheduler.Default);
             _port.Start(Accept);
         }
-        catch (Exception e) // Its settings are wrong. The broker serves its other clients.
+        catch (Exception e) // The settings of the actor system are wrong.
         {
-            Kafka.Log.NotStarted(_log, e, _name);
+            Fail(e);
         }
+    }
+
+    private void Fail(Exception? cause)
+    {
+        if (_isDisposed) return;
+        Kafka.Log.ListenerFailed(_log, cause, _name);
+        Failed();
     }
 
     private bool Accept(Socket socket)
@@ -109,11 +123,12 @@ internal sealed class AkkaListener : IClientListener
             var association = _sockets.Accept!(encrypted?.Stream ?? new NetworkStream(socket, ownsSocket: true), client, user?.Name);
             await Task.WhenAny(association.LoggedIn, association.Closed).WaitAsync(_loginTimeout, _time).ConfigureAwait(false);
             await association.Closed.ConfigureAwait(false);
+            if (association.Refusal is { } why) Report(client, why);
         }
         catch (Exception e) // Only this connection fails.
         {
             var why = e is TimeoutException ? $"no session, or no login, within {_loginTimeout.TotalSeconds:0.#} s" : e.Message.TrimEnd('.');
-            if (e is not StreamEndedException && _refused.Occurred(out var count)) Kafka.Log.AkkaRefused(_log, client, _name, why, count);
+            if (e is not StreamEndedException) Report(client, why);
         }
         finally
         {
@@ -121,5 +136,10 @@ internal sealed class AkkaListener : IClientListener
             socket.Dispose();
             _open.Remove(host);
         }
+    }
+
+    private void Report(IPEndPoint client, string why)
+    {
+        if (_refused.Occurred(out var count)) Kafka.Log.AkkaRefused(_log, client, _name, why.TrimEnd('.'), count);
     }
 }

@@ -44,6 +44,8 @@ internal sealed class ClientGateway : ReceiveActor
         }
         else if (open.WindowBytes > MaxClientWindowBytes)
             Sender.Tell(new Session.Refused(open.Id, ErrorCode.InvalidRequest, "The window of the session is too large."));
+        else if (connection.HasSession(open.Id)) // The new stream would replace the other one, which then would never end.
+            Sender.Tell(new Session.Refused(open.Id, ErrorCode.InvalidRequest, "The connection already has a session with this id."));
         else if (connection.SessionCount >= MaxSessionsOfConnection)
             Sender.Tell(TooMany(open.Id, $"{MaxSessionsOfConnection} in one process"));
         else if (_sessions.LimitFor(name, host) is { } limit) Sender.Tell(TooMany(open.Id, limit));

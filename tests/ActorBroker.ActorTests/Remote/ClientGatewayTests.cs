@@ -69,6 +69,17 @@ public sealed class ClientGatewayTests() : TestKit("akka.test.single-expect-defa
     }
 
     [Fact]
+    public void An_id_opens_only_one_session_so_all_sessions_end_with_their_connection()
+    {
+        _gateway.Tell(Open, TestActor);
+        _gateway.Tell(Open, TestActor);
+        ExpectMsg<Session.Opened>();
+        Assert.Equal(ErrorCode.InvalidRequest, ExpectMsg<Session.Refused>().Error);
+        _client!.Dispose();
+        AwaitCondition(() => _connections.Count == 0);
+    }
+
+    [Fact]
     public void Clients_in_the_process_have_the_same_limits()
     {
         _connections.Limits = static () => (int.MaxValue, 1);

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using Microsoft.Extensions.Logging;
 
@@ -26,6 +27,7 @@ internal sealed class PortListener : IAsyncDisposable
     {
         (_name, _options, _time, _log) = (name, options, time, log);
         _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        if (address.Address.Equals(IPAddress.IPv6Any)) _socket.DualMode = true; // As in Kafka, all interfaces include those of IPv4.
         // Without ReuseAddress: on Linux it also sets SO_REUSEPORT, and two brokers would share a port. A port in TIME_WAIT can be
         // bound without it.
         if (options.ReceiveBufferBytes is { } bytes) _socket.ReceiveBufferSize = bytes; // Accepted sockets inherit it.
@@ -63,6 +65,7 @@ internal sealed class PortListener : IAsyncDisposable
 
     private async Task AcceptAsync(Func<Socket, bool> serve)
     {
+        var failures = new RepeatedEvent(_time);
         while (!_stopping.IsCancellationRequested)
         {
             try
@@ -76,7 +79,7 @@ internal sealed class PortListener : IAsyncDisposable
             catch (Exception e)
             {
                 // For example: no file handle is free, or the client has closed the connection already.
-                Log.AcceptFailed(_log, e, _name);
+                if (failures.Occurred(out _)) Log.AcceptFailed(_log, e, _name);
                 await Task.Delay(Retry, _time).ConfigureAwait(false);
             }
         }
