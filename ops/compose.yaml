@@ -25,10 +25,14 @@ x-broker: &broker
   restart: unless-stopped
   # A stopping broker first moves its leaderships to other brokers and closes its logs.
   stop_grace_period: 2m
+  # The limit includes the page cache, from which consumers read recent records. .NET limits its heap to 75 % of it.
+  mem_limit: 2g
+  cap_drop: [ALL]
+  security_opt: ["no-new-privileges:true"]
 
 x-environment: &environment
   ACTORBROKER_LISTENERS: PLAINTEXT://0.0.0.0:9092,AKKA://0.0.0.0:9192,HOST://0.0.0.0:19092
-  ACTORBROKER_QUORUM_VOTERS: 1@broker1:4053,2@broker2:4053,3@broker3:4053
+  ACTORBROKER_QUORUM_VOTERS: 1@node1:4053,2@node2:4053,3@node3:4053
 
 services:
   broker1:
@@ -36,8 +40,9 @@ services:
     environment:
       <<: *environment
       ACTORBROKER_BROKER_ID: 1
-      ACTORBROKER_HOSTNAME: broker1
+      ACTORBROKER_HOSTNAME: node1
       ACTORBROKER_ADVERTISED_LISTENERS: PLAINTEXT://broker1:9092,AKKA://broker1:9192,HOST://127.0.0.1:19092
+    networks: { default: {}, cluster: { aliases: [node1] } }
     ports: ["127.0.0.1:19092:19092", "127.0.0.1:18080:8080"]
     volumes: ["broker1:/var/lib/actorbroker"]
   broker2:
@@ -45,8 +50,9 @@ services:
     environment:
       <<: *environment
       ACTORBROKER_BROKER_ID: 2
-      ACTORBROKER_HOSTNAME: broker2
+      ACTORBROKER_HOSTNAME: node2
       ACTORBROKER_ADVERTISED_LISTENERS: PLAINTEXT://broker2:9092,AKKA://broker2:9192,HOST://127.0.0.1:29092
+    networks: { default: {}, cluster: { aliases: [node2] } }
     ports: ["127.0.0.1:29092:19092", "127.0.0.1:28080:8080"]
     volumes: ["broker2:/var/lib/actorbroker"]
   broker3:
@@ -54,10 +60,16 @@ services:
     environment:
       <<: *environment
       ACTORBROKER_BROKER_ID: 3
-      ACTORBROKER_HOSTNAME: broker3
+      ACTORBROKER_HOSTNAME: node3
       ACTORBROKER_ADVERTISED_LISTENERS: PLAINTEXT://broker3:9092,AKKA://broker3:9192,HOST://127.0.0.1:39092
+    networks: { default: {}, cluster: { aliases: [node3] } }
     ports: ["127.0.0.1:39092:19092", "127.0.0.1:38080:8080"]
     volumes: ["broker3:/var/lib/actorbroker"]
+
+networks:
+  # Each program that reaches port 4053 can control the cluster. A broker opens this port only at its address on this network, to which
+  # no other container may be attached.
+  cluster: { internal: true }
 
 volumes:
   broker1:

@@ -1,5 +1,6 @@
 # Three brokers: kubectl apply -f ops/kubernetes/actorbroker.yaml. Build the image with ops/Dockerfile and push it to your registry.
-# Clients in the cluster connect to actorbroker.NAMESPACE.svc:9092, .NET programs with ActorBroker.Client to port 9192. There is no authentication yet, so restrict access by a NetworkPolicy.
+# Clients in the cluster connect to actorbroker.NAMESPACE.svc:9092, .NET programs with ActorBroker.Client to port 9192. They need no login,
+# so the NetworkPolicy below decides which pods may connect. For logins and TLS, see ops/security.md.
 # Dashboard: kubectl port-forward actorbroker-0 8080, then http://127.0.0.1:8080. Prometheus scrapes /metrics of each pod on port 8080.
 # For more brokers, increase replicas, and ACTORBROKER_REQUIRED_PODS to more than half of them. The voters stay the first three.
 apiVersion: v1
@@ -44,6 +45,26 @@ spec:
     - { name: http, port: 8080 }
     - { name: remote, port: 4053 }
 ---
+# The network plugin of the cluster must enforce NetworkPolicies. Without one that does, give port 4053 TLS (ops/security.md).
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: actorbroker
+spec:
+  podSelector:
+    matchLabels: { app: actorbroker }
+  policyTypes: [Ingress]
+  ingress:
+    # Each program that reaches these ports can control the cluster, so only brokers may.
+    - from:
+        - podSelector: { matchLabels: { app: actorbroker } }
+      ports: [{ port: 4053 }, { port: 8558 }]
+    # Clients and Prometheus run in this namespace, or in one with a label: kubectl label namespace NAME actorbroker-clients=true
+    - from:
+        - podSelector: {}
+        - namespaceSelector: { matchLabels: { actorbroker-clients: "true" } }
+      ports: [{ port: 9092 }, { port: 9192 }, { port: 8080 }]
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -76,6 +97,9 @@ spec:
         runAsNonRoot: true
         runAsUser: 1654 # app, of the base image
         fsGroup: 1654
+        # Otherwise each start would give the group access to all files again, also to those with credentials.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -127,7 +151,12 @@ spec:
             periodSeconds: 15
             timeoutSeconds: 10
           resources:
-            requests: { cpu: "1", memory: 1Gi }
+            requests: { cpu: "1", memory: 2Gi }
+            # The limit includes the page cache, from which consumers read recent records. .NET limits its heap to 75 % of it.
+            limits: { memory: 2Gi }
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /var/lib/actorbroker }
   volumeClaimTemplates:
