@@ -4,6 +4,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace ActorBroker.TestSupport;
 
@@ -11,6 +12,8 @@ namespace ActorBroker.TestSupport;
 internal sealed class IdentityProvider : IDisposable
 {
     public const string Id = "program", Secret = "secret";
+
+    private static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
     private readonly string _folder = Directory.CreateTempSubdirectory("jwks").FullName;
     private readonly RSA _key = RSA.Create(2048);
@@ -39,7 +42,7 @@ internal sealed class IdentityProvider : IDisposable
     /// <summary>Those that the endpoint has answered.</summary>
     public int Requests => Volatile.Read(ref _requests);
 
-    private string KeyFile => Path.Combine(_folder, "keys.json");
+    public string KeyFile => Path.Combine(_folder, "keys.json");
 
     /// <summary>The configs of a broker that accepts these tokens.</summary>
     public Dictionary<string, string?> BrokerConfigs => new()
@@ -52,7 +55,8 @@ internal sealed class IdentityProvider : IDisposable
     };
 
     /// <param name="key">Null: the provider's own key.</param>
-    public string Token(string audience = "broker", long seconds = 60, RSA? key = null)
+    /// <param name="audience">Null: the token has none.</param>
+    public string Token(string? audience = "broker", long seconds = 60, RSA? key = null)
     {
         var signed = $"{Part(new { alg = "RS256", kid = "k1" })}.{Part(new
         {
@@ -63,7 +67,7 @@ internal sealed class IdentityProvider : IDisposable
         })}";
         return $"{signed}.{Base64Url.EncodeToString((key ?? _key).SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
 
-        static string Part(object value) => Base64Url.EncodeToString(JsonSerializer.SerializeToUtf8Bytes(value));
+        static string Part(object value) => Base64Url.EncodeToString(JsonSerializer.SerializeToUtf8Bytes(value, WithoutNulls));
     }
 
     public void Dispose()

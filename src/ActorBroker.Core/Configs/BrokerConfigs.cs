@@ -31,6 +31,7 @@ public static class BrokerConfigs
         new("listeners", List, Any),
         new("advertised.listeners", List, Any),
         new("listener.security.protocol.map", List, Any),
+        new("unauthenticated.listeners", List, Any),
         new("controller.listener.names", List, Any),
         new("log.dir", ConfigType.String, Any),
         new("log.dirs", List, Any),

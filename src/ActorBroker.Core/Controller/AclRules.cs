@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using System.Net;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -9,6 +11,12 @@ namespace ActorBroker.Core.Controller;
 /// <summary>Creates and deletes ACLs.</summary>
 public static class AclRules
 {
+    /// <summary>Each filter is answered with all ACLs that it selects. A request may list each ACL once, and this many again.</summary>
+    private const int MaxDeletions = 10_000;
+
+    private static readonly Verdict TooManyDeletions =
+        new(ErrorCode.PolicyViolation, "The filters select too many ACLs. Send fewer at once.");
+
     /// <summary>An ACL that exists already is no error.</summary>
     internal static Decision Create(MetadataImage image, ControllerCommand.CreateAcls command)
     {
@@ -21,10 +29,15 @@ public static class AclRules
 
     internal static Decision Delete(MetadataImage image, ControllerCommand.DeleteAcls command)
     {
-        var results = command.Filters.Select(filter => ProblemWith(filter) is { } problem
-                ? new DeletedAcls(new Verdict(ErrorCode.InvalidRequest, problem), [])
-                : new DeletedAcls(Verdict.Ok, [.. image.Acls.All.Where(filter.Selects)]))
-            .ToImmutableArray();
+        var left = image.Acls.All.Count + MaxDeletions;
+        var results = command.Filters.Select(filter =>
+        {
+            if (ProblemWith(filter) is { } problem) return new DeletedAcls(new Verdict(ErrorCode.InvalidRequest, problem), []);
+            if (left <= 0) return new DeletedAcls(TooManyDeletions, []);
+            ImmutableArray<Acl> selected = [.. image.Acls.All.Where(filter.Selects)];
+            left -= Math.Max(selected.Length, 1);
+            return new DeletedAcls(Verdict.Ok, selected);
+        }).ToImmutableArray();
         return new Decision(
             [.. results.SelectMany(result => result.Acls).Distinct().Select(acl => new MetadataEvent.AclDeleted(acl))],
             new ControllerCommand.DeleteAcls.Answer(results));
@@ -48,8 +61,44 @@ public static class AclRules
             { Host: "" } => $"The host must be an address, or {AclMatching.Any}.",
             _ when acl.Principal.IndexOf(':', StringComparison.Ordinal) is var colon && (colon <= 0 || colon == acl.Principal.Length - 1) =>
                 $"'{acl.Principal}' is not a principal, such as User:alice.",
+            { PermissionType: AclPermission.Deny } when WhyNeverMatches(acl) is { } why => $"This ACL would never deny anything: {why}.",
             _ => null,
         };
+
+    /// <summary>Kafka accepts such ACLs, and their author then trusts a protection that does not exist. An ACL that allows nothing does no
+    /// harm, so it is accepted.</summary>
+    private static string? WhyNeverMatches(Acl acl) => acl switch
+    {
+        _ when acl.Host != AclMatching.Any && !IsAddress(acl.Host) =>
+            $"the host is one IP address or {AclMatching.Any}, not a name or a range",
+        _ when acl.Principal.Split(':', 2) is var parts && (parts[0] != KafkaPrincipal.User || parts[1] != parts[1].Trim()) =>
+            $"a principal is {KafkaPrincipal.User}:NAME, without blanks around the name",
+        { PatternType: AclPatternType.Prefixed, ResourceName: AclMatching.Any } =>
+            $"{AclMatching.Any} stands for all names only if it is LITERAL",
+        { ResourceType: AclResourceType.Topic } when !acl.IsForAll() && !IsOfTopics(acl) =>
+            "no topic can have this name. Use PREFIXED for the topics whose names have the same start",
+        _ when !Applies(acl.Operation, acl.ResourceType) => $"a resource of the type {acl.ResourceType} has no operation {acl.Operation}",
+        _ => null,
+    };
+
+    /// <summary>.NET also reads a port after brackets, and short or octal forms of IPv4, such as <c>10.1</c>.</summary>
+    private static bool IsAddress(string host) =>
+        IPAddress.TryParse(host, out var address) && !host.Contains("]:", StringComparison.Ordinal)
+        && (host.Contains(':', StringComparison.Ordinal) || address.ToString() == host);
+
+    private static bool IsOfTopics(Acl acl) => TopicNames.Problem(acl.ResourceName) is null
+        || acl is { PatternType: AclPatternType.Prefixed, ResourceName: "." or ".." };
+
+    private static bool Applies(AclOperation operation, AclResourceType type) =>
+        operation is AclOperation.All or AclOperation.Describe || type switch
+    {
+        AclResourceType.Topic => operation is not (AclOperation.ClusterAction or AclOperation.IdempotentWrite),
+        AclResourceType.Group =>
+            operation is AclOperation.Read or AclOperation.Delete or AclOperation.DescribeConfigs or AclOperation.AlterConfigs,
+        AclResourceType.Cluster => operation is not (AclOperation.Read or AclOperation.Write or AclOperation.Delete),
+        AclResourceType.TransactionalId => operation is AclOperation.Write,
+        _ => true,
+    };
 
     private static string? ProblemWith<T>(T value)
         where T : struct, Enum => Enum.IsDefined(value) && !value.Equals(default(T)) ? null : $"{typeof(T).Name} has no value {value:D}.";

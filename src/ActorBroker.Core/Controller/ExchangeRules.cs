@@ -28,7 +28,8 @@ internal static class ExchangeRules
             return Refuse($"{Exchange.BindingsKey} has at most {MaxBindingsLength} characters. Bind the exchange to other exchanges, which have the bindings.");
         foreach (var target in exchange.Targets)
         {
-            if (Exchange.IsActor(target) && !IsPath(target)) return Refuse($"'{target}' is no path of an actor, such as /user/mailer.");
+            if (Exchange.IsActor(target) && !Exchange.IsLocalActor(target))
+                return Refuse($"'{target}' is no path of an actor in the broker's actor system, such as /user/mailer.");
             if (!Exchange.IsActor(target) && target != topic && image.Topic(target) is not { IsInternal: false })
                 return Refuse($"{topic} can't be bound to '{target}', because there is no such topic.");
             if (Delays(image.ConfigsOf(ConfigResource.Topic(target))))
@@ -86,11 +87,6 @@ internal static class ExchangeRules
     /// <summary>Such a topic accepts no transactions, but exchanges need them.</summary>
     private static bool Delays<TValue>(ImmutableSortedDictionary<string, TValue> configs) =>
         configs.TryGetValue(TopicConfigs.DeliveryDelay, out var delay) && delay is not (null or "-1");
-
-    /// <summary>Only programs have actors below /user.</summary>
-    private static bool IsPath(string target) =>
-        target.StartsWith("/user/", StringComparison.Ordinal)
-        || (target.StartsWith("akka", StringComparison.Ordinal) && target.Contains("/user/", StringComparison.Ordinal));
 
     private static Verdict Refuse(string why) => new(ErrorCode.InvalidConfig, why);
 }

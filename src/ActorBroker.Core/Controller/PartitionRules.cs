@@ -13,12 +13,16 @@ internal static class PartitionRules
         var results = ImmutableArray.CreateBuilder<TopicResult>(command.Topics.Length);
         var twice = command.Topics.GroupBy(t => t.Topic, StringComparer.Ordinal).Where(g => g.Count() > 1).Select(g => g.Key)
             .ToHashSet(StringComparer.Ordinal);
+        var left = TopicRules.MaxPartitionsPerRequest;
         foreach (var more in command.Topics)
         {
             MetadataEvent? change = null;
             var verdict = twice.Contains(more.Topic)
                 ? new Verdict(ErrorCode.InvalidRequest, $"The request names the topic '{more.Topic}' more than once.")
+                : left < 0 ? TopicRules.TooManyPartitions
                 : CreateOne(image, more, firstEpoch, out change);
+            if (verdict.IsOk && (left -= more.Count - image.Topic(more.Topic)!.Partitions.Length) < 0)
+                verdict = TopicRules.TooManyPartitions;
             if (verdict.IsOk)
             {
                 image = image.Apply(change!);

@@ -13,6 +13,9 @@ internal static class TopicRules
     /// the journal that is too large for a message.</summary>
     public const int MaxPartitionsPerRequest = 10_000;
 
+    public static readonly Verdict TooManyPartitions = new(
+        ErrorCode.PolicyViolation, $"One request makes at most {MaxPartitionsPerRequest} partitions. Request fewer at once.");
+
     /// <param name="firstEpoch">See <see cref="ClusterState.FirstEpoch"/>.</param>
     public static Decision Create(
         MetadataImage image, ControllerCommand.CreateTopics command, ControllerPolicy policy, Epoch firstEpoch)
@@ -27,11 +30,10 @@ internal static class TopicRules
             ImmutableArray<MetadataEvent> created = [];
             var verdict = twice.Contains(topic.Name)
                 ? new Verdict(ErrorCode.InvalidRequest, $"The request names the topic '{topic.Name}' more than once.")
+                // The controller serves all brokers, so it does not check or place the topics beyond the limit.
+                : left < 0 || results.Count >= MaxPartitionsPerRequest ? TooManyPartitions
                 : CreateOne(image, topic, policy, firstEpoch, out created);
-            if (verdict.IsOk && (left -= PartitionsOf(created)) < 0)
-                verdict = new Verdict(
-                    ErrorCode.PolicyViolation,
-                    $"One request makes at most {MaxPartitionsPerRequest} partitions. Request fewer at once.");
+            if (verdict.IsOk && (left -= PartitionsOf(created)) < 0) verdict = TooManyPartitions;
             if (!verdict.IsOk)
             {
                 results.Add(new TopicResult(topic.Name, TopicId.None, verdict));
@@ -106,10 +108,10 @@ internal static class TopicRules
                 ErrorCode.InvalidTopicException,
                 $"The topic name '{topic.Name}' collides with '{other}': '.' and '_' count as the same.");
 
-        var verdict = Assign(image, topic, policy, out var assignment);
-        if (!verdict.IsOk) return verdict;
-        verdict = ConfigRules.ForNewTopic(topic.Configs, out var configs);
+        var verdict = ConfigRules.ForNewTopic(topic.Configs, out var configs);
         if (verdict.IsOk) verdict = ExchangeRules.Check(image, topic.Name, configs);
+        if (!verdict.IsOk) return verdict;
+        verdict = Assign(image, topic, policy, out var assignment); // The placement comes last, because it costs the most.
         if (!verdict.IsOk) return verdict;
 
         Invariant.Holds(!topic.Id.IsNone && image.Topic(topic.Id) is null);

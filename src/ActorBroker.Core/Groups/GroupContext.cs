@@ -2,7 +2,10 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Groups;
 
@@ -37,6 +40,19 @@ internal sealed class GroupContext(string groupId, GroupSettings settings)
     public GroupHistory History { get; } = new();
 
     public bool IsAppending => _appends.Count > 0;
+
+    /// <summary>Returns the principal that a member must keep for <see cref="Describable"/>; null if there are no ACLs.</summary>
+    public KafkaPrincipal? ForAcls(KafkaPrincipal principal) => Settings.Consumers.Acls is null ? null : principal;
+
+    /// <summary>Leaves out the topics that a member may not describe. An assignment would reveal them, and the member could not read
+    /// them.</summary>
+    /// <param name="principal">Null: the member was stored without a principal. It keeps its topics until it joins again.</param>
+    public IReadOnlyCollection<string> Describable(IReadOnlyCollection<string> topics, KafkaPrincipal? principal, string clientHost)
+    {
+        if (Settings.Consumers.Acls is not { } policy || principal is not { } user) return topics;
+        var rights = new ClientRights(policy, user, clientHost.TrimStart('/'), () => Metadata.Acls);
+        return [.. topics.Where(topic => rights.Has(new(AclOperation.Describe, AclResourceType.Topic), topic))];
+    }
 
     /// <param name="members">How many members the group has now.</param>
     public void StartGeneration(int members) => History.Add(Now, ++Generation, members);

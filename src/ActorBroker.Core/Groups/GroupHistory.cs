@@ -18,6 +18,8 @@ internal sealed class GroupHistory
     /// <summary>A reason of a rebalance, after <c>the assignment</c>.</summary>
     public const string OldAssignment = "was outdated when the coordinator changed";
 
+    public const string OtherRights = "no longer matched the members' rights";
+
     private const int MaxReasons = 5;
     private const int MaxNameLength = 100;
 

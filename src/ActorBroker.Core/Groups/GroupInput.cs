@@ -21,7 +21,10 @@ public abstract record GroupInput
     /// <param name="Reason">Why the client joins (JoinGroup v8, KIP-800).</param>
     public sealed record Join(Ticket ReplyTo, string MemberId, string? InstanceId, string ClientId, string ClientHost,
         TimeSpan SessionTimeout, TimeSpan RebalanceTimeout, string ProtocolType, ImmutableArray<MemberProtocol> Protocols,
-        string NewMemberId, bool RequiresKnownMemberId, bool SupportsSkippingAssignment, string? Reason = null) : GroupInput;
+        string NewMemberId, bool RequiresKnownMemberId, bool SupportsSkippingAssignment, string? Reason = null) : GroupInput
+    {
+        public KafkaPrincipal Principal { get; init; } = KafkaPrincipal.Anonymous;
+    }
 
     /// <summary>A member asks for its assignment; a leader also sends those of all members. Answered by
     /// <see cref="GroupReply.Synced"/>.</summary>
@@ -46,7 +49,10 @@ public abstract record GroupInput
     /// <param name="MemberEpoch">0 to join, -1 to leave.</param>
     /// <param name="Topics">Null: not changed since its last request.</param>
     public sealed record ShareHeartbeat(Ticket ReplyTo, string MemberId, int MemberEpoch, string? RackId, string ClientId, string ClientHost,
-        ImmutableArray<string>? Topics) : GroupInput;
+        ImmutableArray<string>? Topics) : GroupInput
+    {
+        public KafkaPrincipal Principal { get; init; } = KafkaPrincipal.Anonymous;
+    }
 
     /// <summary>Answered by <see cref="GroupReply.Answered"/>.</summary>
     public sealed record Heartbeat(Ticket ReplyTo, string MemberId, string? InstanceId, int Generation) : GroupInput;

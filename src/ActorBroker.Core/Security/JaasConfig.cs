@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
-using System.Text;
+using System.Text.RegularExpressions;
 
 namespace ActorBroker.Core.Security;
 
 /// <summary>The value of <c>sasl.jaas.config</c>, as Kafka's users write it:
 /// <c>org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="secret";</c></summary>
 /// <param name="Module">The name of the login module without its package.</param>
-public sealed record JaasConfig(string Module, ImmutableDictionary<string, string> Options)
+public sealed partial record JaasConfig(string Module, ImmutableDictionary<string, string> Options)
 {
     private const string UserPrefix = "user_";
 
@@ -14,54 +14,51 @@ public sealed record JaasConfig(string Module, ImmutableDictionary<string, strin
 
     public string? Password => Options.GetValueOrDefault("password");
 
-    /// <summary>The users that a broker accepts, with their passwords: <c>user_alice="secret"</c>.</summary>
+    /// <summary>The users that a broker accepts, with their passwords: <c>user_alice="secret"</c>. Only Kafka's module for PLAIN has
+    /// users.</summary>
     public IEnumerable<KeyValuePair<string, string>> Users => Options
-        .Where(option => option.Key.StartsWith(UserPrefix, StringComparison.Ordinal))
+        .Where(option => Module == "PlainLoginModule" && option.Key.StartsWith(UserPrefix, StringComparison.Ordinal))
         .Select(option => KeyValuePair.Create(option.Key[UserPrefix.Length..], option.Value));
 
     /// <exception cref="FormatException">It is no JAAS configuration. The message has no part of the text, which may be secret.</exception>
     public static JaasConfig Parse(string text)
     {
-        var words = Words(text);
-        if (words.Count < 3 || words[^1] != ";" || words[1].ToLowerInvariant() is not ("required" or "requisite" or "sufficient" or "optional"))
+        var tokens = Token().Matches(text).Where(token => !token.Groups["comment"].Success).Select(token => token.Value).ToList();
+        if (tokens.Contains("\"") || tokens.Contains("'")) throw new FormatException("a quote is not closed");
+        if (tokens is not [var module, var flag, .., ";"]
+            || flag.ToLowerInvariant() is not ("required" or "requisite" or "sufficient" or "optional"))
             throw new FormatException("expected is: MODULE required KEY=\"VALUE\" ...;");
         var options = ImmutableDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
-        for (var i = 2; i < words.Count - 1; i++)
+        foreach (var option in tokens[2..^1].Chunk(3))
         {
-            var equals = words[i].IndexOf('=', StringComparison.Ordinal);
-            if (equals < 1) throw new FormatException($"the option number {i - 1} is not KEY=\"VALUE\"");
-            options[words[i][..equals]] = words[i][(equals + 1)..];
+            if (option is not [not ("=" or ";") and var key, "=", not ("=" or ";") and var value])
+                throw new FormatException($"the option number {options.Count + 1} is not KEY=\"VALUE\", or there is a second module");
+            options[Unquote(key)] = Unquote(value);
         }
-        return new JaasConfig(words[0][(words[0].LastIndexOf('.') + 1)..], options.ToImmutable());
+        return new JaasConfig(module[(module.LastIndexOf('.') + 1)..], options.ToImmutable());
     }
 
-    /// <summary>Splits at blanks and semicolons outside of quotes, and removes the quotes.</summary>
-    private static List<string> Words(string text)
+    private static string Unquote(string token) =>
+        token[0] is '"' or '\'' ? Escape().Replace(token[1..^1], static escape => $"{Unescape(escape.Value[1..])}") : token;
+
+    private static char Unescape(string code) => code[0] switch
     {
-        var (words, word) = (new List<string>(), new StringBuilder());
-        char? quote = null;
-        for (var i = 0; i < text.Length; i++)
-        {
-            var c = text[i];
-            if (quote is not null && c == '\\' && i + 1 < text.Length) word.Append(text[++i]);
-            else if (c == quote) quote = null;
-            else if (quote is not null) word.Append(c);
-            else if (c is '"' or '\'') quote = c;
-            else if (c == ';' || char.IsWhiteSpace(c))
-            {
-                End();
-                if (c == ';') words.Add(";");
-            }
-            else word.Append(c);
-        }
-        if (quote is not null) throw new FormatException("a quote is not closed");
-        End();
-        return words;
+        >= '0' and <= '7' => (char)Convert.ToInt32(code, fromBase: 8),
+        'a' => '\a',
+        'b' => '\b',
+        'f' => '\f',
+        'n' => '\n',
+        'r' => '\r',
+        't' => '\t',
+        'v' => '\v',
+        var other => other,
+    };
 
-        void End()
-        {
-            if (word.Length > 0) words.Add(word.ToString());
-            word.Clear();
-        }
-    }
+    /// <summary>Kafka splits the text by Java's StreamTokenizer: into comments, quoted texts, words and single signs.</summary>
+    [GeneratedRegex(
+        """(?<comment>/\*.*?(\*/|\z)|//[^\n]*)|"(\\.|[^"\\])*"|'(\\.|[^'\\])*'|(?:(?!//|/\*)[^\s=;"'])+|\S""", RegexOptions.Singleline)]
+    private static partial Regex Token();
+
+    [GeneratedRegex(@"\\([0-3][0-7]{0,2}|[4-7][0-7]?|.)", RegexOptions.Singleline)]
+    private static partial Regex Escape();
 }

@@ -12,9 +12,40 @@ public sealed class PhysicalFileSystem : ILogFileSystem
 
     private const long LargeFileBytes = 16 << 20;
 
+    private const UnixFileMode PrivateFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+    private const UnixFileMode PrivateFolder = PrivateFile | UnixFileMode.UserExecute;
+
     public static readonly PhysicalFileSystem Instance = new();
 
-    public ILogFile Open(string path, LogFileMode mode) => new PhysicalFile(path, File.OpenHandle(
+    /// <summary>Only the owner may use new files and folders. On Windows they inherit the rights of the data directory.</summary>
+    private bool IsPrivate { get; init; }
+
+    public ILogFileSystem MakePrivate(string folder)
+    {
+        if (new DirectoryInfo(folder) is { Exists: true } found)
+            foreach (var entry in found.EnumerateFileSystemInfos("*", SearchOption.AllDirectories).Prepend(found)) Restrict(entry);
+        return new PhysicalFileSystem { IsPrivate = true };
+    }
+
+    public ILogFile Open(string path, LogFileMode mode)
+    {
+        if (IsPrivate && mode is LogFileMode.OpenOrCreate or LogFileMode.CreateEmpty) CreatePrivate(path);
+        return OpenFile(path, mode);
+    }
+
+    private static void CreatePrivate(string path)
+    {
+        if (OperatingSystem.IsWindows() || File.Exists(path)) return;
+        File.Open(path, new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write, UnixCreateMode = PrivateFile }).Dispose();
+    }
+
+    private static void Restrict(FileSystemInfo entry)
+    {
+        var mode = entry is DirectoryInfo ? PrivateFolder : PrivateFile;
+        if (!OperatingSystem.IsWindows() && entry.UnixFileMode != mode) entry.UnixFileMode = mode;
+    }
+
+    private static PhysicalFile OpenFile(string path, LogFileMode mode) => new(path, File.OpenHandle(
         path,
         mode switch
         {
@@ -30,7 +61,11 @@ public sealed class PhysicalFileSystem : ILogFileSystem
 
     public bool DirectoryExists(string path) => Directory.Exists(path);
 
-    public void CreateDirectory(string path) => Directory.CreateDirectory(path);
+    public void CreateDirectory(string path)
+    {
+        if (IsPrivate && !OperatingSystem.IsWindows()) Directory.CreateDirectory(path, PrivateFolder);
+        else Directory.CreateDirectory(path);
+    }
 
     public IReadOnlyList<LogFileInfo> List(string directory)
     {
@@ -101,6 +136,7 @@ public sealed class PhysicalFileSystem : ILogFileSystem
     {
         try
         {
+            if (IsPrivate) CreatePrivate(path);
             // On Unix FileShare.None is an advisory flock, which ends with the process.
             return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
         }

@@ -8,6 +8,15 @@ public ref partial struct WireReader
     /// count.</summary>
     private const int TrustedCount = 256;
 
+    /// <summary>The items of all lists in a request. An item may have a single byte, but the broker needs hundreds for it and its
+    /// answer.</summary>
+    public const int MaxRequestItems = 250_000;
+
+    /// <summary>The broker hashes or copies a topic's name for each of its partitions. So each item counts with the names above it, and
+    /// this sum may exceed the request's size only by the following factor. The longest legal name above a 4-byte item stays below
+    /// it.</summary>
+    private const int RepeatedNamesFactor = 64, FreeRepeatedNameBytes = 1 << 20;
+
     /// <summary>The number of items. Each has at least one byte, so a number above that of the remaining bytes is
     /// refused.</summary>
     public int ArrayLength(bool flexible) => NotNull(NullableArrayLength(flexible));
@@ -16,9 +25,10 @@ public ref partial struct WireReader
     public int NullableArrayLength(bool flexible)
     {
         var count = flexible ? CompactLength() : Int32();
-        return count >= -1 && count <= Remaining
-            ? count
-            : throw new WireException($"An array before byte {_position} has {count} items, but only {Remaining} bytes are left.");
+        if (count < -1 || count > Remaining)
+            throw new WireException($"An array before byte {_position} has {count} items, but only {Remaining} bytes are left.");
+        if (IsRequest && count > 0) CountItems(count);
+        return count;
     }
 
     public T[] Array<T>(bool flexible, short version)
@@ -44,15 +54,24 @@ public ref partial struct WireReader
     public string[]? NullableStrings(bool flexible) =>
         NullableArrayLength(flexible) is >= 0 and var count ? Texts(count, flexible) : null;
 
+    private void CountItems(int count)
+    {
+        if ((_items += count) > MaxRequestItems) throw new WireException($"The lists of a request have more than {MaxRequestItems} items.");
+        if ((_repeatedNameBytes += count * _nameBytes) > FreeRepeatedNameBytes + ((long)RepeatedNamesFactor * _frame.Length))
+            throw new WireException("A request has too many items below very long names.");
+    }
+
     private T[] Items<T>(int count, short version)
         where T : IWireValue<T>
     {
         if (count == 0) return [];
         var items = new T[Math.Min(count, TrustedCount)];
+        var nameBytes = _nameBytes;
         for (var i = 0; i < count; i++)
         {
             Grow(ref items, i, count);
             items[i] = T.Read(ref this, version);
+            _nameBytes = nameBytes;
         }
 
         return items;
@@ -65,7 +84,7 @@ public ref partial struct WireReader
         for (var i = 0; i < count; i++)
         {
             Grow(ref texts, i, count);
-            texts[i] = String(flexible);
+            texts[i] = Text(Utf8String(flexible));
         }
 
         return texts;

@@ -17,6 +17,11 @@ public ref partial struct WireReader
     private readonly ReadOnlyMemory<byte> _memory;
     private int _position;
 
+    /// <summary>The bytes of the strings that precede the current position in the structures that enclose it.</summary>
+    private long _nameBytes;
+    private long _repeatedNameBytes;
+    private long _items;
+
     /// <summary>Reads from a span; <see cref="Memory"/> returns copies.</summary>
     public WireReader(ReadOnlySpan<byte> frame) => _frame = frame;
 
@@ -30,6 +35,9 @@ public ref partial struct WireReader
     /// <summary>The largest string. Kafka's limit for requests is that of a 16-bit length, also for strings with a compact length: the classic
     /// encoding, which the keys of records have, could not contain longer ones.</summary>
     public int MaxStringBytes { get; init; } = int.MaxValue;
+
+    /// <summary>The frame is a client's request, whose lists have limits.</summary>
+    public bool IsRequest { get; init; }
 
     /// <summary>Index of the next byte in the frame.</summary>
     public readonly int Position => _position;
@@ -75,7 +83,12 @@ public ref partial struct WireReader
         throw new WireException($"The varint before byte {_position} has more than 32 bits.");
     }
 
-    public string String(bool flexible) => Text(Utf8String(flexible));
+    public string String(bool flexible)
+    {
+        var utf8 = Utf8String(flexible);
+        _nameBytes += utf8.Length;
+        return Text(utf8);
+    }
 
     public string? NullableString(bool flexible)
     {

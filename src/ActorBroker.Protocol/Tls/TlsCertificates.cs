@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -48,7 +49,7 @@ public sealed class TlsCertificates
         chain.ChainPolicy.ApplicationPolicy.Add(new Oid(ClientAuthentication));
         if (now.Own is { } own) chain.ChainPolicy.ExtraStore.AddRange(own.IntermediateCertificates.ToArray());
         if (sent is not null) chain.ChainPolicy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
-        return chain.Build(certificate);
+        return chain.Build(certificate) || HasTrustedLink(chain, now.Trusted);
     }
 
     /// <summary>The options for a connection that a client has opened.</summary>
@@ -63,7 +64,7 @@ public sealed class TlsCertificates
             EnabledSslProtocols = _settings.Protocols,
             ClientCertificateRequired = asksClient,
             CertificateChainPolicy = PolicyOf(now.Trusted),
-            RemoteCertificateValidationCallback = (_, _, _, errors) => errors == SslPolicyErrors.None
+            RemoteCertificateValidationCallback = (_, _, chain, errors) => ProblemsOf(errors, chain, now.Trusted) == SslPolicyErrors.None
                 || (errors == SslPolicyErrors.RemoteCertificateNotAvailable && !needsClient),
         };
     }
@@ -79,12 +80,30 @@ public sealed class TlsCertificates
             EnabledSslProtocols = _settings.Protocols,
             ClientCertificateContext = now.Own,
             CertificateChainPolicy = PolicyOf(now.Trusted),
-            // Without a callback, the exception names the problem of the certificate.
-            RemoteCertificateValidationCallback = checksName
-                ? null
-                : (_, _, _, errors) => (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None,
+            RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+            {
+                var problems =
+                    ProblemsOf(checksName ? errors : errors & ~SslPolicyErrors.RemoteCertificateNameMismatch, chain, now.Trusted);
+                if (problems == SslPolicyErrors.None) return true;
+                // After the result false, the exception of .NET would not name the problem of the certificate.
+                var details = chain?.ChainStatus.Select(status => status.Status.ToString()) ?? [];
+                throw new AuthenticationException(
+                    $"The remote certificate is invalid: {string.Join(", ", details.Prepend(problems.ToString()))}");
+            },
         };
     }
+
+    private static SslPolicyErrors ProblemsOf(SslPolicyErrors errors, X509Chain? chain, X509Certificate2Collection? trusted) =>
+        errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && chain is not null && HasTrustedLink(chain, trusted)
+            ? errors & ~SslPolicyErrors.RemoteCertificateChainErrors
+            : errors;
+
+    /// <summary>Kafka trusts each certificate of a trust store, also an intermediate issuer and the peer's own certificate. .NET trusts
+    /// only roots. So a chain is also valid if it contains a trusted certificate, and its only fault is that it reaches no trusted
+    /// root.</summary>
+    private static bool HasTrustedLink(X509Chain chain, X509Certificate2Collection? trusted) => trusted is not null
+        && chain.ChainStatus.All(each => (each.Status & ~(X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot)) == 0)
+        && chain.ChainElements.Any(link => trusted.Any(each => each.RawDataMemory.Span.SequenceEqual(link.Certificate.RawDataMemory.Span)));
 
     /// <summary>The other side chooses its certificate, so no address in it is visited.</summary>
     private static X509ChainPolicy PolicyOf(X509Certificate2Collection? trusted)
@@ -93,6 +112,7 @@ public sealed class TlsCertificates
         if (trusted is null) return policy;
         policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         policy.CustomTrustStore.AddRange(trusted);
+        policy.ExtraStore.AddRange(trusted);
         return policy;
     }
 

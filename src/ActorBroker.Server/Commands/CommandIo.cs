@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using ActorBroker.Client.Connections;
+using ActorBroker.Core.Security;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Server.Commands;
@@ -52,5 +53,5 @@ internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error
     private static partial int FileControl(int file, int command);
 
     private void WriteError(string kind, string color, string message) =>
-        Error.WriteLine($"{(ErrorIsTerminal && !_isPlain ? $"\e[{color}m{kind}\e[0m" : kind)} {message}");
+        Error.WriteLine($"{(ErrorIsTerminal && !_isPlain ? $"\e[{color}m{kind}\e[0m" : kind)} {PrintableText.Of(message, kept: "\n\t")}");
 }

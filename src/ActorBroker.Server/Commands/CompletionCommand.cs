@@ -38,7 +38,8 @@ internal static class CompletionCommand
         var command = new Command("completion", "Print the script that completes command lines in your shell") { shell };
         command.SetAction(parsed =>
         {
-            new Output(io, json: false).Line(Scripts[parsed.GetValue(shell)!]);
+            var output = new Output(io, json: false);
+            foreach (var line in Scripts[parsed.GetValue(shell)!].Split('\n')) output.Line(line);
             return ExitCode.Ok;
         });
         return command;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using ActorBroker.Core.Security;
 
 namespace ActorBroker.Server.Commands;
 
@@ -15,7 +16,8 @@ internal sealed class Output(CommandIo io, bool json)
 
     public bool IsJson { get; } = json;
 
-    public void Line(string text) => io.Out.Write(Encoding.UTF8.GetBytes(text + "\n"));
+    /// <summary>Writes one line. Its control characters are escaped, because clients choose the names in it.</summary>
+    public void Line(string text) => Write(PrintableText.Of(text, kept: "\t"));
 
     /// <summary>One line of JSON.</summary>
     public void Json(object value) => Line(JsonSerializer.Serialize(value, JsonStyle));
@@ -44,12 +46,15 @@ internal sealed class Output(CommandIo io, bool json)
     /// <summary>Columns under their names. Long cells are never wrapped, so that scripts can split the lines.</summary>
     public void Table(string[] columns, IEnumerable<object?[]> rows)
     {
-        List<string[]> all = [columns, .. rows.Select(row => Array.ConvertAll(row, cell => cell is null or "" ? "-" : TextOf(cell)))];
+        List<string[]> all =
+            [columns, .. rows.Select(row => Array.ConvertAll(row, cell => cell is null or "" ? "-" : PrintableText.Of(TextOf(cell))))];
         var widths = columns.Select((_, i) => all.Max(row => row[i].Length)).ToArray();
         var lines = all.ConvertAll(row => string.Join(' ', row.Zip(widths, (cell, width) => cell.PadRight(width))).TrimEnd());
         if (io.OutHasColors) lines[0] = $"\e[1m{lines[0]}\e[0m";
-        Line(string.Join('\n', lines));
+        Write(string.Join('\n', lines));
     }
+
+    private void Write(string lines) => io.Out.Write(Encoding.UTF8.GetBytes(lines + "\n"));
 
     private static string TextOf(object value) => value switch
     {

@@ -126,7 +126,7 @@ internal sealed class WebServer : IAsyncDisposable
     private static string? WhyLogin(BrokerOptions options) =>
         AclPolicy.From(options.Settings) is not null ? "ACLs are in use"
         : options.Http.Tls is { NeedsClient: true } ? null
-        : options.Listeners.Any(listener => listener.Sasl is not null || listener.Tls is { NeedsClient: true }) ? "Kafka clients must log in"
+        : options.Listeners.Any(listener => listener.NeedsLogin) ? "Kafka clients must log in"
         : null;
 
     /// <summary>Writes the log of ASP.NET Core to that of the broker.</summary>

@@ -1,10 +1,11 @@
 using ActorBroker.Client;
+using ActorBroker.Core.Exchanges;
 using Akka.Actor;
 
 namespace ActorBroker.Exchanges;
 
 /// <summary>Sends records to the actors that are bound to an exchange, and waits for their answers. Not thread-safe.</summary>
-/// <param name="system">Finds the actors. With Akka.Remote, they can be in other processes.</param>
+/// <param name="system">Has the actors.</param>
 internal sealed class BoundActors(ActorSystem system) : IDisposable
 {
     private static readonly TimeSpan FindTimeout = TimeSpan.FromSeconds(5);
@@ -35,6 +36,8 @@ internal sealed class BoundActors(ActorSystem system) : IDisposable
     private async Task FindAsync(string path)
     {
         if (_found.ContainsKey(path)) return;
+        // An older controller may have accepted such a binding. The exchange waits as for any other actor that does not exist.
+        if (!Exchange.IsLocalActor(path)) throw new TimeoutException($"{path} is no actor in the broker's actor system");
         try
         {
             _found[path] = await system.ActorSelection(path).ResolveOne(FindTimeout, _waiting.Token).ConfigureAwait(false);

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Security.Cryptography;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol.Tls;
@@ -16,20 +15,13 @@ internal static class ClusterTls
     private const string Akka = "akka.remote.dot-netty.tcp";
 
     /// <summary>The name by which this connection has <c>ssl.</c> keys of its own, as a listener has: <c>listener.name.cluster.</c></summary>
-    private const string Name = "cluster";
+    public const string Name = "CLUSTER";
 
     /// <summary>Adds the certificates if the connections between brokers are encrypted, and Akka's own configuration has none.</summary>
     /// <exception cref="BrokerConfigException">Certificates are missing, or they can't be read.</exception>
     public static ActorSystemSetup WithClusterTls(this ActorSystemSetup setup, BrokerOptions options, ILogger log)
     {
-        if (!options.Config.GetBoolean($"{Akka}.enable-ssl"))
-        {
-            if (IsOpenByMistake(options))
-                Log.ConfigWarning(
-                    log, $"without {Akka}.enable-ssl, each program that reaches port {options.Config.GetString($"{Akka}.port")} can control the cluster, "
-                    + "without a login. Set it, or let only brokers reach this port.");
-            return setup;
-        }
+        if (!options.Config.GetBoolean($"{Akka}.enable-ssl")) return setup;
         if (options.Config.GetString($"{Akka}.ssl.certificate.path", "").Length > 0) return setup;
         var settings = options.Settings.OfListener(Name);
         try
@@ -48,11 +40,4 @@ internal static class ClusterTls
             throw new BrokerConfigException([$"{Akka}.enable-ssl needs certificates: {e.Message}"]);
         }
     }
-
-    /// <summary>Clients need a login or rights, but each program on another machine can send messages to the brokers' actors.</summary>
-    private static bool IsOpenByMistake(BrokerOptions options) =>
-        options.Cluster.IsClustered
-        && (options.Groups.Acls is not null || options.Listeners.Any(listener => listener.Sasl is not null || listener.Tls is { NeedsClient: true }))
-        && options.Config.GetString($"{Akka}.hostname", "") is var host
-        && host != "localhost" && !(IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 }

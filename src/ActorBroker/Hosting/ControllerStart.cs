@@ -82,7 +82,8 @@ internal static class ControllerStart
         }
         return parts.System.Start(
             QuorumVoterActor.Props(new VoterParts(
-                id, environment.Files, ControllerStorage.JournalIn(metadataFolder, cluster.IsClustered), environment.NewId,
+                id, environment.Files.MakePrivate(metadataFolder), // The journal has the SCRAM keys of all users.
+                ControllerStorage.JournalIn(metadataFolder, cluster.IsClustered), environment.NewId,
                 cluster.QuorumLimits, environment.Time, environment.Logging.CreateLogger<QuorumVoterActor>())
             {
                 OpenFailed = cluster.IsClustered ? null : cause => StartFailed(parts, cause),

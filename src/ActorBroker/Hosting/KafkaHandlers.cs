@@ -94,7 +94,7 @@ internal static class KafkaHandlers
         BrokerParts parts, GroupGateway groups, ShareOffsets offsets, InternalTopicCreation internalTopics)
     {
         var (settings, environment) = (parts.Options.Settings, parts.Environment);
-        var sessions = new ShareSessions(parts.Shares, settings.Int("group.share.max.share.sessions"));
+        var sessions = new ShareSessions(parts.Shares, parts.Metadata, settings.Int("group.share.max.share.sessions"));
         var acknowledgements = new ShareAcknowledgements(parts.Shares, parts.Metadata, settings, environment.Pool);
         return
         [

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
+using ActorBroker.Core.Security;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 
 /// <summary>Gives loggers levels that Kafka's admin clients can change while the broker runs (KIP-412).</summary>
 /// <remarks>A logger without its own level has that of the root. The wrapped factory may have a filter of its own, which still
-/// applies.</remarks>
+/// applies. All lines of a broker pass these loggers, so they also escape the names that clients have chosen.</remarks>
 public sealed class LoggerLevels : ILoggerFactory
 {
     /// <summary>The name of the root, whose level applies to all loggers without their own.</summary>
@@ -70,12 +71,26 @@ public sealed class LoggerLevels : ILoggerFactory
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            if (Allows(logLevel)) inner.Log(logLevel, eventId, state, exception, formatter);
+            if (!Allows(logLevel)) return;
+            inner.Log(
+                logLevel, eventId, state, EscapedException.Of(exception), (values, cause) => PrintableText.Of(formatter(values, cause)));
         }
 
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => inner.BeginScope(state);
 
         private bool Allows(LogLevel level) => (int)level >= (_own == None ? root?._own ?? None : _own);
+    }
+
+    /// <summary>Stands in for an exception whose message has control characters, because log providers print exceptions
+    /// themselves.</summary>
+    private sealed class EscapedException(Exception cause) : Exception(PrintableText.Of(cause.Message))
+    {
+        public static Exception? Of(Exception? cause) =>
+            cause is null || Escape(cause) == cause.ToString() ? cause : new EscapedException(cause);
+
+        public override string ToString() => Escape(cause);
+
+        private static string Escape(Exception cause) => PrintableText.Of(cause.ToString(), kept: Environment.NewLine);
     }
 }

@@ -193,7 +193,7 @@ internal sealed class KafkaConnection : IDisposable
         if (_login is { ExpectsToken: true }) return false;
         try
         {
-            var wire = new WireReader(frame.Span);
+            var wire = new WireReader(frame.Span) { IsRequest = true };
             var header = RequestHeader.Read(ref wire);
             if (header.Key != ApiKey.Produce) return false;
             _context.Identify(header); // For the log.
@@ -324,6 +324,8 @@ internal sealed class KafkaConnection : IDisposable
             case SocketException or StreamEndedException or ObjectDisposedException or OperationCanceledException:
                 Log.Closed(_log, Client.Id, Client.Address, why.Message);
                 break;
+            // A stranger who finds a way to cause an exception must not fill the log with stack traces.
+            case Exception when (!_speaksKafka || _login is { Principal: null }) && !_malformed.Occurred(out _): break;
             default: Log.Failed(_log, why, Client.Id, Client.Address, _context.Key, _context.Version, _context.ClientId); break;
         }
     }

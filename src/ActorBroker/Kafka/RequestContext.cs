@@ -28,6 +28,9 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
         set => (field, _rights) = (value, null);
     } = KafkaPrincipal.Anonymous;
 
+    /// <summary>The name by which the client gets its share of a limit. Anonymous clients differ only by their hosts.</summary>
+    public string Tenant => Principal == KafkaPrincipal.Anonymous ? Client.Host : Principal.Name;
+
     /// <summary>Null: clients may do everything.</summary>
     public Authorizer? Authorizer { get; init; }
 
@@ -77,18 +80,19 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     {
         get
         {
-            var wire = new WireReader(_frame) { MaxStringBytes = short.MaxValue };
+            var wire = new WireReader(_frame) { MaxStringBytes = short.MaxValue, IsRequest = true };
             _ = RequestHeader.Read(ref wire);
             return wire;
         }
     }
 
+    /// <summary>Decodes the request, without the entries that it repeats.</summary>
     /// <exception cref="WireException">The request is malformed.</exception>
     public TRequest Read<TRequest>()
-        where TRequest : IWireValue<TRequest>
+        where TRequest : class, IWireValue<TRequest>
     {
         var wire = Body;
-        return TRequest.Read(ref wire, Version);
+        return RequestRepeats.Without(TRequest.Read(ref wire, Version));
     }
 
     public void Respond<TResponse>(TResponse response)

@@ -61,14 +61,13 @@ internal sealed class Login(SaslOptions options, UserDirectory users, TokenCheck
         (_server, ExpectsToken) = (null, false);
         if (step is SaslStep.Accepted accepted && Accept(accepted) is { } lifetime)
             return new(ErrorCode.None, null, accepted.Reply, (long)lifetime.TotalMilliseconds);
-        Refusal ??= Printable(((SaslStep.Refused)step).Why);
+        Refusal ??= Shorten(((SaslStep.Refused)step).Why);
         await Task.Delay(options.FailureDelay, time).ConfigureAwait(false);
         return new(ErrorCode.SaslAuthenticationFailed, WrongPassword, []);
     }
 
-    /// <summary>The name of a user may have any characters and length, but a log line must stay one.</summary>
-    private static string Printable(string why) =>
-        string.Concat(why.Take(200).Select(c => char.IsControl(c) ? '?' : c));
+    /// <summary>The name of a user may have any length, and a stranger must not fill the log.</summary>
+    private static string Shorten(string why) => why[..Math.Min(why.Length, 200)];
 
     /// <returns>The session's lifetime, 0 if it has no end; null: the user is another one than before.</returns>
     private TimeSpan? Accept(SaslStep.Accepted accepted)

@@ -34,7 +34,9 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
             var text = options.Keys.IsFile
                 ? await File.ReadAllTextAsync(options.Keys.LocalPath).ConfigureAwait(false)
                 : await Http.GetStringAsync(options.Keys).ConfigureAwait(false);
-            _keys = new JsonWebKeySet(text).GetSigningKeys();
+            // Some providers answer with an error in JSON and the status 200.
+            _keys = new JsonWebKeySet(
+                text).GetSigningKeys() is { Count: > 0 } keys ? keys : throw new IOException("There is no key for signatures.");
             _missed = false;
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or UnauthorizedAccessException or ArgumentException)
@@ -58,6 +60,7 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
             IssuerSigningKeys = _keys,
             ValidAudiences = options.Audiences,
             ValidateAudience = !options.Audiences.IsEmpty,
+            IgnoreTrailingSlashWhenValidatingAudience = false,
             ValidIssuer = options.Issuer,
             ValidateIssuer = options.Issuer is not null,
             ClockSkew = options.ClockSkew,
@@ -66,8 +69,11 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
             // Otherwise a public key could be used as the secret of an HMAC.
             ValidAlgorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"],
         }).GetAwaiter().GetResult();
-        _missed |= result.Exception is SecurityTokenSignatureKeyNotFoundException;
+        // A provider may give its new key the id of the old one.
+        _missed |= result.Exception is SecurityTokenSignatureKeyNotFoundException or SecurityTokenInvalidSignatureException;
         if (!result.IsValid) return new SaslStep.Refused($"the token is not valid: {result.Exception?.GetType().Name}");
+        if (options.Audiences.IsEmpty && result.Claims.ContainsKey(JwtRegisteredClaimNames.Aud)) // RFC 7519, 4.1.3.
+            return new SaslStep.Refused("the token has an audience, but sasl.oauthbearer.expected.audience is not set");
         var end = result.SecurityToken.ValidTo; // Some providers write the last second of the year 9999.
         return result.Claims.TryGetValue(options.NameClaim, out var name) && name is string { Length: > 0 } user
             ? new SaslStep.Accepted(user, [], DateTime.MaxValue - end > options.ClockSkew ? end + options.ClockSkew : null)

@@ -46,6 +46,47 @@ public class AclRulesTests
         Assert.Equal<Acl>([Read], cluster.Image.Acls.All);
     }
 
+    [Fact]
+    public void An_acl_that_could_never_deny_anything_is_refused()
+    {
+        string[] hosts = ["127.0.0.0/8", "localhost", "10.0.*", "10.1", "010.0.0.1", "10.0.0.1:9092", "[::1]:9092", "/10.0.0.1"];
+        string[] principals = ["user:alice", "Group:admins", "User: alice"];
+        Acl[] useless =
+        [
+            .. hosts.Select(host => Read with { Host = host }), .. principals.Select(principal => Read with { Principal = principal }),
+            Read with { ResourceName = "orders-*" }, Read with { Operation = AclOperation.IdempotentWrite },
+            Read with { ResourceType = AclResourceType.Group, ResourceName = "*", PatternType = AclPatternType.Prefixed },
+            Read with { ResourceType = AclResourceType.Group, Operation = AclOperation.Write },
+        ];
+        var denying = Array.ConvertAll(useless, acl => acl with { PermissionType = AclPermission.Deny });
+        Assert.All(Create(Clusters.Of(1), denying), verdict => Assert.Equal(ErrorCode.InvalidRequest, verdict.Error));
+        Assert.All(Create(Clusters.Of(1), useless), verdict => Assert.True(verdict.IsOk));
+    }
+
+    [Theory]
+    [InlineData("10.0.0.1", "10.0.0.1")]
+    [InlineData("::ffff:10.0.0.1", "10.0.0.1")]
+    [InlineData("0:0:0:0:0:0:0:1", "::1")]
+    [InlineData("FE80::1", "fe80::1%2")]
+    public void A_host_is_denied_however_its_address_is_written(string written, string client)
+    {
+        var cluster = Clusters.Of(1);
+        Create(cluster, Read, Read with { Host = written, PermissionType = AclPermission.Deny });
+        Assert.False(cluster.Image.Acls.Allows(Read.Principal, client, Read.Operation, Read.ResourceType, Read.ResourceName));
+        Assert.True(cluster.Image.Acls.Allows(Read.Principal, "::2", Read.Operation, Read.ResourceType, Read.ResourceName));
+    }
+
+    [Fact]
+    public void Repeated_filters_do_not_list_the_same_acls_without_a_limit()
+    {
+        var cluster = Clusters.Of(1);
+        Create(cluster, [.. Enumerable.Range(0, 100).Select(i => Read with { ResourceName = $"t{i}" })]);
+        var answer =
+            (ControllerCommand.DeleteAcls.Answer)cluster.Do(new ControllerCommand.DeleteAcls([.. Enumerable.Repeat(AclFilter.All, 1000)]));
+        Assert.Equal(10_100, answer.Results.Sum(result => result.Acls.Length));
+        Assert.Equal(ErrorCode.PolicyViolation, answer.Results[^1].Verdict.Error);
+    }
+
     private static Verdict[] Create(Clusters cluster, params Acl[] acls) =>
         [.. Assert.IsType<ControllerCommand.CreateAcls.Answer>(cluster.Do(new ControllerCommand.CreateAcls([.. acls]))).Verdicts];
 

@@ -18,6 +18,18 @@ public class TopicRulesTests
         Assert.Null(cluster.Image.Topic("t3"));
     }
 
+    [Fact]
+    public void One_request_can_add_a_limited_number_of_partitions()
+    {
+        var cluster = Clusters.Of(1);
+        string[] topics = ["a", "b", "c"];
+        foreach (var topic in topics) cluster.Create(topic);
+        var answer = (ControllerCommand.CreatePartitions.Answer)cluster.Do(
+            new ControllerCommand.CreatePartitions(
+                [.. topics.Select(topic => new MorePartitions(topic, 6000, default))], ValidateOnly: true));
+        Assert.Equal([ErrorCode.None, ErrorCode.PolicyViolation, ErrorCode.PolicyViolation], answer.Topics.Select(t => t.Verdict.Error));
+    }
+
     [Theory]
     [InlineData("", ErrorCode.InvalidTopicException)]
     [InlineData(".", ErrorCode.InvalidTopicException)]

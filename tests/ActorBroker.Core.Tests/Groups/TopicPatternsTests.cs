@@ -35,9 +35,9 @@ public class TopicPatternsTests
     [InlineData("(?=a)")]
     [InlineData("(a{1000}){1000}")]
     [InlineData("((a{1,100}){1,100}){1,100}")]
-    [InlineData("(.*[a-m].{100}[n-z].*){3}")]
-    [InlineData(@"(((\w)*){40}){37}(([^a]|b)(.*a|.*)){0,17}")] // Without a limit, the first name needs 5 GB.
-    public void Expressions_that_are_invalid_or_need_much_memory_are_refused(string expression)
+    [InlineData("(((){1000}){1000}){1000}")]
+    [InlineData("((.*){100}){100}")]
+    public void Expressions_that_are_invalid_or_cost_too_much_are_refused(string expression)
     {
         var random = new Random(1);
         string Name() => string.Concat(Enumerable.Range(0, 249).Select(_ => "abz-tm01"[random.Next(8)]));
@@ -45,16 +45,15 @@ public class TopicPatternsTests
         var before = GC.GetAllocatedBytesForCurrentThread();
         Assert.False(_patterns.TryAdd(expression, image, out var error));
         Assert.InRange(error.Length, 1, 300);
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 500 << 20);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 50 << 20);
     }
 
     [Fact]
-    public void An_expression_of_32_KB_is_refused_with_a_short_message()
+    public void An_expression_of_32_KB_is_matched_or_refused_with_a_short_message()
     {
         var names = string.Join("|", Enumerable.Range(0, 5000).Select(i => $"t{i}"));
-        Assert.False(_patterns.TryAdd(names, ImageOf("t1"), out var error));
-        Assert.InRange(error.Length, 1, 300);
-        Assert.False(_patterns.TryAdd(new string('(', 32_000), ImageOf("t1"), out error));
+        Assert.Equal(["t1"], _patterns.Match(names, ImageOf("t1", "t5000")));
+        Assert.False(_patterns.TryAdd(new string('(', 32_000), ImageOf("t1"), out var error));
         Assert.InRange(error.Length, 1, 300);
     }
 

@@ -16,7 +16,21 @@ public sealed class JaasConfigTests
         Assert.Equal([new("admin", "x"), new("alice", "secret")], jaas.Users.OrderBy(user => user.Key));
     }
 
+    [Fact]
+    public void Comments_blanks_and_escapes_are_read_as_in_Kafka()
+    {
+        var jaas = JaasConfig.Parse("""
+            PlainLoginModule required /* user_old="x" */ user_a = "1//2\t\101" // user_gone="y"
+              "user_b@example.com"='/*';
+            """);
+        Assert.Equal([new("a", "1//2\tA"), new("b@example.com", "/*")], jaas.Users.OrderBy(user => user.Key));
+    }
+
+    [Fact]
+    public void Only_the_module_for_plain_has_users() => Assert.Empty(JaasConfig.Parse("ScramLoginModule required user_a=\"x\";").Users);
+
     [Theory]
+    [InlineData("Module required a=\"secret\"; Other required;")]
     [InlineData("")]
     [InlineData("Module required user_a=\"secret\"")]
     [InlineData("Module user_a=\"secret\";")]

@@ -140,4 +140,13 @@ public sealed class ScramTests
         var challenge = Assert.IsType<SaslStep.Continue>(server.Next(client.Next([])!));
         return server.Next(client.Next(challenge.Reply)!);
     }
+
+    [Fact]
+    public void A_very_long_name_has_a_salt_of_its_own()
+    {
+        var (secret, name) = (new byte[32], new string('u', 40_000));
+        Assert.NotEqual(
+            DecoyCredentials.SaltOf(secret, name + "1", ScramMechanism.Sha256),
+            DecoyCredentials.SaltOf(secret, name + "2", ScramMechanism.Sha256));
+    }
 }

@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using System.Net.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -136,5 +139,20 @@ public sealed class ClusterApisTests : IAsyncLifetime
 
         var missing = await _client.AskAsync(new DescribeTopicPartitionsRequest(["unknown"]));
         Assert.Equal(ErrorCode.UnknownTopicOrPartition, Assert.Single(missing.Topics).ErrorCode);
+    }
+
+    [Fact]
+    public async Task A_listener_without_a_host_accepts_clients_of_each_version_of_ip()
+    {
+        var port = Ports.Free();
+        await using var broker = await EmbeddedBroker.StartAsync(new() { Configs = { ["listeners"] = $"PLAINTEXT://:{port}" } });
+        var own = NetworkInterface.GetAllNetworkInterfaces().SelectMany(each => each.GetIPProperties().UnicastAddresses);
+        foreach (var address in own.Select(each => each.Address).Where(IPAddress.IsLoopback))
+        {
+            using var client = new TcpClient(address.AddressFamily);
+            await client.ConnectAsync(address, port);
+        }
+        using var overFour = await BrokerClient.ConnectAsync($"127.0.0.1:{port}");
+        Assert.Equal("127.0.0.1", Assert.Single((await overFour.AskAsync(new MetadataRequest())).Brokers).Host);
     }
 }

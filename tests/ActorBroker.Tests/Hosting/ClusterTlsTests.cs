@@ -44,27 +44,6 @@ public sealed class ClusterTlsTests : IDisposable
         Assert.Contains("ssl.truststore.location", refused.Message);
     }
 
-    [Theory]
-    [InlineData("10.0.0.5", "SASL_PLAINTEXT", null, true)]
-    [InlineData("10.0.0.5", "PLAINTEXT", "acls", true)]
-    [InlineData("", "SASL_PLAINTEXT", null, true)]
-    [InlineData("10.0.0.5", "PLAINTEXT", null, false)]
-    [InlineData("127.0.0.1", "SASL_PLAINTEXT", "acls", false)]
-    [InlineData("localhost", "SASL_PLAINTEXT", "acls", false)]
-    public void A_broker_warns_if_clients_need_rights_but_other_machines_can_control_the_cluster(
-        string host, string protocol, string? authorizer, bool warns)
-    {
-        var options = BrokerOptions.Load(null,
-        [
-            new("listeners", $"{protocol}://0.0.0.0:0"), new("authorizer.class.name", authorizer), new("controller.quorum.voters", "0@10.0.0.5:4053"),
-            new("sasl.users.broker", "secret"), new("sasl.inter.broker.username", "broker"),
-            new("akka.actor.provider", "cluster"), new("akka.remote.dot-netty.tcp.hostname", $"\"{host}\""),
-        ]);
-        using var log = new LogLines(0);
-        ActorSystemSetup.Empty.WithClusterTls(options, log.CreateLogger(""));
-        Assert.Equal(warns, log.Has("enable-ssl"));
-    }
-
     private ActorSystem Start(string file)
     {
         var options = OptionsOf(_certificates.Issue(file, hasIntermediate: true));

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Groups.Records;
+using ActorBroker.Core.Security;
 
 namespace ActorBroker.Core.Groups.Classic;
 
@@ -15,6 +16,9 @@ internal sealed class ClassicMember(string id, string? instanceId)
     public string ClientId { get; private set; } = "";
 
     public string ClientHost { get; private set; } = "";
+
+    /// <summary>The user whose rights limit the member's assignment; null: there are no ACLs.</summary>
+    public KafkaPrincipal? Principal { get; set; }
 
     public TimeSpan SessionTimeout { get; private set; }
 
@@ -49,8 +53,11 @@ internal sealed class ClassicMember(string id, string? instanceId)
     public GroupTimer.Member Timer => new(Id);
 
     /// <summary>Takes over all values of a join except the ids.</summary>
-    public void Update(GroupInput.Join join) =>
+    public void Update(GroupInput.Join join, GroupContext context)
+    {
         Update(join.ClientId, join.ClientHost, join.SessionTimeout, join.RebalanceTimeout, join.Protocols);
+        Principal = context.ForAcls(join.Principal);
+    }
 
     public void Update(
         string clientId, string clientHost, TimeSpan sessionTimeout, TimeSpan rebalanceTimeout, ImmutableArray<MemberProtocol> protocols)
@@ -93,6 +100,7 @@ internal sealed class ClassicMember(string id, string? instanceId)
     {
         ClientId = stored.ClientId,
         ClientHost = stored.ClientHost,
+        Principal = stored.Principal,
         SessionTimeout = stored.SessionTimeout,
         RebalanceTimeout = stored.RebalanceTimeout,
         Assignment = stored.Assignment,

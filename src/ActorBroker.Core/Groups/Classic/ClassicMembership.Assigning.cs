@@ -19,6 +19,9 @@ internal sealed partial class ClassicMembership
     /// <summary>Topics that have changed since the assignment that is being stored was computed.</summary>
     private ImmutableArray<string> _changedTopics = [];
 
+    /// <summary>ACLs have changed since the assignment that is being stored was computed.</summary>
+    private bool _haveRightsChanged;
+
     /// <summary>The id of the leader for clients. They all follow if it is empty.</summary>
     private string LeaderId => _assignor is null ? _members.Leader!.Id : "";
 
@@ -35,6 +38,15 @@ internal sealed partial class ClassicMembership
     {
         if (!MustReassign()) return;
         Context.History.Because("the assignment", GroupHistory.OldAssignment);
+        PrepareRebalance();
+    }
+
+    /// <summary>Starts a rebalance if a member may now describe other topics of its subscription than those in its assignment.</summary>
+    private void CheckRights()
+    {
+        _haveRightsChanged = _isStoringAssignment;
+        if (!MustReassign()) return;
+        Context.History.Because("the assignment", GroupHistory.OtherRights);
         PrepareRebalance();
     }
 
@@ -81,7 +93,11 @@ internal sealed partial class ClassicMembership
 
     private ImmutableArray<MemberAssignment> ComputeAssignment(IAssignor assignor)
     {
-        var members = _members.Select(member => ReadSubscription(member, assignor)).ToList();
+        var members = _members.Select(member =>
+        {
+            var subscription = ReadSubscription(member, assignor);
+            return subscription with { Topics = Context.Describable(subscription.Topics, member.Principal, member.ClientHost) };
+        }).ToList();
         int? stickyGeneration = assignor is StickyAssignor ? Context.Generation : null;
         return
         [
@@ -131,6 +147,7 @@ internal sealed partial class ClassicMembership
             {
                 var topics = new HashSet<string>();
                 if (!ConsumerProtocol.TryReadTopics(member.MetadataFor(_protocol), topics)) return false;
+                topics = [.. Context.Describable(topics, member.Principal, member.ClientHost)];
                 subscribed.UnionWith(topics);
                 foreach (var partition in ConsumerProtocol.ReadAssignment(member.Assignment))
                 {

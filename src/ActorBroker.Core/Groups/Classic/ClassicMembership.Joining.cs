@@ -68,7 +68,7 @@ internal sealed partial class ClassicMembership
     private void AddMember(string memberId, GroupInput.Join join)
     {
         var member = new ClassicMember(memberId, join.InstanceId) { IsNew = true };
-        member.Update(join);
+        member.Update(join, Context);
         if (_members.IsEmpty) _protocolType = join.ProtocolType;
         _members.Add(member);
         if (_initialDelay is { } delay) _initialDelay = delay with { NewMemberAdded = true };
@@ -107,7 +107,7 @@ internal sealed partial class ClassicMembership
                 // In a rebalance, all members join again.
                 else if (State is not GroupState.PreparingRebalance)
                     Context.History.Because(member.Name, "asked for a new assignment", join.Reason);
-                member.Update(join);
+                member.Update(join, Context);
                 WaitForRebalance(member, join.ReplyTo);
                 RebalanceWithMember();
                 break;
@@ -131,7 +131,7 @@ internal sealed partial class ClassicMembership
         Context.Cancel(member.Timer);
         var leaderId = LeaderId; // The id that clients know, even if it is the one that is replaced now.
         _members.Replace(member, join.NewMemberId);
-        member.Update(join);
+        member.Update(join, Context);
 
         if (State is not GroupState.Stable || _members.ChooseProtocol() != _protocol || (_assignor is not null && !HasRightPartitions()))
         {

@@ -158,7 +158,7 @@ internal sealed partial class ClassicMembership
     {
         var byMember = assignments.GroupBy(each => each.MemberId).ToDictionary(each => each.Key, each => each.Last().Assignment);
         var generation = Context.Generation;
-        (_isStoringAssignment, _changedTopics) = (true, []);
+        (_isStoringAssignment, _changedTopics, _haveRightsChanged) = (true, [], false);
         Store(
             error =>
             {
@@ -201,6 +201,7 @@ internal sealed partial class ClassicMembership
             RenewSession(member);
         }
         if (!_changedTopics.IsEmpty && MustReassign()) RebalanceFor(_changedTopics);
+        else if (_haveRightsChanged) CheckRights();
     }
 
     private GroupReply.Synced SyncedAs(ClassicMember member) => new(ErrorCode.None, ProtocolType, _protocol, member.Assignment);

@@ -108,7 +108,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
             case GroupInput.Leave leave: Leave(leave); break;
             case GroupInput.TopicsChanged(var topics): TopicsChanged(topics); break;
             case GroupInput.CheckAssignment: CheckAssignment(); break;
-            case GroupInput.AclsChanged: break; // The clients evaluate regular expressions themselves.
+            case GroupInput.AclsChanged: CheckRights(); break;
             case GroupInput.TimerFired(GroupTimer.JoinPhase): JoinPhaseEnded(); break;
             case GroupInput.TimerFired(GroupTimer.SyncPhase): SyncPhaseEnded(); break;
             case GroupInput.TimerFired(GroupTimer.Member(var memberId)): MemberTimedOut(memberId); break;
@@ -253,7 +253,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
             [
                 .. _members.Select(member => new StoredMember(
                     member.Id, member.InstanceId, member.ClientId, member.ClientHost, member.RebalanceTimeout, member.SessionTimeout,
-                    member.MetadataFor(_protocol), assignment?.Invoke(member) ?? member.Assignment)),
+                    member.MetadataFor(_protocol), assignment?.Invoke(member) ?? member.Assignment) { Principal = member.Principal }),
             ]));
         var tombstones = _tombstones;
         Context.AppendMembers([.. tombstones, record], error =>

@@ -90,7 +90,7 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
 
     /// <summary>Fields that the request leaves out have not changed. Equal topics keep their array, so that records of the same subscription are
     /// equal.</summary>
-    private static ConsumerMemberMetadata MetadataOf(GroupInput.ConsumerHeartbeat request, ConsumerMemberMetadata last)
+    private ConsumerMemberMetadata MetadataOf(GroupInput.ConsumerHeartbeat request, ConsumerMemberMetadata last)
     {
         var regex = request.TopicRegex is { } changed ? changed.Length == 0 ? null : changed : last.TopicRegex;
         return last with
@@ -101,7 +101,7 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
             ClientHost = request.ClientHost,
             Topics = request.Topics is { } topics && !topics.SequenceEqual(last.Topics) ? topics : last.Topics,
             TopicRegex = regex,
-            Principal = regex is null ? null : request.Principal,
+            Principal = regex is null ? context.ForAcls(request.Principal) : request.Principal,
             RebalanceTimeout = request.RebalanceTimeout ?? last.RebalanceTimeout,
             Assignor = request.Assignor ?? last.Assignor,
             Classic = null,

@@ -83,7 +83,7 @@ internal sealed class ConsumerMembership : Membership
             case GroupInput.TopicsChanged(var topics):
                 if (!_assigner.TopicsChanged(topics)) return;
                 break;
-            case GroupInput.AclsChanged: _assigner.CheckAssignment("no longer matched the members' rights"); break;
+            case GroupInput.AclsChanged: _assigner.CheckAssignment(GroupHistory.OtherRights); break;
             case GroupInput.CheckAssignment: _assigner.CheckAssignment(GroupHistory.OldAssignment); break;
             case GroupInput.TimerFired(var timer): TimerFired(timer); break;
             default: throw new ArgumentException($"No rule for {input}.", nameof(input));

@@ -64,7 +64,10 @@ internal sealed class Migration(GroupContext context)
         var member = new ConsumerMember(classic.Id, classic.InstanceId)
         {
             Metadata = new(classic.InstanceId, subscription.Rack, classic.ClientId, classic.ClientHost, [.. subscription.Topics], TopicRegex: null,
-                classic.RebalanceTimeout, Assignor: null, new ClassicMemberMetadata(classic.SessionTimeout, classic.Protocols)),
+                classic.RebalanceTimeout, Assignor: null, new ClassicMemberMetadata(classic.SessionTimeout, classic.Protocols))
+            {
+                Principal = classic.Principal,
+            },
             Epoch = context.Generation,
             PreviousEpoch = context.Generation,
             Target = assigned,
@@ -81,6 +84,7 @@ internal sealed class Migration(GroupContext context)
         {
             Assignment = member.AssignmentBytes(context.Metadata),
             FormerGeneration = member.Epoch,
+            Principal = member.Metadata.Principal,
         };
         var metadata = member.Metadata;
         classic.Update(metadata.ClientId, metadata.ClientHost, metadata.Classic!.SessionTimeout, metadata.RebalanceTimeout, metadata.Classic.Protocols);

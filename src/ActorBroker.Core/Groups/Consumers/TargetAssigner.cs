@@ -3,8 +3,6 @@ using ActorBroker.Core.Groups.Assignors;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security;
-using ActorBroker.Core.Security.Acls;
-using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
@@ -61,15 +59,11 @@ internal sealed class TargetAssigner(GroupContext context, ConsumerMembers membe
 
     public IReadOnlyCollection<string> TopicsOf(ConsumerMember member)
     {
-        var (metadata, image) = (member.Metadata, context.Metadata);
-        if (metadata.TopicRegex is not { } pattern) return metadata.Topics;
-        IEnumerable<string> matching = Patterns.Match(pattern, image);
-        if (context.Settings.Consumers.Acls is { } policy)
-        {
-            var rights = new ClientRights(policy, metadata.Principal ?? KafkaPrincipal.Anonymous, metadata.ClientHost.TrimStart('/'), () => image.Acls);
-            matching = matching.Where(topic => rights.Has(new(AclOperation.Describe, AclResourceType.Topic), topic));
-        }
-        return [.. metadata.Topics.Union(matching)];
+        var metadata = member.Metadata;
+        if (metadata.TopicRegex is not { } pattern) return context.Describable(metadata.Topics, metadata.Principal, metadata.ClientHost);
+        return context.Describable(
+            [.. metadata.Topics.Union(Patterns.Match(pattern, context.Metadata))], metadata.Principal ?? KafkaPrincipal.Anonymous,
+            metadata.ClientHost);
     }
 
     private void Assign()

@@ -1,23 +1,14 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.RegularExpressions;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Patterns;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
 /// <summary>The regular expressions by which members of a group subscribe to topics (KIP-848). An expression must match a topic's whole name.
 /// Internal topics never match.</summary>
-/// <remarks>Matching takes linear time for every expression. Constructs that would need backtracking, such as lookarounds and
-/// backreferences, are refused. So are expressions that need much memory. What .NET allocates for an expression is freed after each use: only
-/// the matching topics are kept.</remarks>
+/// <remarks>A <see cref="Pattern"/> limits the time and memory of each use. Only the matching topics are kept.</remarks>
 internal sealed class TopicPatterns
 {
-    /// <summary>For one expression. Common ones need less than a hundredth. Time is limited, too, because slow expressions are slow from
-    /// allocating.</summary>
-    private const long MaxAllocatedBytes = 64 << 20;
-
-    /// <summary>Characters of a name between two checks of the memory.</summary>
-    private const int CheckedLength = 4;
-
     private readonly Dictionary<string, Matches> _matches = [];
 
     private sealed record Matches(MetadataImage Image, IReadOnlySet<string> Topics);
@@ -32,12 +23,7 @@ internal sealed class TopicPatterns
             _matches.Add(expression, new(image, Match(expression, NamesOf(image))));
             return true;
         }
-        catch (RegexParseException e)
-        {
-            // The exception's message has the expression, which may be long.
-            error = $"The regular expression is invalid at character {e.Offset}: {e.Error}.";
-        }
-        catch (NotSupportedException e)
+        catch (PatternException e)
         {
             error = e.Message;
         }
@@ -57,9 +43,9 @@ internal sealed class TopicPatterns
         {
             if (added.Count > 0) topics.UnionWith(Match(expression, added));
         }
-        catch (NotSupportedException)
+        catch (PatternException)
         {
-            // The new names need too much memory. The members keep the other topics.
+            // The new names need too much time. The members keep the other topics.
         }
         _matches[expression] = new(image, topics);
         return topics;
@@ -77,31 +63,7 @@ internal sealed class TopicPatterns
     private static IEnumerable<string> NamesOf(MetadataImage image) =>
         image.Topics.Values.Where(topic => !topic.IsInternal).Select(topic => topic.Name);
 
-    /// <exception cref="NotSupportedException">The expression needs backtracking, or too much memory.</exception>
-    private static HashSet<string> Match(string expression, IEnumerable<string> topics)
-    {
-        const RegexOptions options = RegexOptions.NonBacktracking | RegexOptions.CultureInvariant;
-        var start = GC.GetAllocatedBytesForCurrentThread();
-        _ = new Regex(expression, options); // By itself, so that a closing parenthesis in it can't end the group below.
-        var regex = new Regex($@"\A(?:{expression})\z", options);
-        var matches = new HashSet<string>();
-        foreach (var topic in topics)
-        {
-            // The first match of a long name may need gigabytes. Each beginning of the name needs little more than the one before.
-            for (var length = CheckedLength; length < topic.Length; length += CheckedLength)
-            {
-                regex.IsMatch(topic.AsSpan(0, length));
-                CheckMemory();
-            }
-            if (regex.IsMatch(topic)) matches.Add(topic);
-            CheckMemory();
-        }
-        return matches;
-
-        void CheckMemory()
-        {
-            if (GC.GetAllocatedBytesForCurrentThread() - start > MaxAllocatedBytes)
-                throw new NotSupportedException("The regular expression needs too much memory. Simplify it, or subscribe to topics by name.");
-        }
-    }
+    /// <exception cref="PatternException">The expression is invalid, or costs too much.</exception>
+    private static HashSet<string> Match(string expression, IEnumerable<string> topics) =>
+        [.. topics.Where(new Pattern(expression).IsMatch)];
 }

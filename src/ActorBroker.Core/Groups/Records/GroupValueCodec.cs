@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Security;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Groups.Records;
@@ -7,7 +8,10 @@ namespace ActorBroker.Core.Groups.Records;
 /// v3 the instance id; v4 is flexible.</summary>
 internal static class GroupValueCodec
 {
-    private const short Written = 3;
+    /// <summary>The flexible version is written only if a member has a principal, which needs a tagged field.</summary>
+    private const short Written = 3, WrittenWithUsers = 4;
+
+    private const uint UserTag = 1000;
 
     public static GroupMetadata Read(ref WireReader wire)
     {
@@ -27,24 +31,45 @@ internal static class GroupValueCodec
 
     public static void Write(WireWriter wire, GroupMetadata group)
     {
-        wire.Int16(Written);
-        wire.String(group.ProtocolType, flexible: false);
+        var flexible = group.Members.Any(member => member.Principal is not null);
+        wire.Int16(flexible ? WrittenWithUsers : Written);
+        wire.String(group.ProtocolType, flexible);
         wire.Int32(group.Generation);
-        wire.NullableString(group.Protocol, flexible: false);
-        wire.NullableString(group.Leader, flexible: false);
+        wire.NullableString(group.Protocol, flexible);
+        wire.NullableString(group.Leader, flexible);
         wire.Int64(WireTime.Write(group.StateChangedAt));
-        wire.ArrayLength(group.Members.Length, flexible: false);
+        wire.ArrayLength(group.Members.Length, flexible);
         foreach (var member in group.Members)
         {
-            wire.String(member.MemberId, flexible: false);
-            wire.NullableString(member.InstanceId, flexible: false);
-            wire.String(member.ClientId, flexible: false);
-            wire.String(member.ClientHost, flexible: false);
+            wire.String(member.MemberId, flexible);
+            wire.NullableString(member.InstanceId, flexible);
+            wire.String(member.ClientId, flexible);
+            wire.String(member.ClientHost, flexible);
             wire.Int32((int)member.RebalanceTimeout.TotalMilliseconds);
             wire.Int32((int)member.SessionTimeout.TotalMilliseconds);
-            wire.Bytes(member.Subscription.Span, flexible: false);
-            wire.Bytes(member.Assignment.Span, flexible: false);
+            wire.Bytes(member.Subscription.Span, flexible);
+            wire.Bytes(member.Assignment.Span, flexible);
+            if (flexible) WriteUser(wire, member.Principal);
         }
+        if (flexible) wire.NoTags();
+    }
+
+    private static void WriteUser(WireWriter wire, KafkaPrincipal? principal)
+    {
+        wire.TagCount(principal is null ? 0 : 1);
+        if (principal is not { } user) return;
+        var tag = wire.BeginTag(UserTag);
+        wire.String(user.Name, flexible: true);
+        wire.EndTag(tag);
+    }
+
+    private static KafkaPrincipal? ReadUser(ref WireReader wire)
+    {
+        KafkaPrincipal? principal = null;
+        var tags = wire.Tags();
+        while (wire.Next(ref tags))
+            if (tags.Number == UserTag) principal = new(KafkaPrincipal.User, wire.String(flexible: true));
+        return principal;
     }
 
     private static StoredMember ReadMember(ref WireReader wire, short version, bool flexible)
@@ -57,8 +82,10 @@ internal static class GroupValueCodec
         var sessionTimeoutMs = wire.Int32();
         var subscription = wire.Bytes(flexible);
         var assignment = wire.Bytes(flexible);
-        if (flexible) wire.SkipTags();
         return new(memberId, instanceId, clientId, clientHost, TimeSpan.FromMilliseconds(rebalanceTimeoutMs ?? sessionTimeoutMs),
-            TimeSpan.FromMilliseconds(sessionTimeoutMs), subscription, assignment);
+            TimeSpan.FromMilliseconds(sessionTimeoutMs), subscription, assignment)
+        {
+            Principal = flexible ? ReadUser(ref wire) : null,
+        };
     }
 }

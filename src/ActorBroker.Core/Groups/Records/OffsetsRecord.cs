@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Security;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Records;
@@ -62,4 +63,8 @@ public sealed record GroupMetadata(string ProtocolType, int Generation, string? 
     DateTimeOffset? StateChangedAt, ImmutableArray<StoredMember> Members);
 
 public sealed record StoredMember(string MemberId, string? InstanceId, string ClientId, string ClientHost,
-    TimeSpan RebalanceTimeout, TimeSpan SessionTimeout, ReadOnlyMemory<byte> Subscription, ReadOnlyMemory<byte> Assignment);
+    TimeSpan RebalanceTimeout, TimeSpan SessionTimeout, ReadOnlyMemory<byte> Subscription, ReadOnlyMemory<byte> Assignment)
+{
+    /// <summary>The user whose rights limit the member's assignment; null: there are no ACLs. Kafka's records have no such field.</summary>
+    public KafkaPrincipal? Principal { get; init; }
+}

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Groups.Records;
+using ActorBroker.Core.Security;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Shares;
@@ -20,9 +21,13 @@ internal sealed class ShareMembership(GroupContext context) : Membership(context
     private bool _mustStore;
     private bool _isStoring;
 
-    private sealed record Member(string? RackId, string ClientId, string ClientHost, ImmutableArray<string> Topics)
+    private sealed record Member(
+        string? RackId, string ClientId, string ClientHost, ImmutableArray<string> Topics, KafkaPrincipal Principal)
     {
         public int Epoch { get; set; }
+
+        /// <summary>The subscribed topics that the member may describe, at the time of the last assignment.</summary>
+        public IReadOnlyCollection<string> Describable { get; set; } = [];
     }
 
     public override string Type => TypeName;
@@ -60,8 +65,13 @@ internal sealed class ShareMembership(GroupContext context) : Membership(context
             case GroupInput.Heartbeat heartbeat: Context.Reply(heartbeat.ReplyTo, new GroupReply.Answered(notHere)); break;
             case GroupInput.Leave leave: Context.Reply(leave.ReplyTo, new GroupReply.Left(notHere, [])); break;
             case GroupInput.TopicsChanged(var topics):
-                if (!_members.Values.Any(member => member.Topics.Any(topics.Contains))) return;
+                if (!_members.Values.Any(member => member.Describable.Any(topics.Contains))) return;
                 Context.BecauseOf(topics);
+                Assign();
+                break;
+            case GroupInput.AclsChanged:
+                if (_members.Values.All(member => member.Describable.SequenceEqual(DescribableBy(member)))) return;
+                Context.History.Because("the assignment", GroupHistory.OtherRights);
                 Assign();
                 break;
             case GroupInput.TimerFired(GroupTimer.Member(var id)) when _members.ContainsKey(id):
@@ -114,7 +124,7 @@ internal sealed class ShareMembership(GroupContext context) : Membership(context
         var topics = heartbeat.Topics ?? known!.Topics;
         if (known is null || !topics.SequenceEqual(known.Topics))
         {
-            _members[id] = new(heartbeat.RackId ?? known?.RackId, heartbeat.ClientId, heartbeat.ClientHost, topics);
+            _members[id] = new(heartbeat.RackId ?? known?.RackId, heartbeat.ClientId, heartbeat.ClientHost, topics, heartbeat.Principal);
             Context.History.Because(NameOf(id), known is null ? "joined" : "has changed its subscription");
             Assign();
         }
@@ -146,12 +156,16 @@ internal sealed class ShareMembership(GroupContext context) : Membership(context
 
     private void Assign()
     {
-        _assigned = ShareAssignor.Assign([.. _members.Select(each => (each.Key, (IReadOnlyCollection<string>)each.Value.Topics))], Context.Metadata);
+        foreach (var member in _members.Values) member.Describable = DescribableBy(member);
+        _assigned = ShareAssignor.Assign([.. _members.Select(each => (each.Key, each.Value.Describable))], Context.Metadata);
         Context.StartGeneration(_members.Count);
         _mustStore = true;
         var state = HasMembers ? GroupState.Stable : GroupState.Empty;
         if (state != State) Enter(state);
     }
+
+    private IReadOnlyCollection<string> DescribableBy(Member member) =>
+        Context.Describable(member.Topics, member.Principal, member.ClientHost);
 
     private string NameOf(string id) => _members.GetValueOrDefault(id) is { ClientId.Length: > 0 } member ? $"{member.ClientId}-{id}" : id;
 

@@ -1,3 +1,4 @@
+using System.Net;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Security.Acls;
@@ -22,7 +23,15 @@ public static class AclMatching
         : acl.IsForAll() || acl.ResourceName == name;
 
     public static bool MatchesClient(this Acl acl, string principal, string host) =>
-        (acl.Principal == principal || acl.Principal == AnyUser) && (acl.Host == host || acl.Host == Any);
+        (acl.Principal == principal || acl.Principal == AnyUser) && (acl.Host == host || acl.Host == Any || IsSameAddress(acl.Host, host));
+
+    /// <summary>An address of IPv6 has several spellings: Kafka writes all zeros, and it may contain an address of IPv4.</summary>
+    private static bool IsSameAddress(string written, string host) => written.Contains(':', StringComparison.Ordinal)
+        && WithoutScope(written) is { } address && address.Equals(WithoutScope(host));
+
+    private static IPAddress? WithoutScope(string text) => !IPAddress.TryParse(text, out var address) ? null
+        : address.IsIPv4MappedToIPv6 ? address.MapToIPv4()
+        : new IPAddress(address.GetAddressBytes());
 
     /// <summary>Does the ACL decide about this operation? To allow Read, Write, Delete or Alter also allows Describe, and to allow AlterConfigs
     /// also allows DescribeConfigs. To deny an operation denies no other.</summary>

@@ -70,8 +70,12 @@ public sealed class DecoyCredentials(byte[] secret, IEnumerable<ScramCredential>
     }
 
     /// <summary>Returns the same salt for a user every time.</summary>
-    public static byte[] SaltOf(byte[] secret, string user, ScramMechanism mechanism, int bytes = SaltBytes) =>
-        HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, bytes, info: Encoding.UTF8.GetBytes($"salt {mechanism} {user}"));
+    public static byte[] SaltOf(byte[] secret, string user, ScramMechanism mechanism, int bytes = SaltBytes)
+    {
+        const int maxInfoBytes = 1024; // OpenSSL refuses longer ones, and a stranger chooses the name.
+        var info = Encoding.UTF8.GetBytes($"salt {mechanism} {user}");
+        return HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, bytes, info: info.Length > maxInfoBytes ? SHA256.HashData(info) : info);
+    }
 
     private byte[] Derive(string purpose, string user, ScramMechanism mechanism) =>
         ScramHash.Hmac(mechanism, secret, Encoding.UTF8.GetBytes($"{purpose} {user}"));

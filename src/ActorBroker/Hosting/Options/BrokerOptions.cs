@@ -10,7 +10,7 @@ namespace ActorBroker.Hosting.Options;
 
 /// <summary>The checked configuration of a broker. <see cref="Settings"/> has the values of all keys.</summary>
 /// <param name="Config">The settings of the actor system.</param>
-/// <param name="Warnings">Names keys without effect, for the log.</param>
+/// <param name="Warnings">Names keys without effect and ports without a login, for the log.</param>
 public sealed record BrokerOptions(
     BrokerId Id,
     string? Rack,
@@ -53,10 +53,13 @@ public sealed record BrokerOptions(
         warnings)
         {
             Http = ListenerOptions.OfHttp(settings, problem),
-        }.WithInterBroker(problem);
+        }.WithInterBroker(problem).WithCheckedPorts(problem);
 
     private BrokerOptions WithInterBroker(Action<string, string> problem) =>
         this with { InterBroker = InterBrokerOptions.From(Listeners, Settings, Cluster.IsClustered, problem) };
+
+    private BrokerOptions WithCheckedPorts(Action<string, string> problem) =>
+        this with { Warnings = [.. Warnings, .. OpenPorts.Check(this, problem)] };
 }
 
 /// <summary>The data directories and the background work on all logs. <see cref="TopicSettings"/> has the configs that a topic can

@@ -23,6 +23,9 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
     /// <summary>Null: the connections are not encrypted.</summary>
     public TlsOptions? Tls { get; init; }
 
+    /// <summary>Each client must authenticate, by SASL or by a certificate.</summary>
+    public bool NeedsLogin => Sasl is not null || Tls is { NeedsClient: true };
+
     /// <summary>It listens on all interfaces, so clients can't connect to its host.</summary>
     public bool IsWildcard => Host is "" or "0.0.0.0" or "::" or "[::]";
 
@@ -52,7 +55,7 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
             {
                 IsAkka = protocol.Contains("AKKA", StringComparison.Ordinal),
                 Sasl = protocol.StartsWith("SASL_", StringComparison.Ordinal) ? SaslOptions.From(own, problem) : null,
-                Tls = protocol.EndsWith("SSL", StringComparison.Ordinal) ? TlsOptions.From(name, own, problem) : null,
+                Tls = protocol.EndsWith("SSL", StringComparison.Ordinal) ? TlsOptions.From(name, protocol, own, problem) : null,
             });
         }
         foreach (var name in advertised.Keys)
@@ -78,7 +81,7 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
         return new(HttpName, "", 0, null)
         {
             Sasl = sasl,
-            Tls = protocol.EndsWith("SSL", StringComparison.Ordinal) ? TlsOptions.From(HttpName, own, problem) : null,
+            Tls = protocol.EndsWith("SSL", StringComparison.Ordinal) ? TlsOptions.From(HttpName, protocol, own, problem) : null,
         };
     }
 

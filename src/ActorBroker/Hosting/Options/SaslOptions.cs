@@ -25,7 +25,9 @@ public sealed record SaslOptions(
         var mechanisms = ConfigRule.Elements(settings.Text("sasl.enabled.mechanisms")).ToImmutableArray();
         var passwords = settings.Given.Where(given => given.Key.StartsWith(BrokerConfigs.UserPrefix, StringComparison.Ordinal))
             .ToImmutableDictionary(given => given.Key[BrokerConfigs.UserPrefix.Length..], given => given.Value, StringComparer.Ordinal);
-        foreach (var key in mechanisms.Select(m => $"{m.ToLowerInvariant()}.{JaasKey}").Prepend(JaasKey))
+        // The line for a mechanism of this listener replaces the common line, so the users of that line can't log in here.
+        foreach (var key in mechanisms.Select(m => $"{m.ToLowerInvariant()}.{JaasKey}")
+            .Where(own => settings[own] is not null).DefaultIfEmpty(JaasKey))
         {
             if (settings[key] is not { } text) continue;
             try
@@ -50,7 +52,7 @@ public sealed record SaslOptions(
 
 /// <summary>How tokens of OAUTHBEARER are checked.</summary>
 /// <param name="Keys">File or URL with the public keys of the identity provider.</param>
-/// <param name="Audiences">A token must name one of them; empty: any.</param>
+/// <param name="Audiences">A token must name one of them; empty: a token must name no audience.</param>
 /// <param name="Issuer">Null: any.</param>
 /// <param name="NameClaim">The claim with the name of the user.</param>
 public sealed record TokenOptions(

@@ -10,18 +10,24 @@ namespace ActorBroker.Hosting.Options;
 /// <param name="Names">Maps the subjects of their certificates to users.</param>
 public sealed record TlsOptions(TlsSettings Settings, bool AsksClient, bool NeedsClient, PrincipalMappingRules Names)
 {
+    private const string ClientKey = "ssl.client.auth";
+
     /// <param name="settings">Those of the listener.</param>
-    internal static TlsOptions? From(string listener, BrokerSettings settings, Action<string, string> problem)
+    internal static TlsOptions? From(string listener, string protocol, BrokerSettings settings, Action<string, string> problem)
     {
         try
         {
             var tls = TlsSettings.From(key => settings[key]);
             if (tls.Own is null)
                 throw new FormatException($"the listener {listener} speaks TLS, so it needs a certificate: set ssl.keystore.location");
-            var client = settings.Text("ssl.client.auth");
+            // With SASL, Kafka asks for certificates only by the listener's own key (KIP-684), and they never name the user.
+            var hasSasl = protocol.StartsWith("SASL_", StringComparison.Ordinal);
+            var hasOwnKey =
+                settings.Given.Keys.Contains($"{BrokerConfigs.ListenerPrefix}{listener}.{ClientKey}", StringComparer.OrdinalIgnoreCase);
+            var client = hasSasl && !hasOwnKey ? "none" : settings.Text(ClientKey);
             return new TlsOptions(
                 tls, AsksClient: client != "none", NeedsClient: client == "required",
-                PrincipalMappingRules.Parse(settings.Text("ssl.principal.mapping.rules")));
+                PrincipalMappingRules.Parse(hasSasl ? "DEFAULT" : settings.Text("ssl.principal.mapping.rules")));
         }
         catch (FormatException e)
         {

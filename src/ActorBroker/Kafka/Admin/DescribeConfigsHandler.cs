@@ -12,18 +12,24 @@ namespace ActorBroker.Kafka.Admin;
 internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptions options, BrokerLoggers loggers)
     : ApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
+    /// <summary>Any name is that of a group with the default configs, so the existing resources do not limit such a response.</summary>
+    private const int MaxGroups = 1000;
+
+    private static readonly Verdict TooManyGroups = new(ErrorCode.PolicyViolation, $"One request describes at most {MaxGroups} groups.");
+
     protected override ValueTask<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest request, RequestContext context)
     {
         var image = metadata.Current;
-        return new(
-            new DescribeConfigsResponse(Array.ConvertAll(request.Resources, resource => Describe(resource, request, image))));
+        var groups = 0;
+        return new(new DescribeConfigsResponse(Array.ConvertAll(request.Resources, resource =>
+            Describe(resource, request, image, isTooMany: resource.ResourceType == ConfigResourceType.Group && ++groups > MaxGroups))));
     }
 
     private DescribeConfigsResponse.Result Describe(
-        DescribeConfigsRequest.Resource requested, DescribeConfigsRequest request, MetadataImage image)
+        DescribeConfigsRequest.Resource requested, DescribeConfigsRequest request, MetadataImage image, bool isTooMany)
     {
         var resource = new ConfigResource(requested.ResourceType, requested.ResourceName);
-        var verdict = Check(resource, image);
+        var verdict = isTooMany ? TooManyGroups : Check(resource, image);
         var keys = requested.ConfigurationKeys is { Length: > 0 } names ? names.ToHashSet(StringComparer.Ordinal) : null;
         return new DescribeConfigsResponse.Result
         {

@@ -3,6 +3,7 @@ using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Kafka.Admin;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -16,6 +17,10 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
     : ApiHandler<MetadataRequest, MetadataResponse>
 {
     private static readonly TimeSpan CreateTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>A name has a few bytes, and a topic has folders, actors and entries in the journal. The client's next request creates
+    /// more.</summary>
+    private const int MaxCreatedTopics = 100;
 
     /// <exception cref="OperationCanceledException">This broker is cut off, so others have newer metadata. Some clients (kafkajs) would ask
     /// the same broker again after any answer, but turn to another one if the connection ends.</exception>
@@ -48,10 +53,13 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
         MetadataRequest.Topic[] topics, MetadataImage image, RequestContext context)
     {
         var missing = topics.Where(t => t.Name is not null && image.Topic(t.Name) is null).Select(t => t.Name!)
-            .Distinct(StringComparer.Ordinal).Where(name => TopicNames.Problem(name) is null).ToArray();
+            .Where(name => TopicNames.Problem(name) is null).ToArray();
         if (missing.Length == 0) return ImmutableDictionary<string, ErrorCode>.Empty;
+        var brokers = Placement.UsableBrokers(image);
         var command = new ControllerCommand.CreateTopics(
-            [.. missing.Select(name => InternalTopics.Auto(name, ids.Next(), options, Placement.UsableBrokers(image)))]);
+            [.. missing.Take(MaxCreatedTopics).Select(name => InternalTopics.Auto(name, ids.Next(), options, brokers))]);
+        // Metadata only throttles.
+        _ = context.CountMutations(command.Topics.Length * options.Topics.Partitions, strictFrom: short.MaxValue);
         try
         {
             var answer = await controller.AskAsync<ControllerCommand.CreateTopics.Answer>(command, CreateTimeout)
@@ -59,7 +67,8 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
             AuditLog.Changed(context, command, answer);
             // Another client may have created the topic at the same time.
             return answer.Topics.Where(t => t.Verdict.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
-                .ToImmutableDictionary(t => t.Name!, t => t.Verdict.Error, StringComparer.Ordinal);
+                .ToImmutableDictionary(t => t.Name!, t => t.Verdict.Error, StringComparer.Ordinal)
+                .AddRange(missing.Skip(MaxCreatedTopics).Select(name => KeyValuePair.Create(name, ErrorCode.LeaderNotAvailable)));
         }
         catch (TimeoutException)
         {

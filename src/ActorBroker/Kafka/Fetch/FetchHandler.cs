@@ -41,7 +41,7 @@ internal sealed class FetchHandler(
             context.Respond(new FetchResponse { ErrorCode = Follow.Error });
             return;
         }
-        var error = sessions.Begin(asked, isById: context.Version >= FirstVersionWithTopicIds, out var plan);
+        var error = sessions.Begin(asked, isById: context.Version >= FirstVersionWithTopicIds, context.Tenant, out var plan);
         if (error != ErrorCode.None)
         {
             context.Respond(new FetchResponse { ErrorCode = error });
@@ -57,6 +57,7 @@ internal sealed class FetchHandler(
             Count(fetch.Parts);
             if (quotas is not null) context.ThrottleFor(quotas.Fetched(fetch.Bytes));
             plan.Select(fetch.Parts);
+            sessions.LimitUnknown(plan, fetch.Parts);
             if (CallerThread.IsBorrowed && fetch.Bytes > MaxBytesOnProducersThread) await _pool.SwitchTo();
             await SendAsync(plan, fetch, context).ConfigureAwait(false);
         }

@@ -7,7 +7,7 @@ namespace ActorBroker.Kafka.Fetch;
 /// A fetch session of one client (KIP-227): a request names only partitions that change, and a response has only partitions with news. Not
 /// thread-safe; <see cref="FetchSessions"/> and <see cref="FetchPlan"/> lock its <see cref="Gate"/>.
 /// </summary>
-internal sealed class FetchSession(int id, bool isById)
+internal sealed class FetchSession(int id, bool isById, string tenant)
 {
     private readonly Dictionary<(string Name, TopicId Id, int Index), LinkedListNode<SessionPartition>> _byKey = [];
 
@@ -19,6 +19,9 @@ internal sealed class FetchSession(int id, bool isById)
     public Lock Gate { get; } = new();
 
     public int Id { get; } = id;
+
+    /// <inheritdoc cref="RequestContext.Tenant"/>
+    public string Tenant { get; } = tenant;
 
     /// <summary>The requests of the session name topics by their ids.</summary>
     public bool IsById { get; } = isById;

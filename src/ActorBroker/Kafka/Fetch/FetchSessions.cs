@@ -1,3 +1,4 @@
+using ActorBroker.Core.Security;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -5,13 +6,16 @@ namespace ActorBroker.Kafka.Fetch;
 
 /// <summary>
 /// The fetch sessions of all connections (KIP-227). Thread-safe. If there are too many, a new session replaces one that was not used for long,
-/// or the client gets none and continues to send full requests.
+/// or one of a user who has more than its share. Otherwise the client gets none and continues to send full requests.
 /// </summary>
 /// <param name="maxSessions"><c>max.incremental.fetch.session.cache.slots</c>.</param>
 /// <param name="random">Creates session ids. They are random, so that after a restart no client hits the session of another.</param>
 internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int> random)
 {
     private const int None = 0, FullEpoch = 0, FinalEpoch = -1;
+
+    /// <summary>Partitions of a session without a replica on this broker. A client could otherwise add invented ones for ever.</summary>
+    private const int MaxUnknownPartitions = 1000;
 
     /// <summary>Kafka's value, which has no key.</summary>
     private static readonly TimeSpan EvictAfter = TimeSpan.FromMinutes(2);
@@ -20,6 +24,7 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int
     /// and other clients do not wait for it.</summary>
     private readonly Lock _gate = new();
     private readonly Dictionary<int, FetchSession> _sessions = [];
+    private readonly SharedSlots<FetchSession> _slots = new(maxSessions);
 
     public int Count
     {
@@ -30,8 +35,9 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int
     }
 
     /// <summary>Completes a request with the partitions of its session.</summary>
+    /// <param name="tenant">See <see cref="RequestContext.Tenant"/>.</param>
     /// <returns>The error of the whole request.</returns>
-    public ErrorCode Begin(FetchRequest request, bool isById, out FetchPlan plan)
+    public ErrorCode Begin(FetchRequest request, bool isById, string tenant, out FetchPlan plan)
     {
         plan = FetchPlan.WithoutSession(request);
         if (request.SessionEpoch is FullEpoch or FinalEpoch)
@@ -40,8 +46,8 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int
             FetchSession? added;
             lock (_gate)
             {
-                _sessions.Remove(request.SessionId);
-                added = request.SessionEpoch == FullEpoch ? TryAdd(isById) : null;
+                Remove(request.SessionId);
+                added = request.SessionEpoch == FullEpoch ? TryAdd(isById, tenant) : null;
             }
             if (added is null) return ErrorCode.None;
             lock (added.Gate)
@@ -69,22 +75,41 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int
         }
     }
 
-    private FetchSession? TryAdd(bool isById)
+    /// <summary>Ends the session of a fetch if it has too many unknown partitions. The client then sends a full request.</summary>
+    public void LimitUnknown(FetchPlan plan, ReadOnlySpan<PartitionFetch> parts)
     {
-        if (_sessions.Count >= maxSessions && !TryEvict()) return null;
+        if (plan.Session is null || parts.Length <= MaxUnknownPartitions) return;
+        var unknown = 0;
+        foreach (var part in parts)
+            if (part.Replica is null) unknown++;
+        if (unknown <= MaxUnknownPartitions) return;
+        lock (_gate) Remove(plan.SessionId);
+    }
+
+    private FetchSession? TryAdd(bool isById, string tenant)
+    {
+        if (_slots.IsFull && !TryEvict(tenant)) return null;
         int id;
         do id = random() & int.MaxValue;
         while (id == None || _sessions.ContainsKey(id));
-        var session = new FetchSession(id, isById) { LastUsed = time.GetTimestamp() };
+        var session = new FetchSession(id, isById, tenant) { LastUsed = time.GetTimestamp() };
         _sessions.Add(id, session);
+        _slots.Add(tenant, session);
         return session;
     }
 
-    private bool TryEvict()
+    private bool TryEvict(string tenant)
     {
         if (_sessions.Count == 0) return false;
         var oldest = _sessions.Values.MinBy(static session => session.LastUsed)!;
-        return time.GetElapsedTime(oldest.LastUsed) > EvictAfter && _sessions.Remove(oldest.Id);
+        var evicted = time.GetElapsedTime(oldest.LastUsed) > EvictAfter ? oldest : _slots.FindSurplus(tenant);
+        if (evicted is not null) Remove(evicted.Id);
+        return evicted is not null;
+    }
+
+    private void Remove(int id)
+    {
+        if (_sessions.Remove(id, out var session)) _slots.Remove(session.Tenant, session);
     }
 
     /// <summary>Returns the full request, as it would be without a session. It may name a topic several times.</summary>

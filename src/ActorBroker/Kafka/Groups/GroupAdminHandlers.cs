@@ -86,15 +86,16 @@ internal sealed class ListGroupsHandler(GroupGateway groups) : ApiHandler<ListGr
     protected override async ValueTask<ListGroupsResponse> HandleAsync(ListGroupsRequest request, RequestContext context)
     {
         var (error, found) = await groups.ListAsync(context.Closed).ConfigureAwait(false);
+        var types = request.TypesFilter.ToHashSet(StringComparer.OrdinalIgnoreCase);
+        var states = request.StatesFilter.ToHashSet(StringComparer.OrdinalIgnoreCase);
         return new(error,
         [
-            .. found.Where(each => Matches(request.TypesFilter, each.Type) && Matches(request.StatesFilter, each.State.ToString()))
+            .. found.Where(each => Matches(types, each.Type) && Matches(states, each.State.ToString()))
                 .Select(each => new ListGroupsResponse.Group(each.Group, each.ProtocolType, each.State.ToString(), each.Type)),
         ]);
     }
 
-    private static bool Matches(string[] filter, string value) =>
-        filter.Length == 0 || filter.Contains(value, StringComparer.OrdinalIgnoreCase);
+    private static bool Matches(HashSet<string> filter, string value) => filter.Count == 0 || filter.Contains(value);
 }
 
 /// <summary>DeleteGroups: key 42, versions 0-2.</summary>

@@ -15,10 +15,15 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
     /// <summary>From this version on, a client can be the leader without sending an assignment (KIP-814).</summary>
     private const short FirstVersionWithSkipAssignment = 9;
 
+    /// <summary>Clients have a few protocols. A group compares each of them with those of all its members.</summary>
+    private const int MaxProtocols = 100;
+
     protected override async ValueTask<JoinGroupResponse> HandleAsync(JoinGroupRequest request, RequestContext context)
     {
         if (request.GroupId.Length == 0)
             return new() { ErrorCode = ErrorCode.InvalidGroupId, MemberId = request.MemberId };
+        if (request.Protocols.Length > MaxProtocols)
+            return new() { ErrorCode = ErrorCode.InconsistentGroupProtocol, MemberId = request.MemberId };
         var reply = await groups.CallAsync(request.GroupId, Input(request, context), context.Closed).ConfigureAwait(false);
         return reply is GroupReply.Joined joined
             ? ResponseOf(joined)
@@ -34,12 +39,16 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
         var newMemberId = name.Length <= MaxNameLength ? $"{name}-{newId()}" : newId().ToString();
         var session = TimeSpan.FromMilliseconds(request.SessionTimeoutMs);
         var rebalance = request.RebalanceTimeoutMs >= 0 ? TimeSpan.FromMilliseconds(request.RebalanceTimeoutMs) : session;
-        var (clientId, version) = (context.ClientId, context.Version); // The connection uses the context again.
+        // The connection uses the context again.
+        var (clientId, version, principal) = (context.ClientId, context.Version, context.Principal);
         return ticket => new GroupInput.Join(ticket, request.MemberId, request.GroupInstanceId, clientId, context.Client.Host,
             session, rebalance, request.ProtocolType,
             [.. request.Protocols.Select(each => new MemberProtocol(each.Name, each.Metadata))],
             newMemberId, RequiresKnownMemberId: version >= FirstVersionWithKnownMemberId, SupportsSkippingAssignment: version >= FirstVersionWithSkipAssignment,
-            request.Reason);
+            request.Reason)
+        {
+            Principal = principal,
+        };
     }
 
     private static JoinGroupResponse ResponseOf(GroupReply.Joined joined) => new()

@@ -14,13 +14,16 @@ internal sealed class ListOffsetsHandler(LocalReplicas replicas) : ApiHandler<Li
 
     protected override async ValueTask<ListOffsetsResponse> HandleAsync(ListOffsetsRequest request, RequestContext context)
     {
+        // Kafka refuses a partition that a request names twice. Each search by a timestamp may read and decompress a batch.
+        var counts = request.Topics.SelectMany(t => t.Partitions, (t, p) => (t.Name, p.Index)).CountBy(each => each).ToDictionary();
         var topics = new ListOffsetsResponse.Topic[request.Topics.Length];
         for (var t = 0; t < topics.Length; t++)
         {
             var (name, partitions) = request.Topics[t];
-            topics[t] =
-                new(name, await Task.WhenAll(Array.ConvertAll(partitions, p => FindAsync(name, p, request, context.Version)))
-                    .ConfigureAwait(false));
+            var found = Array.ConvertAll(partitions, p => counts[(name, p.Index)] == 1
+                ? FindAsync(name, p, request, context.Version)
+                : Task.FromResult(ListOffsetsResponse.Partition.None(p.Index, ErrorCode.InvalidRequest)));
+            topics[t] = new(name, await Task.WhenAll(found).ConfigureAwait(false));
         }
         return new ListOffsetsResponse(topics);
     }

@@ -11,7 +11,7 @@ internal sealed class ShareAcknowledgeHandler(ShareSessions sessions, ShareAckno
     {
         // Only a fetch opens a session.
         if (request.ShareSessionEpoch == 0) return new() { ErrorCode = ErrorCode.InvalidShareSessionEpoch };
-        var error = sessions.Begin(request.GroupId, request.MemberId, request.ShareSessionEpoch, context.Closed, out var session);
+        var error = sessions.Begin(request.GroupId, request.MemberId, request.ShareSessionEpoch, context, out var session);
         if (error is not ErrorCode.None) return new() { ErrorCode = error };
         var results = await acknowledgements.SendAsync(session, request.Topics, context.Closed).ConfigureAwait(false);
         if (request.ShareSessionEpoch < 0) sessions.End(session);

@@ -24,7 +24,7 @@ internal sealed class ShareFetchHandler(
             return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = "The first fetch of a session can't acknowledge records." };
         if (request is { IsRenewAck: true } and not { MaxWaitMs: 0, MinBytes: 0, MaxBytes: 0, MaxRecords: 0 })
             return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = "A request that renews locks can't fetch records." };
-        var error = sessions.Begin(request.GroupId, request.MemberId, request.ShareSessionEpoch, context.Closed, out var session);
+        var error = sessions.Begin(request.GroupId, request.MemberId, request.ShareSessionEpoch, context, out var session);
         if (error is not ErrorCode.None) return new() { ErrorCode = error };
         session.Update(request);
         var acknowledged = acknowledgements.SendAsync(session, request.Topics, context.Closed);

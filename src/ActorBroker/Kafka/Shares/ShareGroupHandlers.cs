@@ -22,11 +22,14 @@ internal sealed class ShareGroupHeartbeatHandler(
     {
         if (ProblemWith(request) is { } problem) return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = problem };
         await internalTopics.EnsureAsync(TopicImage.ShareGroupState).ConfigureAwait(false);
-        var clientId = context.ClientId; // The connection uses the context again.
+        var (clientId, principal) = (context.ClientId, context.Principal); // The connection uses the context again.
         var reply = await groups.CallAsync(
             request.GroupId,
             ticket => new GroupInput.ShareHeartbeat(ticket, request.MemberId, request.MemberEpoch, request.RackId, clientId, context.Client.Host,
-                request.SubscribedTopicNames?.ToImmutableArray()),
+                request.SubscribedTopicNames?.ToImmutableArray())
+            {
+                Principal = principal,
+            },
             context.Closed).ConfigureAwait(false);
         if (request.MemberEpoch == 0) CheckDeadLetterTopic(request.GroupId);
         return reply is not GroupReply.Heartbeat heartbeat ? new() { ErrorCode = reply.Error } : new()

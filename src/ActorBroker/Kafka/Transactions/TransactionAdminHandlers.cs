@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using ActorBroker.Core.Patterns;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Kafka.Offsets;
 using ActorBroker.Protocol;
@@ -12,16 +12,12 @@ namespace ActorBroker.Kafka.Transactions;
 internal sealed class ListTransactionsHandler(TransactionGateway transactions, TimeProvider time)
     : ApiHandler<ListTransactionsRequest, ListTransactionsResponse>
 {
-    /// <summary>For the pattern of a client, which may be slow to match.</summary>
-    private static readonly TimeSpan MatchTimeout = TimeSpan.FromMilliseconds(100);
-
     protected override async ValueTask<ListTransactionsResponse> HandleAsync(ListTransactionsRequest request, RequestContext context)
     {
         try
         {
-            var pattern = string.IsNullOrEmpty(request.IdPattern)
-                ? null
-                : new Regex($"^(?:{request.IdPattern})$", RegexOptions.CultureInvariant, MatchTimeout);
+            var pattern = string.IsNullOrEmpty(request.IdPattern) ? null : new Pattern(request.IdPattern);
+            var (states, producers) = (request.StateFilters.ToHashSet(), request.ProducerIdFilters.ToHashSet());
             var (error, all) = await transactions.ReadAllAsync(static (id, state) => (Id: id, State: state), context.Closed)
                 .ConfigureAwait(false);
             var now = time.GetUtcNow();
@@ -29,19 +25,15 @@ internal sealed class ListTransactionsHandler(TransactionGateway transactions, T
             return new(error, unknown,
             [
                 .. all.Where(each =>
-                        (request.StateFilters.Length == 0 || request.StateFilters.Contains(each.State.Status.ToString()))
-                        && (request.ProducerIdFilters.Length == 0 || request.ProducerIdFilters.Contains(each.State.Producer.Id))
+                        (states.Count == 0 || states.Contains(each.State.Status.ToString()))
+                        && (producers.Count == 0 || producers.Contains(each.State.Producer.Id))
                         && (request.DurationFilterMs < 0 || IsOpenFor(each.State, now, request.DurationFilterMs))
                         && pattern?.IsMatch(each.Id) is not false)
                     .OrderBy(each => each.Id, StringComparer.Ordinal)
                     .Select(each => new ListTransactionsResponse.Transaction(each.Id, each.State.Producer.Id, each.State.Status.ToString())),
             ]);
         }
-        catch (ArgumentException) // RegexParseException
-        {
-            return new(ErrorCode.InvalidRegularExpression, [], []);
-        }
-        catch (RegexMatchTimeoutException)
+        catch (PatternException)
         {
             return new(ErrorCode.InvalidRegularExpression, [], []);
         }
