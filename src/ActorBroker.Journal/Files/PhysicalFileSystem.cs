@@ -36,7 +36,8 @@ public sealed class PhysicalFileSystem : ILogFileSystem
     private static void CreatePrivate(string path)
     {
         if (OperatingSystem.IsWindows() || File.Exists(path)) return;
-        File.Open(path, new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write, UnixCreateMode = PrivateFile }).Dispose();
+        var options = new FileStreamOptions { Mode = FileMode.OpenOrCreate, Access = FileAccess.Write, UnixCreateMode = PrivateFile };
+        File.Open(path, options).Dispose();
     }
 
     private static void Restrict(FileSystemInfo entry)

@@ -86,8 +86,8 @@ internal sealed partial class AkkaAllowList(string ownSystem)
         var sender = PathOf(envelope.Message(4));
         Require(envelope.Fixed64(5) == NoSequence, "system messages are not allowed");
         envelope.End();
-        Require(recipient.Address.System == ownSystem && (!IsBroker
-            || recipient.Name == Session.GatewayName), "a recipient is not allowed");
+        Require(recipient.Address.System == ownSystem, "a recipient is in another actor system");
+        Require(!IsBroker || recipient.Name == Session.GatewayName, "a recipient is not the gateway");
         Require(sender.Address == _peer, "a sender has another address than the handshake");
     }
 

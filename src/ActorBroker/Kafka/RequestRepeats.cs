@@ -44,8 +44,8 @@ internal static class RequestRepeats
         DescribeConfigsRequest r => r with
         {
             Resources = Merged(
-                r.Resources, each =>
-                    (each.ResourceType, each.ResourceName), each => each.ConfigurationKeys is [] ? null : each.ConfigurationKeys,
+                r.Resources, each => (each.ResourceType, each.ResourceName),
+                each => each.ConfigurationKeys is [] ? null : each.ConfigurationKeys,
                 (each, keys) => each with { ConfigurationKeys = keys }),
         },
         OffsetFetchRequest r => r with

@@ -35,8 +35,8 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
                 ? await File.ReadAllTextAsync(options.Keys.LocalPath).ConfigureAwait(false)
                 : await Http.GetStringAsync(options.Keys).ConfigureAwait(false);
             // Some providers answer with an error in JSON and the status 200.
-            _keys = new JsonWebKeySet(
-                text).GetSigningKeys() is { Count: > 0 } keys ? keys : throw new IOException("There is no key for signatures.");
+            var keys = new JsonWebKeySet(text).GetSigningKeys();
+            _keys = keys.Count > 0 ? keys : throw new IOException("There is no key for signatures.");
             _missed = false;
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or UnauthorizedAccessException or ArgumentException)

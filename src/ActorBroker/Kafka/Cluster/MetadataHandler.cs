@@ -58,7 +58,7 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
         var brokers = Placement.UsableBrokers(image);
         var command = new ControllerCommand.CreateTopics(
             [.. missing.Take(MaxCreatedTopics).Select(name => InternalTopics.Auto(name, ids.Next(), options, brokers))]);
-        // Metadata only throttles.
+        // No version of Metadata has an error for an exceeded quota, so the client is only throttled.
         _ = context.CountMutations(command.Topics.Length * options.Topics.Partitions, strictFrom: short.MaxValue);
         try
         {
