@@ -86,11 +86,13 @@ public sealed class TlsCertificates
                     ProblemsOf(checksName ? errors : errors & ~SslPolicyErrors.RemoteCertificateNameMismatch, chain, now.Trusted);
                 if (problems == SslPolicyErrors.None) return true;
                 // After the result false, the exception of .NET would not name the problem of the certificate.
-                var details = chain?.ChainStatus.Select(status => status.Status.ToString()) ?? [];
-                throw new AuthenticationException(
-                    $"The remote certificate is invalid: {string.Join(", ", details.Prepend(problems.ToString()))}");
+                throw new AuthenticationException(problems == SslPolicyErrors.RemoteCertificateChainErrors && chain is not null
+                    ? $"The remote certificate is invalid. Its certificate chain has: {string.Join(", ", chain.ChainStatus.Select(NameOf))}"
+                    : $"The remote certificate is invalid: {problems}");
             },
         };
+
+        static string NameOf(X509ChainStatus status) => status.Status.ToString();
     }
 
     private static SslPolicyErrors ProblemsOf(SslPolicyErrors errors, X509Chain? chain, X509Certificate2Collection? trusted) =>

@@ -84,7 +84,7 @@ public sealed class BadConsumerRequests : AcceptanceTest
     [Fact]
     public async Task Owned_partitions_may_be_many_unknown_and_duplicate()
     {
-        TopicIdPartitions unknown = new(new TopicId(7), [.. Enumerable.Range(-10, 1_000_000)]);
+        TopicIdPartitions unknown = new(new TopicId(7), [.. Enumerable.Range(-10, (WireReader.MaxRequestItems / 2) - 1)]);
         var request = new ConsumerGroupHeartbeatRequest { GroupId = Group, MemberId = "good", MemberEpoch = 1, TopicPartitions = [unknown, unknown] };
         Assert.Equal(ErrorCode.None, await BeatAsync(request));
     }
