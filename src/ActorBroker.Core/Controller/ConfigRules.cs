@@ -15,9 +15,14 @@ public static class ConfigRules
     {
         var events = ImmutableArray.CreateBuilder<MetadataEvent>();
         var results = ImmutableArray.CreateBuilder<ConfigResult>(command.Resources.Length);
+        // Kafka refuses a repeated resource too. A few bytes can change a long list, which the journal would get each time.
+        var counts = command.Resources.CountBy(static each => each.Resource).ToDictionary();
         foreach (var resource in command.Resources)
         {
-            var verdict = ChangeOne(image, resource, policy, out var changes);
+            var changes = ImmutableSortedDictionary<string, string?>.Empty;
+            var verdict = counts[resource.Resource] > 1
+                ? new Verdict(ErrorCode.InvalidRequest, "The request names this resource more than once.")
+                : ChangeOne(image, resource, policy, out changes);
             results.Add(new ConfigResult(resource.Resource, verdict));
             if (!verdict.IsOk || changes.Count == 0) continue;
             var change = new MetadataEvent.ConfigChanged(resource.Resource, changes);

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Groups.Assignors;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -148,7 +149,9 @@ public static class ConsumerProtocol
         for (var topics = wire.ArrayLength(flexible: false); topics > 0; topics--)
         {
             var topic = wire.String(flexible: false);
-            foreach (var partition in wire.Int32Array(flexible: false)) partitions.Add(new(topic, partition));
+            var indexes = wire.Int32Array(flexible: false);
+            if (topic.Length > TopicNames.MaxLength) continue; // No topic has such a name, and it would be hashed for each partition.
+            foreach (var partition in indexes) partitions.Add(new(topic, partition));
         }
         return partitions;
     }

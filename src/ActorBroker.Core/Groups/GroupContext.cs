@@ -47,9 +47,10 @@ internal sealed class GroupContext(string groupId, GroupSettings settings)
     /// <summary>Leaves out the topics that a member may not describe. An assignment would reveal them, and the member could not read
     /// them.</summary>
     /// <param name="principal">Null: the member was stored without a principal. It keeps its topics until it joins again.</param>
-    public IReadOnlyCollection<string> Describable(IReadOnlyCollection<string> topics, KafkaPrincipal? principal, string clientHost)
+    /// <returns>Each topic once, however often the subscription names it.</returns>
+    public HashSet<string> Describable(IEnumerable<string> topics, KafkaPrincipal? principal, string clientHost)
     {
-        if (Settings.Consumers.Acls is not { } policy || principal is not { } user) return topics;
+        if (Settings.Consumers.Acls is not { } policy || principal is not { } user) return [.. topics];
         var rights = new ClientRights(policy, user, clientHost.TrimStart('/'), () => Metadata.Acls);
         return [.. topics.Where(topic => rights.Has(new(AclOperation.Describe, AclResourceType.Topic), topic))];
     }

@@ -57,7 +57,7 @@ public ref partial struct WireReader
     private void CountItems(int count)
     {
         if ((_items += count) > MaxRequestItems) throw new WireException($"The lists of a request have more than {MaxRequestItems} items.");
-        if ((_repeatedNameBytes += count * _nameBytes) > FreeRepeatedNameBytes + ((long)RepeatedNamesFactor * _frame.Length))
+        if ((_repeatedNameBytes += count * NameBytes) > FreeRepeatedNameBytes + ((long)RepeatedNamesFactor * _frame.Length))
             throw new WireException("A request has too many items below very long names.");
     }
 
@@ -66,12 +66,12 @@ public ref partial struct WireReader
     {
         if (count == 0) return [];
         var items = new T[Math.Min(count, TrustedCount)];
-        var nameBytes = _nameBytes;
+        var nameBytes = NameBytes;
         for (var i = 0; i < count; i++)
         {
             Grow(ref items, i, count);
             items[i] = T.Read(ref this, version);
-            _nameBytes = nameBytes;
+            NameBytes = nameBytes;
         }
 
         return items;

@@ -16,9 +16,6 @@ public ref partial struct WireReader
     private readonly ReadOnlySpan<byte> _frame;
     private readonly ReadOnlyMemory<byte> _memory;
     private int _position;
-
-    /// <summary>The bytes of the strings that precede the current position in the structures that enclose it.</summary>
-    private long _nameBytes;
     private long _repeatedNameBytes;
     private long _items;
 
@@ -38,6 +35,10 @@ public ref partial struct WireReader
 
     /// <summary>The frame is a client's request, whose lists have limits.</summary>
     public bool IsRequest { get; init; }
+
+    /// <summary>The bytes of the strings that precede the current position in the structures that enclose it. A loop over a list of
+    /// structures restores the value after each of them.</summary>
+    internal long NameBytes { get; set; }
 
     /// <summary>Index of the next byte in the frame.</summary>
     public readonly int Position => _position;
@@ -86,7 +87,7 @@ public ref partial struct WireReader
     public string String(bool flexible)
     {
         var utf8 = Utf8String(flexible);
-        _nameBytes += utf8.Length;
+        NameBytes += utf8.Length;
         return Text(utf8);
     }
 

@@ -15,7 +15,10 @@ public sealed record TlsSettings(TlsStore? Own, TlsStore? Trusted, SslProtocols 
         if (chain is null != key is null) throw new FormatException("ssl.keystore.key and ssl.keystore.certificate.chain need each other");
         var (own, ownPassword, keyPassword) = (valueOf("ssl.keystore.location"), valueOf("ssl.keystore.password"), valueOf("ssl.key.password"));
         if (chain is not null && own is not null) throw new FormatException("set either ssl.keystore.location or ssl.keystore.key");
-        var trusted = valueOf("ssl.truststore.certificates") ?? valueOf("ssl.truststore.location");
+        var (inline, file) = (valueOf("ssl.truststore.certificates"), valueOf("ssl.truststore.location"));
+        // Otherwise a common value would silently win over the other key of a single listener.
+        if (inline is not null && file is not null) throw new FormatException("set either ssl.truststore.location or .certificates");
+        var trusted = inline ?? file;
         return new(
             (chain ?? own) is { } certificates ? new(certificates, key, ownPassword, keyPassword) : null,
             trusted is null ? null : new(trusted, null, valueOf("ssl.truststore.password"), null),

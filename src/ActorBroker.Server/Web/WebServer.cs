@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Security.Acls;
+using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol.Tls;
 using ActorBroker.Server.Web.Dashboard;
@@ -132,7 +133,9 @@ internal sealed class WebServer : IAsyncDisposable
     /// <summary>Writes the log of ASP.NET Core to that of the broker.</summary>
     private sealed class BrokerLogging(ILoggerFactory logging) : ILoggerProvider
     {
-        public ILogger CreateLogger(string categoryName) => logging.CreateLogger(categoryName);
+        public ILogger CreateLogger(string categoryName) =>
+            (categoryName.Contains("Kestrel", StringComparison.Ordinal) ? new ThrottledLogging(logging, TimeProvider.System) : logging)
+            .CreateLogger(categoryName);
 
         public void Dispose()
         {

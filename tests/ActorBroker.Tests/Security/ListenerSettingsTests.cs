@@ -47,6 +47,10 @@ public sealed class ListenerSettingsTests
         Assert.Equal(demands, Load($"listeners={protocol}://:1 {Tls} {key}=required").Listeners[0].Tls!.NeedsClient);
 
     [Fact]
+    public void Common_certificates_do_not_silently_replace_the_trust_store_of_a_listener() => Assert.Throws<BrokerConfigException>(
+        () => Load($"listeners=SSL://:1 {Tls} ssl.truststore.certificates=all.pem listener.name.ssl.ssl.truststore.location=few.pem"));
+
+    [Fact]
     public void The_jaas_line_of_a_listener_replaces_the_common_one()
     {
         var listeners = BrokerOptions.Load(null,

@@ -102,6 +102,23 @@ public sealed class RequestCostTests : IAsyncLifetime
             () => _client.AskAsync(new DescribeLogDirsRequest([new(new string('t', nameLength), new int[partitions])])));
     }
 
+    [Fact]
+    public async Task The_names_of_other_topics_do_not_count_for_a_partition()
+    {
+        var names = Enumerable.Range(0, 2000).Select(i => $"{i}".PadLeft(249, 't')).ToArray();
+        var producers = await _client.AskAsync(new DescribeProducersRequest([.. names.Select(name => new TransactionTopic(name, [0]))]));
+        Assert.Equal(names, producers.Topics.Select(topic => topic.Name));
+        await _client.AskAsync(new DescribeLogDirsRequest([.. names.Select(name => new DescribeLogDirsRequest.Topic(name, [0]))]));
+    }
+
+    [Fact]
+    public async Task A_change_of_configs_can_not_repeat_a_resource()
+    {
+        var resource = new IncrementalAlterConfigsRequest.Resource(ConfigResourceType.Topic, "t", []);
+        var changed = await _client.AskAsync(new IncrementalAlterConfigsRequest(Many(resource)));
+        Assert.All(changed.Responses, result => Assert.Equal(ErrorCode.InvalidRequest, result.ErrorCode));
+    }
+
     [Theory]
     [InlineData(null)]
     [InlineData("")]

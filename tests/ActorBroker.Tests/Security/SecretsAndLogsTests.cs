@@ -1,6 +1,5 @@
 using System.Runtime.Versioning;
 using ActorBroker.Hosting;
-using ActorBroker.Remote;
 using ActorBroker.Tests.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;

@@ -147,7 +147,7 @@ internal sealed partial class ClassicMembership
             {
                 var topics = new HashSet<string>();
                 if (!ConsumerProtocol.TryReadTopics(member.MetadataFor(_protocol), topics)) return false;
-                topics = [.. Context.Describable(topics, member.Principal, member.ClientHost)];
+                topics = Context.Describable(topics, member.Principal, member.ClientHost);
                 subscribed.UnionWith(topics);
                 foreach (var partition in ConsumerProtocol.ReadAssignment(member.Assignment))
                 {

@@ -62,7 +62,7 @@ internal sealed class TargetAssigner(GroupContext context, ConsumerMembers membe
         var metadata = member.Metadata;
         if (metadata.TopicRegex is not { } pattern) return context.Describable(metadata.Topics, metadata.Principal, metadata.ClientHost);
         return context.Describable(
-            [.. metadata.Topics.Union(Patterns.Match(pattern, context.Metadata))], metadata.Principal ?? KafkaPrincipal.Anonymous,
+            metadata.Topics.Concat(Patterns.Match(pattern, context.Metadata)), metadata.Principal ?? KafkaPrincipal.Anonymous,
             metadata.ClientHost);
     }
 

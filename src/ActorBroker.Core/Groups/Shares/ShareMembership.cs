@@ -70,7 +70,7 @@ internal sealed class ShareMembership(GroupContext context) : Membership(context
                 Assign();
                 break;
             case GroupInput.AclsChanged:
-                if (_members.Values.All(member => member.Describable.SequenceEqual(DescribableBy(member)))) return;
+                if (_members.Values.All(member => DescribableBy(member).SetEquals(member.Describable))) return;
                 Context.History.Because("the assignment", GroupHistory.OtherRights);
                 Assign();
                 break;
@@ -164,8 +164,7 @@ internal sealed class ShareMembership(GroupContext context) : Membership(context
         if (state != State) Enter(state);
     }
 
-    private IReadOnlyCollection<string> DescribableBy(Member member) =>
-        Context.Describable(member.Topics, member.Principal, member.ClientHost);
+    private HashSet<string> DescribableBy(Member member) => Context.Describable(member.Topics, member.Principal, member.ClientHost);
 
     private string NameOf(string id) => _members.GetValueOrDefault(id) is { ClientId.Length: > 0 } member ? $"{member.ClientId}-{id}" : id;
 

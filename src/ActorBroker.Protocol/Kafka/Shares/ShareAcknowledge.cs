@@ -74,8 +74,8 @@ public readonly record struct AcknowledgementBatch(Offset FirstOffset, Offset La
     public static AcknowledgementBatch Read(ref WireReader wire, short version)
     {
         var (first, last) = (wire.Offset(), wire.Offset());
-        var types = new AcknowledgeType[wire.ArrayLength(flexible: true)];
-        for (var i = 0; i < types.Length; i++) types[i] = (AcknowledgeType)wire.Int8();
+        // The types are read as bytes, because they must not count as items of the request: there may be one for each record.
+        var types = Array.ConvertAll(wire.Bytes(flexible: true), static type => (AcknowledgeType)(sbyte)type);
         wire.SkipTags();
         return new(first, last, types);
     }

@@ -6,9 +6,11 @@ public readonly record struct TransactionTopic(string Name, int[] Partitions)
     internal static TransactionTopic[] ReadAll(ref WireReader wire, bool flexible)
     {
         var topics = new List<TransactionTopic>();
+        var nameBytes = wire.NameBytes;
         for (var left = wire.ArrayLength(flexible); left > 0; left--)
         {
             topics.Add(new(wire.String(flexible), wire.Int32Array(flexible)));
+            wire.NameBytes = nameBytes;
             if (flexible) wire.SkipTags();
         }
         return [.. topics];

@@ -101,9 +101,14 @@ internal sealed class ListGroupsHandler(GroupGateway groups) : ApiHandler<ListGr
 /// <summary>DeleteGroups: key 42, versions 0-2.</summary>
 internal sealed class DeleteGroupsHandler(GroupGateway groups, ShareOffsets shareOffsets) : ApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
+    /// <summary>Each deletion starts an actor, also for a name that no group has.</summary>
+    private const int MaxAtOnce = 100;
+
     protected override async ValueTask<DeleteGroupsResponse> HandleAsync(DeleteGroupsRequest request, RequestContext context)
     {
-        var replies = await Task.WhenAll(request.GroupsNames.Select(group => DeleteAsync(group, context.Closed))).ConfigureAwait(false);
+        List<GroupReply> replies = [];
+        foreach (var some in request.GroupsNames.Chunk(MaxAtOnce))
+            replies.AddRange(await Task.WhenAll(some.Select(group => DeleteAsync(group, context.Closed))).ConfigureAwait(false));
         foreach (var (group, reply) in request.GroupsNames.Zip(replies)) AuditLog.Changed(context, $"deletion of group {group}", reply.Error);
         return new([.. request.GroupsNames.Zip(replies, (group, reply) => new DeleteGroupsResponse.Result(group, reply.Error))]);
     }

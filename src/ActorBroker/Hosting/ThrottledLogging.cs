@@ -1,11 +1,10 @@
-using ActorBroker.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace ActorBroker.Remote;
+namespace ActorBroker.Hosting;
 
-/// <summary>Limits the log of the actor system that faces clients. Akka.Remote logs each connection that breaks, so a stranger could fill
-/// the log. Each level has one line in ten seconds. The level Debug has no limit, because an operator switches it on to see
-/// everything.</summary>
+/// <summary>Limits the log of a library that faces clients. Akka.Remote logs each connection that breaks, and Kestrel each one that it
+/// refuses, so a stranger could fill the log. Each level has one line in ten seconds. The level Debug has no limit, because an operator
+/// switches it on to see everything.</summary>
 internal sealed class ThrottledLogging(ILoggerFactory inner, TimeProvider time) : ILoggerFactory
 {
     private readonly RepeatedEvent[] _byLevel = Array.ConvertAll(Enum.GetValues<LogLevel>(), _ => new RepeatedEvent(time));
