@@ -74,6 +74,7 @@ public sealed class TlsCertificates
     public SslClientAuthenticationOptions ForClient(string host, bool checksName)
     {
         var now = Current();
+        var ignored = checksName ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateNameMismatch;
         return new()
         {
             TargetHost = host,
@@ -82,18 +83,17 @@ public sealed class TlsCertificates
             CertificateChainPolicy = PolicyOf(now.Trusted),
             RemoteCertificateValidationCallback = (_, _, chain, errors) =>
             {
-                var problems =
-                    ProblemsOf(checksName ? errors : errors & ~SslPolicyErrors.RemoteCertificateNameMismatch, chain, now.Trusted);
-                if (problems == SslPolicyErrors.None) return true;
-                // After the result false, the exception of .NET would not name the problem of the certificate.
-                throw new AuthenticationException(problems == SslPolicyErrors.RemoteCertificateChainErrors && chain is not null
-                    ? $"The remote certificate is invalid. Its certificate chain has: {string.Join(", ", chain.ChainStatus.Select(NameOf))}"
-                    : $"The remote certificate is invalid: {problems}");
+                var problems = ProblemsOf(errors, chain, now.Trusted) & ~ignored;
+                return problems == SslPolicyErrors.None || Refuse(problems, chain);
             },
         };
-
-        static string NameOf(X509ChainStatus status) => status.Status.ToString();
     }
+
+    /// <summary>If a callback only returned false, the exception of .NET would not name the problem of the certificate.</summary>
+    private static bool Refuse(SslPolicyErrors problems, X509Chain? chain) => throw new AuthenticationException(
+        "The remote certificate is invalid: " + (problems == SslPolicyErrors.RemoteCertificateChainErrors && chain is not null
+            ? $"its certificate chain has the status {string.Join(", ", chain.ChainStatus.Select(each => each.Status))}"
+            : $"{problems}"));
 
     private static SslPolicyErrors ProblemsOf(SslPolicyErrors errors, X509Chain? chain, X509Certificate2Collection? trusted) =>
         errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors) && chain is not null && HasTrustedLink(chain, trusted)
