@@ -71,7 +71,7 @@ internal static class KafkaHandlers
                 new AlterPartitionReassignmentsHandler(controller),
                 new ListPartitionReassignmentsHandler(metadata),
                 new DecommissionBrokerHandler(metadata, controller),
-                new DescribeLogDirsHandler(directories),
+                new DescribeLogDirsHandler(directories, parts.Waiting, metadata),
                 new DescribeAclsHandler(metadata),
                 new CreateAclsHandler(controller),
                 new DeleteAclsHandler(controller),

@@ -18,6 +18,10 @@ internal sealed class WaitingRecords(int max)
 
     public long Count => Volatile.Read(ref _count);
 
+    /// <summary>The numbers by the internal topics in which records wait.</summary>
+    public IEnumerable<(TopicId Topic, long Records)> ByTopic =>
+        _topics.Where(static each => each.Value.Records > 0).Select(static each => (each.Key, each.Value.Records));
+
     /// <param name="topic">The internal topic in which the records wait.</param>
     /// <param name="schedulers">1 when a scheduler starts, and -1 when it stops.</param>
     /// <param name="records">The change of the number of records.</param>

@@ -81,6 +81,45 @@ public sealed class DashboardRulesTests
     }
 
     [Fact]
+    public void A_large_lag_that_grows_slowly_is_a_problem_of_its_own_topic_only()
+    {
+        var (history, nowMs) = (HistoryOf("done", "behind"), 0L);
+        history.Partition(new("behind", 0))!.Times.Add(0, -38 * 60_000);
+        for (; nowMs <= 80_000; nowMs += 1000)
+        {
+            history.AddEnds(nowMs, [new(new("done", 0), new() { Offset = new(1) }), new(new("behind", 0), new() { Offset = new(5000 + (nowMs / 200)) })]);
+            history.AddOffsets(nowMs, [new("g", new() { [new("done", 0)] = 1, [new("behind", 0)] = 0 })]);
+        }
+        var (rows, group) = (new RowBuilder(history, nowMs), history.Groups["g"]);
+        Assert.Equal(0, rows.Topic(history.Topics["done"]).LagSeconds);
+        Assert.InRange(rows.Topic(history.Topics["behind"]).LagSeconds!.Value, 38 * 60, 40 * 60);
+        Assert.Equal((5, 5, 0), (rows.Group(group).Change, rows.Group(group, "behind").Change, rows.Group(group, "done").Change));
+        Assert.Contains(rows.Overview().Problems, problem => problem.StartsWith("group g is 39 minutes behind", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_lag_that_goes_up_and_down_between_commits_has_no_trend()
+    {
+        var lag = new Series();
+        for (var second = 0; second <= 300; second++)
+        {
+            lag.Add(second * 1000, 100_000 + (second % 7 * 1000));
+            if (second >= 60) Assert.Equal(0, lag.Trend(TimeSpan.FromMinutes(1), least: 10));
+        }
+    }
+
+    [Fact]
+    public void Dead_letters_and_waiting_records_are_shown()
+    {
+        var history = HistoryOf("dead", "later");
+        history.AddDeadLetters(new() { ["dead"] = 3 });
+        history.AddWaiting([new("later", 2), new("later", 5)]);
+        var rows = new RowBuilder(history, nowMs: 0);
+        Assert.Equal((3, 7), (rows.Topic(history.Topics["dead"]).DeadLetters, rows.Topic(history.Topics["later"]).Waiting));
+        Assert.Contains(rows.Overview().Problems, problem => problem.StartsWith("topic dead has 3 dead letters", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void The_advisor_names_what_helps()
     {
         Assert.Empty(Advise(2, (0, 5, 0, 0, 10), (1, 0, 0, 1, 10)));
@@ -113,6 +152,18 @@ public sealed class DashboardRulesTests
     [InlineData(false, "topics", "create", "orders", "--bootstrap-server", "other:9092")]
     public void The_dashboard_only_runs_changes_of_this_cluster(bool isAllowed, params string[] arguments) =>
         Assert.Equal(isAllowed, CommandRunner.Refuse(arguments) is null);
+
+    private static ClusterHistory HistoryOf(params string[] names)
+    {
+        var (history, cluster) = (new ClusterHistory(), new DescribeClusterResponse());
+        var topics = Array.ConvertAll(names, name => new MetadataResponse.Topic
+        {
+            Name = name, Partitions = [new() { LeaderId = new(1), ReplicaNodes = [new(1)], IsrNodes = [new(1)] }],
+        });
+        history.Add(ClusterHealth.Of(cluster, silent: [], topics, [], [], []), cluster, topics, []);
+        history.AddGroups([new("g", "consumer", "Empty", "classic")]);
+        return history;
+    }
 
     /// <param name="used">The used bytes at a second; the last one is 0.</param>
     private static double? FullInDays(int minutes, Func<long, long> used)

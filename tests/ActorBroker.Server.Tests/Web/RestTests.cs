@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Web.Rest;
 
 namespace ActorBroker.Server.Tests.Web;
 
@@ -46,6 +47,29 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
         var record = (await GetAsync("/api/topics/binary/records?waitMs=30000")).GetProperty("records")[0];
         Assert.Equal(("k", "AAH/"), (record.GetProperty("key").GetString(), record.GetProperty("valueBase64").GetString()));
         Assert.Equal("camera", record.GetProperty("headers").GetProperty("Origin").GetString());
+    }
+
+    [Theory]
+    [InlineData("half-emoji")]
+    [InlineData("deep")]
+    public async Task JSON_that_can_not_be_part_of_an_answer_is_read_as_text(string topic)
+    {
+        var value = topic == "deep" ? new string('[', 63) + new string(']', 63) : """{"text":"hi \ud83d"}""";
+        var bytes = Convert.ToBase64String(Encoding.UTF8.GetBytes(value));
+        await PostAsync($"/api/topics/{topic}/records", $$"""[{ "valueBase64": "{{bytes}}" }, { "value": "after" }]""");
+        Assert.Equal([value, "after"], ValuesOf(await GetAsync($"/api/topics/{topic}/records?waitMs=30000")));
+        Assert.Equal([value, "after"], ValuesOf(await PostAsync($"/api/groups/{topic}/poll?topic={topic}&waitMs=30000", "")));
+    }
+
+    [Fact]
+    public async Task A_member_whose_answer_was_not_sent_can_not_commit_its_records()
+    {
+        await PostAsync("/api/topics/unsent/records", """{ "value": "0" }""");
+        await using var members = new RestMembers(web.Client);
+        var (member, wait) = (new RestMember("unsent", "m"), TimeSpan.FromSeconds(60));
+        await Assert.ThrowsAsync<IOException>(() => members.ReadAsync(member, "unsent", 1, wait, static _ => throw new IOException(), default));
+        await Assert.ThrowsAsync<Microsoft.AspNetCore.Http.BadHttpRequestException>(() => members.CommitAsync(member, default));
+        Assert.Equal(["0"], ValuesOf(await PostAsync("/api/groups/unsent/poll?topic=unsent&waitMs=60000", "")));
     }
 
     [Fact]

@@ -48,13 +48,21 @@ public sealed record DescribeLogDirsResponse(
     DescribeLogDirsResponse.Result[] Results, ErrorCode ErrorCode = ErrorCode.None, int ThrottleTimeMs = 0)
     : IWireValue<DescribeLogDirsResponse>
 {
+    /// <summary>This tag is ActorBroker's own, far above those that Kafka assigns.</summary>
+    private const uint WaitingTag = 10_000;
+
+    /// <summary>The topics of which delayed records wait. Kafka has no such field, and its clients skip it.</summary>
+    public WaitingTopic[] Waiting { get; init; } = [];
+
     public static DescribeLogDirsResponse Read(ref WireReader wire, short version)
     {
         var flexible = version >= 2;
         var throttle = wire.Int32();
         var error = version >= 3 ? wire.ErrorCode() : ErrorCode.None;
         var response = new DescribeLogDirsResponse(wire.Array<Result>(flexible, version), error, throttle);
-        if (flexible) wire.SkipTags();
+        if (!flexible) return response;
+        for (var tags = wire.Tags(); wire.Next(ref tags);)
+            if (tags.Number == WaitingTag) response = response with { Waiting = wire.Array<WaitingTopic>(flexible, version) };
         return response;
     }
 
@@ -64,7 +72,24 @@ public sealed record DescribeLogDirsResponse(
         wire.ThrottleTime(ThrottleTimeMs);
         if (version >= 3) wire.ErrorCode(ErrorCode);
         wire.Array(Results, flexible, version);
-        if (flexible) wire.NoTags();
+        if (!flexible) return;
+        wire.TagCount(Waiting.Length == 0 ? 0 : 1);
+        if (Waiting.Length == 0) return;
+        var tag = wire.BeginTag(WaitingTag);
+        wire.Array(Waiting, flexible, version);
+        wire.EndTag(tag);
+    }
+
+    /// <summary>The number of a topic's delayed records that wait on this broker.</summary>
+    public readonly record struct WaitingTopic(string Name, long Records) : IWireValue<WaitingTopic>
+    {
+        public static WaitingTopic Read(ref WireReader wire, short version) => new(wire.String(flexible: true), wire.Int64());
+
+        public void Write(WireWriter wire, short version)
+        {
+            wire.String(Name, flexible: true);
+            wire.Int64(Records);
+        }
     }
 
     /// <summary>One data directory.</summary>

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Server.Commands;
@@ -94,19 +95,43 @@ internal sealed class ClusterHistory
         {
             if (!Groups.TryGetValue(name, out var group)) continue;
             group.Commit(nowMs, committed);
-            group.LagRecords.Add(nowMs, group.Offsets.Sum(o => LagOf(o.Key, o.Value.Offset) ?? 0));
-            var seconds = group.Offsets.Where(o => LagOf(o.Key, o.Value.Offset) is not null).Select(o => SecondsOf(nowMs, o.Key, o.Value.Offset)).ToList();
-            if (!seconds.Contains(null)) group.LagSeconds.Add(nowMs, seconds.Max() ?? 0); // The others are known after the next reading.
-            foreach (var topic in committed.Keys.Select(p => p.Topic).Distinct())
-                if (Topics.TryGetValue(topic, out var read)) read.Readers.Add(group);
+            AddLag(nowMs, group.Lag, group.Offsets);
+            var topics = group.Offsets.ToLookup(o => o.Key.Topic);
+            foreach (var gone in group.Lags.Keys.Where(topic => topics.Count < 2 || !topics.Contains(topic)).ToList()) group.Lags.Remove(gone);
+            foreach (var topic in topics)
+            {
+                if (topics.Count > 1) AddLag(nowMs, CollectionsMarshal.GetValueRefOrAddDefault(group.Lags, topic.Key, out _) ??= new(), topic);
+                if (Topics.TryGetValue(topic.Key, out var read)) read.Readers.Add(group);
+            }
         }
+    }
+
+    /// <param name="waiting">For each broker, the topics whose delayed records wait there.</param>
+    public void AddWaiting(IEnumerable<DescribeLogDirsResponse.WaitingTopic> waiting)
+    {
+        var byTopic = waiting.ToLookup(each => each.Name, each => each.Records);
+        foreach (var (name, topic) in Topics) topic.Waiting = byTopic[name].Sum();
+    }
+
+    /// <param name="letters">For each dead-letter topic, the records that were not sent back.</param>
+    public void AddDeadLetters(Dictionary<string, long> letters)
+    {
+        foreach (var (name, topic) in Topics) topic.DeadLetters = letters.GetValueOrDefault(name);
+    }
+
+    private void AddLag(long nowMs, LagHistory lag, IEnumerable<KeyValuePair<TopicPartition, Progress>> offsets)
+    {
+        var known = offsets.Where(o => LagOf(o.Key, o.Value.Offset) is not null).ToList();
+        lag.Records.Add(nowMs, known.Sum(o => LagOf(o.Key, o.Value.Offset) ?? 0));
+        var seconds = known.ConvertAll(o => SecondsOf(nowMs, o.Key, o.Value.Offset));
+        if (!seconds.Contains(null)) lag.Seconds.Add(nowMs, seconds.Max() ?? 0); // The others are known after the next reading.
     }
 
     /// <summary>The records whose times would make the lags exact, those of the largest lags first.</summary>
     public Dictionary<TopicPartition, Offset> RecordsToRead(long nowMs, int max)
     {
         var wanted = new Dictionary<TopicPartition, Offset>();
-        foreach (var group in Groups.Values.Where(g => g.LagRecords.Last > 0).OrderByDescending(g => g.LagRecords.Last))
+        foreach (var group in Groups.Values.Where(g => g.Lag.Records.Last > 0).OrderByDescending(g => g.Lag.Records.Last))
             foreach (var (id, progress) in group.Offsets.Where(o => LagOf(o.Key, o.Value.Offset) > 0 && HasLeader(Partition(o.Key)!)))
             {
                 if (wanted.Count >= max) return wanted;

@@ -61,11 +61,16 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
             });
             try
             {
+                List<DescribeLogDirsResponse.WaitingTopic> waiting = [];
                 foreach (var broker in described.Brokers.Where(b => !b.IsFenced && !_silent.Contains(b.BrokerId)).Select(b => b.BrokerId))
                 {
-                    var disks = await new LogDirsAdmin(client).DescribeAsync([broker], null, cancellation);
-                    update(history => history.AddDisks(NowMs, broker, disks[0].Directories));
+                    var connection = await client.BrokerAsync(broker, Purpose.General, cancellation);
+                    var disks = await connection.SendAsync(new DescribeLogDirsRequest(Topics: null), cancellation);
+                    KafkaException.ThrowIfError(disks.ErrorCode);
+                    waiting.AddRange(disks.Waiting);
+                    update(history => history.AddDisks(NowMs, broker, disks.Results));
                 }
+                update(history => history.AddWaiting(waiting));
             }
             catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
             {

@@ -13,10 +13,14 @@ internal sealed class GroupHistory(ListGroupsResponse.Group listed)
 
     public Dictionary<TopicPartition, Progress> Offsets { get; } = [];
 
-    public Series LagRecords { get; } = new();
+    /// <summary>The lag in all topics together.</summary>
+    public LagHistory Lag { get; } = new();
 
-    /// <summary>The largest of all partitions.</summary>
-    public Series LagSeconds { get; } = new();
+    /// <summary>The lag in each topic, if the group reads more than one.</summary>
+    public Dictionary<string, LagHistory> Lags { get; } = [];
+
+    /// <param name="topic">Null: all topics.</param>
+    public LagHistory LagIn(string? topic) => topic is not null && Lags.TryGetValue(topic, out var lag) ? lag : Lag;
 
     public void Commit(long nowMs, Dictionary<TopicPartition, long> committed)
     {
@@ -32,6 +36,16 @@ internal sealed class GroupHistory(ListGroupsResponse.Group listed)
             }
         }
     }
+}
+
+/// <summary>How far a group was behind in the last minutes.</summary>
+internal sealed class LagHistory
+{
+    /// <summary>The sum over the partitions.</summary>
+    public Series Records { get; } = new();
+
+    /// <summary>The largest of all partitions.</summary>
+    public Series Seconds { get; } = new();
 }
 
 /// <summary>The committed offset of a group in one partition.</summary>

@@ -20,10 +20,12 @@ internal static class PageRows
     public sealed record Disk(string Directory, string? Error, long Logs, long Used, long Total, double? FullInDays);
 
     /// <param name="Problem">Null: all is well.</param>
-    /// <param name="LagSeconds">The largest of its groups.</param>
+    /// <param name="LagSeconds">The largest lag that a group has in this topic.</param>
+    /// <param name="Waiting">Delayed records that are not due yet.</param>
+    /// <param name="DeadLetters">The records of a dead-letter topic that were not sent back.</param>
     public sealed record Topic(
         string Name, bool IsInternal, int Partitions, int Replicas, string? Problem, double PerSecond, double[] Rates, long Bytes, long? LastRecord,
-        int Groups, double? LagSeconds);
+        int Groups, double? LagSeconds, long Waiting, long DeadLetters);
 
     public sealed record TopicDetails(Topic Topic, Dictionary<string, string?> Configs, List<Partition> Partitions, Group[] Groups);
 

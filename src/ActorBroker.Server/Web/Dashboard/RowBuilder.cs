@@ -20,7 +20,7 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
     public sealed record Query(string? Sort, bool IsDescending, string? Filter, bool ShowsInternal, int Skip, int Take);
 
     public PageRows.Overview Overview() => new(
-        history.Health!.ClusterId, history.Health.Controller, history.Health.Problems, history.Topics.Count, history.Health.Partitions,
+        history.Health!.ClusterId, history.Health.Controller, ClusterProblems.Of(history), history.Topics.Count, history.Health.Partitions,
         history.Groups.Count, Rate(history.Records), history.Records.Rates, Brokers(),
         Topics(new(null, false, null, false, 0, WorstRows)).Rows, Groups(new(null, false, null, true, 0, WorstRows)).Rows);
 
@@ -45,7 +45,8 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
 
     public PageRows.Topic Topic(TopicHistory topic) => new(
         topic.Metadata.Name!, topic.Metadata.IsInternal, topic.Partitions.Count, topic.Metadata.Partitions.Max(p => p.ReplicaNodes.Length),
-        ProblemOf(topic), Rate(topic.Ends), topic.Ends.Rates, BytesOf(topic), LastRecordOf(topic), topic.Readers.Count, LagSecondsOf(topic));
+        ProblemOf(topic), Rate(topic.Ends), topic.Ends.Rates, BytesOf(topic), LastRecordOf(topic), topic.Readers.Count, LagSecondsOf(topic),
+        topic.Waiting, topic.DeadLetters);
 
     public PageRows.TopicDetails TopicDetails(TopicHistory topic, IEnumerable<DescribeConfigsResponse.Config> configs, Query query)
     {
@@ -61,7 +62,7 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
                 p.Metadata.Index, p.Metadata.LeaderId.IsNone ? null : p.Metadata.LeaderId.Value, p.Metadata.LeaderEpoch.Value,
                 Ids(p.Metadata.ReplicaNodes), Ids(p.Metadata.IsrNodes), p.Start, p.End, p.SizeBytes, Rate(p.Ends), p.LastRecordMs,
                 ProblemOf(p, topic.MinInSync))),
-            [.. Worst(topic.Readers).Take(MaxRows).Select(g => Group(g, topic.Metadata.Name))]);
+            [.. Worst(topic.Readers, topic.Metadata.Name).Take(MaxRows).Select(g => Group(g, topic.Metadata.Name))]);
     }
 
     public PageRows.List<PageRows.Group> Groups(Query query)
@@ -71,9 +72,9 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
         {
             "name" => Sort(matches, g => g.Listed.GroupId, query),
             "state" => Sort(matches, g => g.Listed.GroupState, query),
-            "records" => Sort(matches, g => g.LagRecords.Last, query),
-            "lag" => Sort(matches, g => g.LagSeconds.Last, query),
-            "trend" => Sort(matches, g => g.LagRecords.PerSecond(TrendWindow), query),
+            "records" => Sort(matches, g => g.Lag.Records.Last, query),
+            "lag" => Sort(matches, g => g.Lag.Seconds.Last, query),
+            "trend" => Sort(matches, g => g.Lag.Records.PerSecond(TrendWindow), query),
             _ => Worst(matches),
         };
         return Page(sorted, query, g => Group(g));
@@ -83,15 +84,13 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
     public PageRows.Group Group(GroupHistory group, string? topic = null)
     {
         var offsets = group.Offsets.Where(o => topic is null || o.Key.Topic == topic).ToList();
-        var change = group.LagRecords.PerSecond(TrendWindow);
-        // Groups that commit every few seconds have a lag that goes up and down.
-        var isSteady = Math.Abs(change) * TrendWindow.TotalSeconds < Math.Max(10, 0.2 * group.LagRecords.Last);
+        var lag = group.LagIn(topic);
         return new(
             group.Listed.GroupId, group.Listed.GroupState, group.Listed.GroupType.Length > 0 ? group.Listed.GroupType : "classic",
             [.. group.Offsets.Keys.Select(p => p.Topic).Distinct().Order(StringComparer.Ordinal).Take(3)],
             offsets.Sum(o => history.LagOf(o.Key, o.Value.Offset) ?? 0),
             offsets.Count == 0 ? null : offsets.Max(o => history.SecondsOf(nowMs, o.Key, o.Value.Offset)),
-            isSteady ? 0 : Math.Round(change, 1), group.LagSeconds.Values);
+            Math.Round(lag.Records.Trend(TrendWindow, least: 10), 1), lag.Seconds.Values);
     }
 
     public PageRows.GroupDetails GroupDetails(
@@ -154,8 +153,8 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
         disk.Latest.Topics.Sum(t => t.Partitions.Sum(p => p.PartitionSize)), Math.Max(0, disk.Latest.TotalBytes - disk.Latest.UsableBytes),
         disk.Latest.TotalBytes, disk.FullInDays);
 
-    private static IEnumerable<GroupHistory> Worst(IEnumerable<GroupHistory> groups) =>
-        groups.OrderByDescending(g => Math.Round(g.LagSeconds.Last)).ThenByDescending(g => g.LagRecords.Last)
+    private static IEnumerable<GroupHistory> Worst(IEnumerable<GroupHistory> groups, string? topic = null) =>
+        groups.OrderByDescending(g => Math.Round(g.LagIn(topic).Seconds.Last)).ThenByDescending(g => g.LagIn(topic).Records.Last)
             .ThenBy(g => g.Listed.GroupId, StringComparer.Ordinal);
 
     private static PageRows.List<TRow> Page<T, TRow>(IEnumerable<T> sorted, Query query, Func<T, TRow> row) =>
@@ -170,7 +169,8 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
     private static bool Matches(string name, string? filter) =>
         string.IsNullOrEmpty(filter) || name.Contains(filter, StringComparison.OrdinalIgnoreCase);
 
-    private static double? LagSecondsOf(TopicHistory topic) => topic.Readers.Count == 0 ? null : topic.Readers.Max(g => g.LagSeconds.Last);
+    private static double? LagSecondsOf(TopicHistory topic) =>
+        topic.Readers.Count == 0 ? null : topic.Readers.Max(g => g.LagIn(topic.Metadata.Name).Seconds.Last);
 
     private static int SeverityOf(TopicHistory topic) => topic.Partitions.Count == 0 ? 0 : topic.Partitions.Max(p => SeverityOf(p, topic.MinInSync));
 

@@ -29,19 +29,22 @@ internal sealed class Series(int stepMs = 5_000)
 
     /// <summary>The change in each second, by the line that fits the values best.</summary>
     /// <param name="over">Only values that are not older.</param>
-    public double PerSecond(TimeSpan over)
+    public double PerSecond(TimeSpan over) => Fit(over).PerSecond;
+
+    /// <summary>As <see cref="PerSecond"/>, but zero if the values only go up and down. A group's lag does so between its commits.</summary>
+    /// <param name="least">A smaller change within that time is no trend.</param>
+    public double Trend(TimeSpan over, double least) =>
+        Fit(over) is var (perSecond, seconds, noise) && Math.Abs(perSecond) * seconds >= Math.Max(least, 2 * noise) ? perSecond : 0;
+
+    /// <returns>The line's slope, the time that it covers, and the largest distance of a value from the line.</returns>
+    private (double PerSecond, double Seconds, double Noise) Fit(TimeSpan over)
     {
-        if (_points.Count < 2) return 0;
+        if (_points.Count < 2) return default;
         var from = _points.FindIndex(p => p.Ms >= _points[^1].Ms - over.TotalMilliseconds);
         var recent = _points[Math.Min(from, _points.Count - 2)..];
         var (middleMs, middle) = (recent.Average(p => p.Ms - recent[0].Ms), recent.Average(p => p.Value));
-        double product = 0, square = 0;
-        foreach (var (ms, value) in recent)
-        {
-            var distance = (ms - recent[0].Ms - middleMs) / 1000;
-            product += distance * (value - middle);
-            square += distance * distance;
-        }
-        return product / square;
+        var centered = recent.ConvertAll(p => (Seconds: (p.Ms - recent[0].Ms - middleMs) / 1000, Value: p.Value - middle));
+        var slope = centered.Sum(p => p.Seconds * p.Value) / centered.Sum(p => p.Seconds * p.Seconds);
+        return (slope, centered[^1].Seconds - centered[0].Seconds, centered.Max(p => Math.Abs(p.Value - (slope * p.Seconds))));
     }
 }

@@ -18,6 +18,12 @@ internal sealed class TopicHistory(MetadataResponse.Topic metadata)
     /// <summary>Groups with committed offsets in this topic.</summary>
     public List<GroupHistory> Readers { get; } = [];
 
+    /// <summary>Delayed records that are not due yet.</summary>
+    public long Waiting { get; set; }
+
+    /// <summary>In a dead-letter topic, the records that <c>dlq redrive</c> has not sent back.</summary>
+    public long DeadLetters { get; set; }
+
     public void Update(MetadataResponse.Topic topic, int minInSync)
     {
         (Metadata, MinInSync) = (topic, minInSync);

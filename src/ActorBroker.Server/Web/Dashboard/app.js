@@ -18,7 +18,8 @@ const badge = (text, kind) => el(`span.badge.${kind}`, null, text);
 const topicLink = name => el('a', { href: link('topics', name) }, name);
 
 const topicColumns = [
-  { title: 'Topic', key: t => t.name, sort: 'name', cell: t => [topicLink(t.name), t.problem && [' ', badge(t.problem, 'bad')]] },
+  { title: 'Topic', key: t => t.name, sort: 'name', cell: t => [topicLink(t.name), t.problem && [' ', badge(t.problem, 'bad')],
+    t.deadLetters > 0 && [' ', badge(`${number(t.deadLetters)} dead letters`, 'warn')], t.waiting > 0 && [' ', badge(`${number(t.waiting)} waiting`, 'quiet')]] },
   { title: 'Records/s', sort: 'rate', right: true, cell: t => [sparkline(t.rates), ' ', el('span.wide', null, short(t.perSecond))] },
   { title: 'Size', sort: 'size', right: true, cell: t => bytes(t.bytes) },
   { title: 'Partitions', sort: 'partitions', right: true, cell: t => `${t.partitions} × ${t.replicas}` },
@@ -53,7 +54,7 @@ const pages = {
       c.problems.length
         ? el('section.problems', { 'aria-label': 'Problems' }, el('h1', null, c.problems.length === 1 ? 'One problem' : `${c.problems.length} problems`),
           el('ul', null, c.problems.map(p => el('li', null, sentence(p)))))
-        : el('section.well', null, el('h1', null, 'No problems'), el('p', null, 'All brokers run, and all partitions have a leader and their replicas.')),
+        : el('section.well', null, el('h1', null, 'No problems'), el('p', null, 'All brokers run, all partitions have a leader and their replicas, and no group is far behind.')),
       el('dl.figures', null, [
         ['Records/s', [short(c.perSecond), sparkline(c.rates, 160, 28)]], ['Brokers', c.brokers.length], ['Topics', number(c.topicCount)],
         ['Partitions', number(c.partitionCount)], ['Groups', number(c.groupCount)],
@@ -91,6 +92,7 @@ const pages = {
         change('alterTopic', { topic: name, partitions: t.partitions }, 'Change…'), change('deleteTopic', { topic: name }, 'Delete…')),
       el('dl.figures', null, [
         ['Records/s', [short(t.perSecond), sparkline(t.rates, 160, 28)]], ['Size', bytes(t.bytes)], ['Last record', ago(t.lastRecord)], ['Replicas', t.replicas],
+        ...(t.waiting > 0 ? [['Waiting', number(t.waiting)]] : []), ...(t.deadLetters > 0 ? [['Dead letters', number(t.deadLetters)]] : []),
       ].map(([title, value]) => el('div', null, el('dt', null, title), el('dd', null, value)))),
       table('Groups that read it', groupColumns.filter(c => c.title !== 'Reads'), groups, null, 'No group has committed offsets here.'),
       table('Partitions', [

@@ -41,16 +41,20 @@ internal static class ConsumeEndpoints
             Results.Ok(await ReadAsync(client, topic, partition, from, CheckMax(max), Wait(waitMs), cancellation)))
             .WithSummary("Reads records. from: earliest, latest, a time, or `next` of the last answer. Without records the answer comes after waitMs.")
             .Produces<RecordPage>();
-        api.MapPost("/groups/{group}/poll", async (
-                string group, string topic, RestMembers members, CancellationToken cancellation, string member = DefaultMember, int max = 100, int waitMs = 1000) =>
-            Results.Ok(new RecordPage(await members.ReadAsync(new(group, member), topic, CheckMax(max), Wait(waitMs), cancellation), null)))
+        api.MapPost("/groups/{group}/poll", (
+                string group, string topic, RestMembers members, HttpContext context, string member = DefaultMember, int max = 100,
+                int waitMs = 1000) =>
+            members.ReadAsync(
+                new(group, member), topic, CheckMax(max), Wait(waitMs),
+                records => context.Response.WriteAsJsonAsync(new RecordPage(records, null), RestJson.Default.RecordPage, null, context.RequestAborted),
+                context.RequestAborted))
             .WithSummary("Reads the next records as a member of a group, which changes the group: so it is no GET. Programs that read at the same time have different values of member.")
             .Produces<RecordPage>();
         api.MapPost("/groups/{group}/commit", async (string group, RestMembers members, CancellationToken cancellation, string member = DefaultMember) =>
         {
             await members.CommitAsync(new(group, member), cancellation);
             return Results.NoContent();
-        }).WithSummary("Commits all records that the member has read. Others are read again after it has left.");
+        }).WithSummary("Commits all records that the member has read. Others are read again after it has left, so leave after a poll whose answer was lost.");
         api.MapDelete("/groups/{group}/members/{member}", async (string group, string member, RestMembers members) =>
         {
             await members.RemoveAsync(new(group, member));

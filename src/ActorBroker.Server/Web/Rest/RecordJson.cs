@@ -21,6 +21,9 @@ internal sealed record RecordJson(
     string? Key = null, JsonElement? Value = null, string? KeyBase64 = null, string? ValueBase64 = null,
     Dictionary<string, string?>? Headers = null, HeaderBase64[]? HeadersBase64 = null, int? Partition = null, long? Timestamp = null, long? Offset = null)
 {
+    /// <summary>Common parsers, and the writer of the answer, accept 64 levels. The answer needs some of them itself.</summary>
+    private const int MaxDepth = 56;
+
     public static RecordJson Of(ConsumedRecord record)
     {
         var key = TextOf(record.Key);
@@ -28,7 +31,7 @@ internal sealed record RecordJson(
         var headers = record.Headers.Length == 0 ? null : HeadersOf(record.Headers);
         return new(
             key,
-            value is null ? null : JsonOf(value),
+            value is null ? null : JsonOf(record.Value!, value),
             key is null && record.Key is not null ? Convert.ToBase64String(record.Key) : null,
             value is null && record.Value is not null ? Convert.ToBase64String(record.Value) : null,
             headers,
@@ -39,7 +42,7 @@ internal sealed record RecordJson(
             record.Offset.Value);
     }
 
-    /// <exception cref="FormatException">One of the Base64 texts is wrong.</exception>
+    /// <exception cref="FormatException">One of the Base64 texts is wrong, or the value is no Unicode text.</exception>
     public ProducerRecord ToProduce(string topic) => new(
         topic,
         Optional(KeyBase64 is not null ? Convert.FromBase64String(KeyBase64) : BytesOf(Key)),
@@ -59,28 +62,45 @@ internal sealed record RecordJson(
     private static byte[]? BytesOf(JsonElement? value) => value switch
     {
         null or { ValueKind: JsonValueKind.Null or JsonValueKind.Undefined } => null,
-        { ValueKind: JsonValueKind.String } text => Encoding.UTF8.GetBytes(text.GetString()!),
+        { ValueKind: JsonValueKind.String } text => Encoding.UTF8.GetBytes(TextOf(text)),
         { } json => Encoding.UTF8.GetBytes(json.GetRawText()),
     };
+
+    private static string TextOf(JsonElement text)
+    {
+        try
+        {
+            return text.GetString()!;
+        }
+        catch (InvalidOperationException e)
+        {
+            throw new FormatException("value: a text with half of a surrogate pair has no UTF-8. Send its bytes as valueBase64.", e);
+        }
+    }
 
     /// <summary>Null if the bytes are not UTF-8.</summary>
     private static string? TextOf(byte[]? bytes) => bytes is not null && Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : null;
 
     /// <summary>Objects and arrays are returned as they were sent. A number may have been text, so it is returned as text.</summary>
-    private static JsonElement JsonOf(string text)
+    private static JsonElement JsonOf(byte[] bytes, string text) => bytes is [(byte)'{' or (byte)'[', ..] && CanBeEmbedded(bytes)
+        ? JsonSerializer.Deserialize(bytes, RestJson.Default.JsonElement)
+        : JsonSerializer.SerializeToElement(text, RestJson.Default.String);
+
+    /// <summary>Some valid JSON can't be written into an answer: a string with half of a surrogate pair, or a document that would exceed
+    /// the answer's depth. Such a value is returned as text, so that it does not stop all readers of its partition.</summary>
+    private static bool CanBeEmbedded(byte[] json)
     {
-        if (text.StartsWith('{') || text.StartsWith('['))
+        var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = MaxDepth });
+        try
         {
-            try
-            {
-                return JsonSerializer.Deserialize(text, RestJson.Default.JsonElement);
-            }
-            catch (JsonException)
-            {
-                // Text that only looks like JSON.
-            }
+            while (reader.Read())
+                if (reader.ValueIsEscaped) reader.GetString();
+            return true;
         }
-        return JsonSerializer.SerializeToElement(text, RestJson.Default.String);
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Null if a name occurs twice, or a value is not UTF-8.</summary>

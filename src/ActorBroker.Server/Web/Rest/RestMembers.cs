@@ -13,7 +13,10 @@ internal readonly record struct RestMember(string Group, string Name);
 /// <summary>The members of groups by which a user reads over HTTP. They stay between the requests, and leave their groups when no more come.</summary>
 internal sealed class RestMembers : IAsyncDisposable
 {
+    /// <summary>Limits the members of all users. Above it, only a user with few members gets another one, up to twice the limit.</summary>
     private const int MaxMembers = 1000;
+
+    private const int FewMembers = 10;
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
     private static int _all; // Members of all users.
@@ -28,28 +31,38 @@ internal sealed class RestMembers : IAsyncDisposable
         _timer = client.Options.Time.CreateTimer(_ => RemoveIdle(), null, IdleTimeout, IdleTimeout / 4);
     }
 
+    /// <summary>Reads the member's next records. If they can't be sent, the member leaves its group, so that no commit skips them.</summary>
+    /// <param name="answer">Sends the records to the program.</param>
     /// <exception cref="BadHttpRequestException">There are too many members, or the member reads another topic.</exception>
     /// <exception cref="KafkaException">There is no such topic.</exception>
-    public async Task<RecordJson[]> ReadAsync(RestMember member, string topic, int max, TimeSpan wait, CancellationToken cancellation)
+    public async Task ReadAsync(
+        RestMember member, string topic, int max, TimeSpan wait, Func<RecordJson[], Task> answer, CancellationToken cancellation)
     {
-        if (Volatile.Read(ref _all) >= MaxMembers && !_sessions.ContainsKey(member))
+        if (Volatile.Read(ref _all) >= (_sessions.Count < FewMembers ? 2 * MaxMembers : MaxMembers) && !_sessions.ContainsKey(member))
             throw new BadHttpRequestException($"{MaxMembers} members read over HTTP already", StatusCodes.Status429TooManyRequests);
         var session = _sessions.GetOrAdd(member, _ => new(topic, () => CreateConsumer(member.Group, topic), _client.Options.Time));
         if (session.Topic != topic) throw new BadHttpRequestException($"This member reads {session.Topic}. Use another name of a member for {topic}.");
         try
         {
-            return await session.UseAsync(
+            await session.UseAsync(
                 async consumer =>
                 {
                     var records = await consumer.PollAsync(wait, cancellation, max);
                     if (records.Count == 0) (await _client.RefreshAsync([topic], cancellation)).RequireTopic(topic); // It may be mistyped.
-                    return records.Select(RecordJson.Of).ToArray();
+                    session.HasLeft = records.Count > 0; // Until the answer is sent, in case that fails.
+                    await answer([.. records.Select(RecordJson.Of)]);
+                    cancellation.ThrowIfCancellationRequested(); // Writing to a closed connection does not fail.
+                    session.HasLeft = false;
                 },
                 cancellation);
         }
-        catch (KafkaException e) when (e.Code is ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed or ErrorCode.UnknownTopicOrPartition)
+        catch (Exception e) when (session.HasLeft || e is KafkaException
         {
-            await RemoveAsync(member); // Members that can't read must not keep out others.
+            Code: ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed or ErrorCode.UnknownTopicOrPartition,
+        })
+        {
+            // Members that can't read must not keep out others. A later request may have started another session with this name.
+            if (_sessions.TryRemove(KeyValuePair.Create(member, session))) await session.DisposeAsync();
             throw;
         }
     }
@@ -61,7 +74,6 @@ internal sealed class RestMembers : IAsyncDisposable
             {
                 consumer.FinishRead();
                 await consumer.CommitAsync(cancellation);
-                return true;
             },
             cancellation)
         : throw new BadHttpRequestException("There is no such member. It leaves its group after a minute without requests.", StatusCodes.Status404NotFound);
@@ -97,21 +109,23 @@ internal sealed class RestMembers : IAsyncDisposable
         private readonly SemaphoreSlim _turn = new(1, 1);
         private readonly Lazy<RecordConsumer> _consumer = new(create);
         private long _usedAt = time.GetTimestamp(); // The highest value while a request uses it.
-        private bool _hasLeft; // Guarded by _turn.
 
         public string Topic => topic;
+
+        /// <summary>The session serves no further request. Only the request that has the turn sets it.</summary>
+        public bool HasLeft { get; set; }
 
         public TimeSpan Idle => Volatile.Read(ref _usedAt) is var usedAt && usedAt == long.MaxValue ? TimeSpan.Zero : time.GetElapsedTime(usedAt);
 
         /// <exception cref="BadHttpRequestException">The member has left while the request waited for its turn.</exception>
-        public async Task<T> UseAsync<T>(Func<RecordConsumer, Task<T>> use, CancellationToken cancellation)
+        public async Task UseAsync(Func<RecordConsumer, Task> use, CancellationToken cancellation)
         {
             await _turn.WaitAsync(cancellation);
             Volatile.Write(ref _usedAt, long.MaxValue);
             try
             {
-                if (_hasLeft) throw new BadHttpRequestException("The member has left its group", StatusCodes.Status409Conflict);
-                return await use(_consumer.Value);
+                if (HasLeft) throw new BadHttpRequestException("The member has left its group", StatusCodes.Status409Conflict);
+                await use(_consumer.Value);
             }
             finally
             {
@@ -123,7 +137,7 @@ internal sealed class RestMembers : IAsyncDisposable
         public async ValueTask DisposeAsync()
         {
             await _turn.WaitAsync();
-            _hasLeft = true;
+            HasLeft = true;
             _turn.Release();
             if (!_consumer.IsValueCreated) return;
             try

@@ -1,6 +1,9 @@
+using ActorBroker.Core.Scheduling;
 using ActorBroker.Logs;
+using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Scheduling;
 
 namespace ActorBroker.Kafka.Admin;
 
@@ -8,13 +11,21 @@ namespace ActorBroker.Kafka.Admin;
 /// directory.</summary>
 /// <remarks>As in Kafka, a size is that of the segments without their indexes. Known gap: replicas can't be moved between directories, so
 /// there are no future logs.</remarks>
-internal sealed class DescribeLogDirsHandler(DataDirectories directories)
+internal sealed class DescribeLogDirsHandler(DataDirectories directories, WaitingRecords waiting, MetadataCache metadata)
     : ApiHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
 {
     protected override ValueTask<DescribeLogDirsResponse> HandleAsync(DescribeLogDirsRequest request, RequestContext context)
     {
         var requested = request.Topics?.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p))).ToHashSet();
-        return new(new DescribeLogDirsResponse([.. directories.Describe().Select(d => Describe(d, requested))]));
+        return new(new DescribeLogDirsResponse([.. directories.Describe().Select(d => Describe(d, requested))]) { Waiting = [.. Waiting()] });
+    }
+
+    private IEnumerable<DescribeLogDirsResponse.WaitingTopic> Waiting()
+    {
+        var image = metadata.Current;
+        foreach (var (id, records) in waiting.ByTopic)
+            if (image.Topic(id) is { } scheduled && ScheduledTopic.TryParse(scheduled.Name, out var target) && image.Topic(target) is { } topic)
+                yield return new(topic.Name, records);
     }
 
     private static DescribeLogDirsResponse.Result Describe(DirectoryContent directory, HashSet<TopicPartition>? requested)

@@ -1,0 +1,35 @@
+using System.Globalization;
+
+namespace ActorBroker.Server.Web.Dashboard;
+
+/// <summary>What the dashboard's first lines say: the problems of brokers and partitions, then those of the programs that use them.</summary>
+internal static class ClusterProblems
+{
+    /// <summary>A rebalance or a restart makes a shorter lag, which passes by itself.</summary>
+    private static readonly TimeSpan LongLag = TimeSpan.FromMinutes(5);
+
+    /// <summary>Further groups or topics with the same problem are only counted.</summary>
+    private const int Named = 3;
+
+    public static string[] Of(ClusterHistory history)
+    {
+        var behind = history.Groups.Values.Where(g => g.Lag.Records.Last > 0 && g.Lag.Seconds.Last >= LongLag.TotalSeconds)
+            .OrderByDescending(g => g.Lag.Seconds.Last).ToList();
+        // A group that reads the dead letters handles them, so only its lag is a problem.
+        var dead = history.Topics.Values.Where(t => t.DeadLetters > 0 && !t.Readers.Exists(g => g.Listed.GroupState != "Empty"))
+            .OrderByDescending(t => t.DeadLetters).ToList();
+        return
+        [
+            .. history.Health!.Problems,
+            .. Some(behind, "groups are behind", g => string.Create(
+                CultureInfo.InvariantCulture,
+                $"group {g.Listed.GroupId} is {g.Lag.Seconds.Last / 60:N0} minutes behind, at {g.Lag.Records.Last:N0} records: its page says what helps")),
+            .. Some(dead, "topics have dead letters", t => string.Create(
+                CultureInfo.InvariantCulture,
+                $"topic {t.Metadata.Name} has {t.DeadLetters:N0} dead letters: `actorbroker dlq show {t.Metadata.Name}` says why")),
+        ];
+    }
+
+    private static IEnumerable<string> Some<T>(List<T> all, string rest, Func<T, string> problemOf) =>
+        all.Take(Named).Select(problemOf).Concat(all.Count > Named ? [$"{all.Count - Named} more {rest}"] : []);
+}
