@@ -55,6 +55,9 @@ internal sealed class FaultyFileSystem : ILogFileSystem
     /// bytes can still be read, but no later flush writes them: they are lost at the next power cut.</summary>
     public Func<string, bool>? FailFlush { get; set; }
 
+    /// <summary>Gets the path of each file whose write-back is started, and may throw.</summary>
+    public Action<string>? BeforeStartFlush { get; set; }
+
     /// <summary>The free space; the write that exceeds it is torn and fails.</summary>
     public long FreeBytes { get; set; } = long.MaxValue;
 
@@ -292,7 +295,11 @@ internal sealed class FaultyFileSystem : ILogFileSystem
             lock (disk._gate) durable?.SetLength(lengthBytes);
         }
 
-        public void StartFlush() => file.StartFlush();
+        public void StartFlush()
+        {
+            disk.BeforeStartFlush?.Invoke(path);
+            file.StartFlush();
+        }
 
         public void Flush()
         {

@@ -1,8 +1,10 @@
 using ActorBroker.ActorTests.Appending;
+using ActorBroker.Coordinators;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Leading;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -46,6 +48,37 @@ public class GroupActorTests() : TestKit(
         var query = new GroupQuery<GroupDescription?>("g", it => it?.Describe());
         group.Tell(query);
         return (await query.Answer.WaitAsync(Patience)).Value;
+    }
+
+    /// <summary>In a later epoch, another coordinator may have changed the group meanwhile.</summary>
+    [Fact]
+    public async Task A_group_appends_only_in_the_leader_epoch_in_which_it_was_loaded()
+    {
+        var group = CreateTestProbe().ChildActorOf(GroupActor.Props(new Group("g", Environment.Settings), [], new(new(7), Replica), Environment));
+        var commit = new GroupCall(
+            "g", ticket => new GroupInput.CommitOffsets(ticket, "", null, -1, null, [new(new("t", 0), new(1), Epoch.None, null)]));
+        group.Tell(commit);
+        var append = await ExpectMsgAsync<AppendRequest>(Patience);
+        Assert.Equal(new Epoch(7), append.KnownEpoch);
+        append.Refused(ErrorCode.FencedLeaderEpoch);
+        Assert.Equal([ErrorCode.NotCoordinator], Assert.IsType<GroupReply.Committed>(await commit.Reply.WaitAsync(Patience)).Results.ToArray());
+    }
+
+    /// <summary>The later request is in the coordinator's mailbox when the load ends.</summary>
+    [Fact]
+    public async Task Requests_that_waited_for_the_load_come_before_later_ones()
+    {
+        var coordinator = (ActorRefWithCell)CreateTestProbe().ChildActorOf(OffsetsCoordinator.Props(0, Environment));
+        coordinator.Tell(new Leadership(Epoch.Zero, Replica));
+        await ExpectMsgAsync<ReadRequest>(Patience);
+        var served = 0;
+        GroupQuery<int> early = new("g", _ => ++served), late = new("g", _ => ++served);
+        coordinator.Suspend();
+        coordinator.Tell(early);
+        coordinator.Tell(new LogLoader.Loaded(new LoadedOffsets(), Records: 0), coordinator.Children.Single());
+        coordinator.Tell(late);
+        coordinator.Resume();
+        Assert.Equal((1, 2), ((await early.Answer.WaitAsync(Patience)).Value, (await late.Answer.WaitAsync(Patience)).Value));
     }
 
     [Fact]

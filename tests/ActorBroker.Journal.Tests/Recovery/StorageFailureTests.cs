@@ -215,6 +215,18 @@ public sealed class StorageFailureTests
         Assert.Equal(1, logs[0].UnflushedRecords);
     }
 
+    /// <summary>The exception would leave the loop that flushes all logs of the data directory, and no flush would follow.</summary>
+    [Fact]
+    public void An_unexpected_exception_at_the_start_of_a_flush_does_not_end_the_flush()
+    {
+        using var log = _disk.Open();
+        log.AppendMany(2);
+        _disk.Files.BeforeStartFlush = static _ => throw new InvalidOperationException("on purpose");
+        var flush = log.BeginFlush();
+        PendingFlush.RunAll([flush]);
+        Assert.True(flush.IsDone);
+    }
+
     [Fact]
     public void Flush_messages_demands_a_flush_before_the_acknowledgement_and_flush_ms_one_after_that_time()
     {

@@ -54,6 +54,7 @@ public class RoundTripTests
     private static bool EndsWithTags(object message) => message switch
     {
         ProduceResponse produce => produce.NodeEndpoints.Length > 0,
+        DescribeLogDirsResponse directories => directories.Waiting.Length > 0,
         FetchRequest fetch => fetch.ClusterId is not null || !fetch.ReplicaId.IsNone || fetch.ReplicaEpoch != -1,
         FetchResponse fetch => fetch.NodeEndpoints.Length > 0,
         ApiVersionsResponse => true,
