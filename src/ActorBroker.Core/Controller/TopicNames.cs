@@ -21,12 +21,7 @@ public static class TopicNames
         _ => null,
     };
 
-    /// <summary>Two names collide when they differ only in '.' and '_': their metrics would have the same name.</summary>
-    public static bool Collide(string a, string b)
-    {
-        if (a.Length != b.Length) return false;
-        for (var i = 0; i < a.Length; i++)
-            if (a[i] != b[i] && !(a[i] is '.' or '_' && b[i] is '.' or '_')) return false;
-        return true;
-    }
+    /// <summary>Two names collide when they have the same key. They differ only in '.' and '_', so their metrics would have the same
+    /// name.</summary>
+    public static string CollisionKey(string name) => name.Replace('.', '_');
 }

@@ -12,9 +12,14 @@ public sealed class Pattern
     /// <summary>An expression with the names of a thousand topics fits.</summary>
     private const int MaxNodes = 50_000;
 
-    /// <summary>These steps take less than a second. A common expression needs a few steps for each character of a text.</summary>
+    /// <summary>These steps take about a second. A common expression needs a few steps for each character of a text.</summary>
     private const int MaxSteps = 50_000_000;
 
+    /// <summary>Beyond these steps, each character of a text allows steps in proportion to the length of the expression. Only counted
+    /// repetitions can need more, by which a few bytes would cost as much as a long expression.</summary>
+    private const int FreeSteps = 500_000, StepsPerSign = 8;
+
+    private readonly int _stepsPerPosition;
     private readonly State _accepted = new();
     private readonly State _start;
     private readonly Stack<State> _pending = [];
@@ -40,7 +45,11 @@ public sealed class Pattern
     }
 
     /// <exception cref="PatternException">The expression is invalid or too large.</exception>
-    public Pattern(string expression) => _start = Build(new PatternParser(expression).Parse(), _accepted);
+    public Pattern(string expression)
+    {
+        _start = Build(new PatternParser(expression).Parse(), _accepted);
+        _stepsPerPosition = StepsPerSign * (expression.Length + 1);
+    }
 
     /// <exception cref="PatternException">The texts so far have needed too many steps.</exception>
     public bool IsMatch(string text)
@@ -73,7 +82,8 @@ public sealed class Pattern
             else if (state.Next is { } next && state.Assertion?.Invoke(before, after) is not false) _pending.Push(next);
             if (state.Other is { } other) _pending.Push(other);
         }
-        if (_steps > MaxSteps) throw new PatternException("The regular expression needs too much time. Simplify it.");
+        if (_steps > Math.Min(MaxSteps, FreeSteps + ((long)_position * _stepsPerPosition)))
+            throw new PatternException("The regular expression needs too much time. Simplify it.");
     }
 
     /// <summary>Returns the first state of a node, whose last states lead to <paramref name="next"/>.</summary>

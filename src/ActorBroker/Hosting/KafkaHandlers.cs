@@ -84,7 +84,8 @@ internal static class KafkaHandlers
                 .. ShareHandlers(parts, groups, shareOffsets, internalTopics),
             ])
         {
-            Authorizer = Authorizer.From(options.Settings, metadata, environment.Logging),
+            Authorizer = Authorizer.From(options.Settings, metadata),
+            Refusals = new RefusalLines(environment.ClientTime),
             Audit = environment.Logging.CreateLogger(AuditLog.Category),
             Quotas = new ClientQuotas(metadata, environment.ClientTime),
         };

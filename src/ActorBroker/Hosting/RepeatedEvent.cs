@@ -2,12 +2,14 @@ namespace ActorBroker.Hosting;
 
 /// <summary>Counts an event that may occur very often, so that it is logged only once in an interval. Thread-safe.</summary>
 /// <param name="interval">Null: ten seconds.</param>
-internal sealed class RepeatedEvent(TimeProvider time, TimeSpan? interval = null)
+/// <param name="lines">How often the event is logged in one interval.</param>
+internal sealed class RepeatedEvent(TimeProvider time, TimeSpan? interval = null, int lines = 1)
 {
     private readonly TimeSpan _interval = interval ?? TimeSpan.FromSeconds(10);
     private readonly Lock _gate = new();
     private int _count;
-    private long? _logged;
+    private int _linesLeft;
+    private long? _began;
 
     /// <param name="count">How often the event has occurred since the last log line.</param>
     /// <returns><c>true</c>: log it now.</returns>
@@ -16,8 +18,9 @@ internal sealed class RepeatedEvent(TimeProvider time, TimeSpan? interval = null
         lock (_gate)
         {
             count = ++_count;
-            if (_logged is { } last && time.GetElapsedTime(last) < _interval) return false;
-            (_count, _logged) = (0, time.GetTimestamp());
+            if (_began is not { } began || time.GetElapsedTime(began) >= _interval) (_began, _linesLeft) = (time.GetTimestamp(), lines);
+            if (_linesLeft == 0) return false;
+            (_count, _linesLeft) = (0, _linesLeft - 1);
             return true;
         }
     }

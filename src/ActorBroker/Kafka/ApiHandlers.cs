@@ -1,6 +1,7 @@
 using ActorBroker.Kafka.Produce;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security;
 using ActorBroker.Security.Quotas;
 using ActorBroker.Security.Rights;
 using Microsoft.Extensions.Logging;
@@ -33,6 +34,9 @@ internal sealed class ApiHandlers
 
     /// <summary>For what administrators change.</summary>
     public ILogger Audit { get; init; } = NullLogger.Instance;
+
+    /// <inheritdoc cref="RequestContext.Refusals"/>
+    public RefusalLines? Refusals { get; init; }
 
     /// <summary>Null: clients have no quotas.</summary>
     public ClientQuotas? Quotas { get; init; }

@@ -63,6 +63,7 @@ internal sealed class KafkaConnection : IDisposable
             Idle = _idle,
             Authorizer = handlers.Authorizer,
             Audit = handlers.Audit,
+            Refusals = handlers.Refusals,
             Login = login,
             Quotas = handlers.Quotas is { } quotas ? new ConnectionQuotas(quotas) : null,
         };

@@ -35,7 +35,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     public Authorizer? Authorizer { get; init; }
 
     /// <summary>The client's rights; null without an <see cref="Authorizer"/>.</summary>
-    public ClientRights? Rights => _rights ??= Authorizer?.RightsOf(Principal, Client);
+    public ClientRights? Rights => _rights ??= Authorizer?.RightsOf(this);
 
     /// <inheritdoc cref="Rights"/>
     public Access? Access => Rights is { } rights ? Authorizer!.AccessOf(rights) : null;
@@ -44,6 +44,9 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     public Login? Login { get; init; }
 
     public ILogger Audit { get; init; } = NullLogger.Instance;
+
+    /// <summary>Limits the lines of <see cref="Audit"/>, for all connections together. Null: there is no limit.</summary>
+    public RefusalLines? Refusals { get; init; }
 
     /// <summary>The last group whose offsets the client has changed without being a member, for <see cref="Audit"/>.</summary>
     public string? ChangedGroup { get; set; }

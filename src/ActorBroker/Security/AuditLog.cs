@@ -17,8 +17,11 @@ internal static partial class AuditLog
     /// <summary>Characters of a name that a client has chosen.</summary>
     private const int MaxLength = 300;
 
-    public static void Denied(ILogger log, KafkaPrincipal principal, string address, Right right, string name) =>
-        Denied(log, Printable($"{principal}"), address, right.Operation, right.Type, Printable(name));
+    public static void Denied(RequestContext context, Right right, string name)
+    {
+        if (!AdmitsRefusal(context)) return;
+        Denied(context.Audit, Printable($"{context.Principal}"), context.Client.Address, right.Operation, right.Type, Printable(name));
+    }
 
     /// <summary>Logs each change of a command, also the refused ones.</summary>
     public static void Changed(RequestContext context, ControllerCommand command, ControllerAnswer answer)
@@ -26,8 +29,12 @@ internal static partial class AuditLog
         foreach (var (what, verdict) in ChangesOf(command, answer)) Changed(context, what, verdict.Error);
     }
 
-    public static void Changed(RequestContext context, string what, ErrorCode error) => Changed(
-        context.Audit, Printable($"{context.Principal}"), context.Client.Address, Printable(what), error == ErrorCode.None ? "done" : $"{error}");
+    public static void Changed(RequestContext context, string what, ErrorCode error)
+    {
+        if (error != ErrorCode.None && !AdmitsRefusal(context)) return;
+        var outcome = error == ErrorCode.None ? "done" : $"{error}";
+        Changed(context.Audit, Printable($"{context.Principal}"), context.Client.Address, Printable(what), outcome);
+    }
 
     /// <summary>The dashboard sends the changes of all users with all rights as one client, so the line of a change does not name the user. This line does, and
     /// precedes it.</summary>
@@ -38,6 +45,17 @@ internal static partial class AuditLog
     /// <param name="count">Failed logins since the last line.</param>
     public static void LoginFailed(ILogger log, string user, string address, int count) =>
         LoginFailed(log, new KafkaPrincipal(KafkaPrincipal.User, Printable(user)), address, count);
+
+    private static bool AdmitsRefusal(RequestContext context)
+    {
+        if (context.Refusals is not { } limit) return true;
+        if (!limit.Admits(context.Principal, out var omitted)) return false;
+        if (omitted > 0) Omitted(context.Audit, Printable($"{context.Principal}"), omitted);
+        return true;
+    }
+
+    [LoggerMessage(9705, LogLevel.Warning, "{Principal} has had {Count} further refusals, too many for a line each")]
+    private static partial void Omitted(ILogger log, string principal, int count);
 
     [LoggerMessage(9701, LogLevel.Information, "{Principal} at {Address} is denied {Operation} on {Type} {Name}")]
     private static partial void Denied(ILogger log, string principal, string address, AclOperation operation, AclResourceType type, string name);

@@ -48,6 +48,18 @@ public sealed class PatternTests
     public void What_RE2_refuses_is_refused(string expressions) =>
         Assert.All(expressions.Split(' '), expression => Assert.Throws<PatternException>(() => new Pattern(expression)));
 
+    [Theory]
+    [InlineData(".*", true)]
+    [InlineData(@"(.*\.)*[\w-]{1,249}", true)]
+    [InlineData(".*-.*-.*|.*1.*|.*2.*|.*", true)]
+    [InlineData("((.*){100}){100}", false)]
+    public void Common_expressions_match_many_names_and_a_short_one_can_not_cost_much(string expression, bool isServed)
+    {
+        var pattern = new Pattern(expression);
+        var names = Enumerable.Range(0, isServed ? 10_000 : 1).Select(i => $"shop.eu-west.orders-{i}");
+        Assert.Equal(isServed, Record.Exception(() => Assert.All(names, name => Assert.True(pattern.IsMatch(name)))) is null);
+    }
+
     [Fact]
     public void Random_expressions_match_as_in_dotnet_where_the_syntax_is_the_same()
     {

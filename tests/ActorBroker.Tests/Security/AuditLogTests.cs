@@ -35,6 +35,19 @@ public sealed class AuditLogTests
     }
 
     [Fact]
+    public async Task Refusals_can_not_fill_the_log_and_do_not_displace_changes()
+    {
+        using var audit = new AuditLines();
+        await using var broker = await EmbeddedBroker.StartAsync(new() { Logging = audit });
+        using var client = await BrokerClient.ConnectAsync(broker);
+        await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]));
+        DeleteTopicsRequest.Topic[] missing = [.. Enumerable.Range(0, 5000).Select(i => new DeleteTopicsRequest.Topic($"missing{i}"))];
+        await client.AskAsync(new DeleteTopicsRequest([.. missing, new("t")], 60_000));
+        Assert.InRange(audit.Lines.Count, 102, 203); // A second interval may begin meanwhile.
+        Assert.EndsWith("deletion of topic t: done", audit.Lines.Last(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_change_that_ends_the_log_is_its_last_line()
     {
         using var audit = new AuditLines();

@@ -64,10 +64,12 @@ public sealed class QuotasTests : IAsyncLifetime
         Assert.Null(_broker.Host.Metadata.Current.Topic("more"));
     }
 
-    [Fact]
-    public async Task An_address_can_not_open_connections_without_end()
+    [Theory]
+    [InlineData("127.0.0.1")]
+    [InlineData("::ffff:7f00:1")]
+    public async Task An_address_can_not_open_connections_without_end(string address)
     {
-        await SetAsync("ip", "127.0.0.1", QuotaConfigs.Connection, 1);
+        await SetAsync("ip", address, QuotaConfigs.Connection, 1);
         var opened = 0;
         await UntilAsync(async () =>
         {

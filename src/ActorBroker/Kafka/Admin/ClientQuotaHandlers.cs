@@ -69,5 +69,10 @@ internal sealed class AlterClientQuotasHandler(IController controller) : ApiHand
     private static QuotaEntity? EntityOf(QuotaEntityPart[] parts) =>
         Array.Exists(parts, part => part.EntityName == "" || (part is { EntityType: "ip", EntityName: { } ip } && !IPAddress.TryParse(ip, out _)))
         ? null
-        : QuotaEntity.Of(Array.ConvertAll(parts, part => (part.EntityType, part.EntityName ?? QuotaEntity.Default)));
+        : QuotaEntity.Of(Array.ConvertAll(parts, part => (part.EntityType, NameOf(part))));
+
+    /// <summary>An address is stored in the spelling by which connections find their quota.</summary>
+    private static string NameOf(QuotaEntityPart part) => part is { EntityType: "ip", EntityName: { } ip }
+        ? AddressText.Of(IPAddress.Parse(ip))
+        : part.EntityName ?? QuotaEntity.Default;
 }

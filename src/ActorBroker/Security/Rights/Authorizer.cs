@@ -1,11 +1,9 @@
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
-using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Security.Rights;
 
@@ -19,21 +17,20 @@ internal sealed class Authorizer
     private readonly AclPolicy _policy;
     private readonly MetadataCache _metadata;
     private readonly bool _createsTopics;
-    private readonly ILogger _audit;
 
-    private Authorizer(AclPolicy policy, MetadataCache metadata, bool createsTopics, ILogger audit) =>
-        (_policy, _metadata, _createsTopics, _audit) = (policy, metadata, createsTopics, audit);
+    private Authorizer(AclPolicy policy, MetadataCache metadata, bool createsTopics) =>
+        (_policy, _metadata, _createsTopics) = (policy, metadata, createsTopics);
 
     /// <returns>Null if clients may do everything.</returns>
-    public static Authorizer? From(BrokerSettings settings, MetadataCache metadata, ILoggerFactory logging) =>
+    public static Authorizer? From(BrokerSettings settings, MetadataCache metadata) =>
         AclPolicy.From(settings) is { } policy
-            ? new(policy, metadata, settings.Bool("auto.create.topics.enable"), logging.CreateLogger(AuditLog.Category))
+            ? new(policy, metadata, settings.Bool("auto.create.topics.enable"))
             : null;
 
-    /// <summary>The rights of a connection's client while it has this principal.</summary>
-    public ClientRights RightsOf(KafkaPrincipal principal, ClientConnection client) => new(
-        _policy, principal, client.Host.TrimStart('/'), () => _metadata.Current.Acls,
-        (right, name) => AuditLog.Denied(_audit, principal, client.Address, right, name));
+    /// <summary>The rights of a connection's client while it has its present principal.</summary>
+    public ClientRights RightsOf(RequestContext context) => new(
+        _policy, context.Principal, context.Client.Host.TrimStart('/'), () => _metadata.Current.Acls,
+        (right, name) => AuditLog.Denied(context, right, name));
 
     public Access AccessOf(ClientRights rights) => new(rights, _metadata.Current, _createsTopics);
 }
