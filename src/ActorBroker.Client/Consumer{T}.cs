@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
@@ -31,6 +30,12 @@ public sealed class Consumer<T> : IAsyncDisposable
     /// <param name="client">Disposed with the consumer, which has connections of its own because its requests wait for records.</param>
     internal Consumer(KafkaClient client, ConsumerOptions options, ISerializer<T> serializer) =>
         (_client, _consumer, _serializer, _options) = (client, new(client, options), serializer, options);
+
+    internal RecordConsumer Records => _consumer;
+
+    internal ConsumerOptions Options => _options;
+
+    internal TimeProvider Time => _client.Options.Time;
 
     /// <summary>The partitions that the consumer reads now.</summary>
     public IReadOnlyCollection<TopicPartition> Assigned => _consumer.Assigned;
@@ -208,9 +213,6 @@ public sealed class Consumer<T> : IAsyncDisposable
         _consumer.CommitAsync(
             transaction, new Dictionary<AssignedPartition, Offset> { [_consumer.Reading!] = new(record.Offset + 1) }, cancellation);
 
-    /// <summary>Where the last record of <see cref="TrackAsync"/> comes from.</summary>
-    internal RecordOrigin OriginOf(Record<T> record) => new(_consumer, _consumer.Reading!, new(record.Offset));
-
     /// <summary>Records that the caller finishes in any order, by <see cref="Begin"/> and <see cref="Finish"/>. At the end, it calls
     /// <see cref="EndTracking"/>.</summary>
     internal async IAsyncEnumerable<Record<T>> TrackAsync([EnumeratorCancellation] CancellationToken cancellation)
@@ -265,10 +267,10 @@ public sealed class Consumer<T> : IAsyncDisposable
     private Record<T> Receive(FetchedRecords from)
     {
         var record = from.Current;
-        var value = default(T);
+        T? value;
         try
         {
-            if (record.HasValue) value = _serializer.Deserialize(record.Value);
+            value = record.HasValue ? _serializer.Deserialize(record.Value) : Serializers.Tombstone<T>();
         }
         catch (Exception e)
         {
@@ -276,7 +278,7 @@ public sealed class Consumer<T> : IAsyncDisposable
                 from.Partition, record.Offset.Value, record.HasKey ? record.Key.ToArray() : null, record.Value.ToArray(), e);
         }
         from.Accept(record.Offset);
-        return new(from.Partition.Topic, record.HasKey ? Encoding.UTF8.GetString(record.Key) : null, value)
+        return new(from.Partition.Topic, record.HasKey ? new RecordKey(record.Key) : null, value)
         {
             Partition = from.Partition.Partition,
             Offset = record.Offset.Value,

@@ -4,10 +4,10 @@ namespace ActorBroker.Client;
 
 /// <summary>A record of a topic: to send, or received.</summary>
 /// <param name="Topic">Its name.</param>
-/// <param name="Key">Records with the same key go to the same partition, in order. Null: no key. Stored as UTF-8.</param>
+/// <param name="Key">Records with the same key go to the same partition, in order. A string converts to a key; null is no key.</param>
 /// <param name="Value">What the serializer writes and reads. Null: a tombstone, by which compaction removes the key.</param>
 /// <typeparam name="T">The type of the value.</typeparam>
-public sealed record Record<T>(string Topic, string? Key, T? Value)
+public sealed record Record<T>(string Topic, RecordKey? Key, T? Value)
 {
     /// <summary>Null in a record to send: the partitioner chooses.</summary>
     public int? Partition { get; init; }
@@ -22,7 +22,7 @@ public sealed record Record<T>(string Topic, string? Key, T? Value)
     public IReadOnlyList<RecordHeader> Headers { get; init; } = [];
 
     /// <summary>The next record of a flow: another topic, key and value, the same headers.</summary>
-    public Record<TOut> To<TOut>(string topic, string? key, TOut? value) => new(topic, key, value) { Headers = Headers };
+    public Record<TOut> To<TOut>(string topic, RecordKey? key, TOut? value) => new(topic, key, value) { Headers = Headers };
 }
 
 /// <summary>The broker has a record, as <c>acks</c> demands.</summary>

@@ -1,10 +1,11 @@
 using System.Buffers;
+using System.Numerics;
 using System.Text;
 using System.Text.Json;
 
 namespace ActorBroker.Client;
 
-/// <summary>Converts the values of a topic to bytes and back. Called by many threads at once.</summary>
+/// <summary>Converts the values or the keys of a topic to bytes and back. Called by many threads at once.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 public interface ISerializer<T>
 {
@@ -16,17 +17,44 @@ public interface ISerializer<T>
 /// <summary>The serializers that need no choice: text as UTF-8, bytes as they are, any other type as JSON.</summary>
 public static class Serializers
 {
+    /// <summary>This encoding throws where the usual one replaces bytes or characters, which would damage a record that is copied.</summary>
+    internal static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { IncludeFields = true };
+
+    /// <summary>Writes four bytes, as Kafka's <c>IntegerSerializer</c> does.</summary>
+    public static ISerializer<int> BigEndianInt32 { get; } = new BigEndianSerializer<int>();
+
+    /// <summary>Writes eight bytes, as Kafka's <c>LongSerializer</c> does.</summary>
+    public static ISerializer<long> BigEndianInt64 { get; } = new BigEndianSerializer<long>();
+
     /// <summary>The serializer for a type without another one.</summary>
     public static ISerializer<T> Default<T>() =>
         typeof(T) == typeof(string) ? (ISerializer<T>)(object)new Utf8Serializer()
         : typeof(T) == typeof(byte[]) ? (ISerializer<T>)(object)new BytesSerializer()
-        : new JsonSerializer<T>(JsonSerializerOptions.Web);
+        : new JsonSerializer<T>(Json);
+
+    /// <summary>Returns the value of a record that has none.</summary>
+    /// <exception cref="InvalidDataException">The type has no null, so the program would take the tombstone for a value such as 0.</exception>
+    internal static T? Tombstone<T>() => default(T) is null
+        ? default
+        : throw new InvalidDataException($"It is a tombstone, which a {typeof(T).Name} can't express. Read values of the type {typeof(T).Name}?");
+
+    private sealed class BigEndianSerializer<T> : ISerializer<T>
+        where T : IBinaryInteger<T>
+    {
+        public void Serialize(T value, IBufferWriter<byte> output) => output.Advance(value.WriteBigEndian(output.GetSpan(value.GetByteCount())));
+
+        public T Deserialize(ReadOnlySpan<byte> bytes) => bytes.Length == T.Zero.GetByteCount()
+            ? T.ReadBigEndian(bytes, isUnsigned: false)
+            : throw new InvalidDataException($"{bytes.Length} bytes are not an {typeof(T).Name}");
+    }
 
     private sealed class Utf8Serializer : ISerializer<string>
     {
-        public void Serialize(string value, IBufferWriter<byte> output) => Encoding.UTF8.GetBytes(value, output);
+        public void Serialize(string value, IBufferWriter<byte> output) => StrictUtf8.GetBytes(value, output);
 
-        public string Deserialize(ReadOnlySpan<byte> bytes) => Encoding.UTF8.GetString(bytes);
+        public string Deserialize(ReadOnlySpan<byte> bytes) => StrictUtf8.GetString(bytes);
     }
 
     private sealed class BytesSerializer : ISerializer<byte[]>
@@ -37,18 +65,21 @@ public static class Serializers
     }
 }
 
-/// <summary>JSON by System.Text.Json.</summary>
+/// <summary>JSON by System.Text.Json. It refuses a value that would not read back with all its data.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
 /// <param name="options">For example with a source-generated context.</param>
 public sealed class JsonSerializer<T>(JsonSerializerOptions options) : ISerializer<T>
 {
+    private readonly JsonSerializerOptions _options = JsonContracts.Lossless(options);
+
+    /// <exception cref="NotSupportedException">Data of the value would be lost. The message names the remedy.</exception>
     public void Serialize(T value, IBufferWriter<byte> output)
     {
         using var json = new Utf8JsonWriter(output);
-        JsonSerializer.Serialize(json, value, options);
+        JsonSerializer.Serialize(json, value, _options);
     }
 
     /// <exception cref="JsonException">The bytes are not JSON of this type, or null.</exception>
     public T Deserialize(ReadOnlySpan<byte> bytes) =>
-        JsonSerializer.Deserialize<T>(bytes, options) ?? throw new JsonException($"null is not a {typeof(T).Name}");
+        JsonSerializer.Deserialize<T>(bytes, _options) ?? throw new JsonException($"null is not a {typeof(T).Name}");
 }

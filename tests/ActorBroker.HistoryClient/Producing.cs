@@ -19,7 +19,7 @@ internal static class Producing
         {
             var record = new Record<string>(topic, $"{name}-{number % (2 * partitions)}", $"{name}:{number}") { Partition = number % partitions };
             var sentAt = Events.Now;
-            Events.Print(new { @event = "sent", key = record.Key, value = record.Value, at = sentAt });
+            Events.Print(new { @event = "sent", key = record.Key?.Text, value = record.Value, at = sentAt });
             _ = ReportAsync(record, await producer.EnqueueAsync(record), sentAt);
             await timer.WaitForNextTickAsync();
         }

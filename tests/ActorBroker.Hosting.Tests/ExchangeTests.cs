@@ -184,7 +184,7 @@ public sealed class ExchangeTests : IAsyncLifetime
         Assert.Equal(["1", "bad", "3"], Read("a", 3));
         Assert.Equal([("1", 0), ("bad", 2), ("3", 3)], received.Select(r => (Encoding.UTF8.GetString(r.Value!), r.Offset)));
         var first = received.First();
-        Assert.Equal(("x", "mail", "h"), (first.Topic, first.Key, first.Headers[0].Key));
+        Assert.Equal(("x", "mail", "h"), (first.Topic, first.Key?.Text, first.Headers[0].Key));
     }
 
     [Fact]

@@ -203,6 +203,17 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         RecordsAreFinished.Set();
     }
 
+    /// <summary>Returns to a record that was finished too early, and pauses the partition. The next commit moves the offset back.</summary>
+    public void Rewind(AssignedPartition partition, Offset record)
+    {
+        lock (_lock)
+        {
+            partition.Seek(Offset.Min(record, partition.Committable));
+            partition.Pause(true);
+        }
+        RecordsAreFinished.Set();
+    }
+
     public void EndTracking()
     {
         lock (_lock)

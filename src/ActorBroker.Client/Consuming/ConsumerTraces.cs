@@ -20,7 +20,7 @@ internal static class ConsumerTraces
             .SetTag("messaging.destination.partition.id", $"{record.Partition}")
             .SetTag("messaging.consumer.group.name", group)
             .SetTag("messaging.kafka.offset", record.Offset)
-            .SetTag("messaging.kafka.message.key", record.Key);
+            .SetTag("messaging.kafka.message.key", record.Key?.ToString());
     }
 
     private static string? Text(IReadOnlyList<RecordHeader> headers, string name)

@@ -38,7 +38,7 @@ internal sealed class ParallelProcessor<T>(
     }
 
     private Channel<Record<T>> LaneOf(Record<T> record) => _lanes[
-        (order == ProcessingOrder.Partition ? (uint)record.Partition!.Value : record.Key is { } key ? (uint)key.GetHashCode(StringComparison.Ordinal) : _next++)
+        (order == ProcessingOrder.Partition ? (uint)record.Partition!.Value : record.Key is { } key ? (uint)key.GetHashCode() : _next++)
         % (uint)_lanes.Length];
 
     private async Task ProcessAsync(ChannelReader<Record<T>> records, CancellationTokenSource ending)

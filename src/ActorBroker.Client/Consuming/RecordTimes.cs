@@ -61,7 +61,8 @@ internal static class RecordTimes
     /// <summary>The batch with this offset, and further ones up to <paramref name="maxBytes"/>; null if the log does not have the offset. Uses the
     /// client's metadata.</summary>
     public static async Task<FetchedRecords?> FetchAsync(
-        KafkaClient client, TopicPartition partition, Offset offset, int maxBytes, CancellationToken cancellation)
+        KafkaClient client, TopicPartition partition, Offset offset, int maxBytes, CancellationToken cancellation,
+        IsolationLevel isolation = IsolationLevel.ReadUncommitted)
     {
         var leader = client.Metadata.LeaderOf(partition);
         if (leader.IsNone) throw new KafkaException(ErrorCode.LeaderNotAvailable, $"{partition} has no leader");
@@ -69,12 +70,14 @@ internal static class RecordTimes
         // A response has at least one complete batch.
         var wanted = new FetchRequest.Partition { Index = partition.Partition, FetchOffset = offset, PartitionMaxBytes = maxBytes };
         var response = await connection.SendAsync(
-            new FetchRequest { MaxBytes = maxBytes, Topics = [new(partition.Topic, TopicId.None, [wanted])] }, cancellation, Fetcher.MaxVersion);
+            new FetchRequest { MaxBytes = maxBytes, IsolationLevel = isolation, Topics = [new(partition.Topic, TopicId.None, [wanted])] },
+            cancellation, Fetcher.MaxVersion);
         KafkaException.ThrowIfError(response.ErrorCode);
         var answer = response.Responses[0].Partitions[0];
         if (answer.Head.ErrorCode == ErrorCode.OffsetOutOfRange) return null;
         KafkaException.ThrowIfError(answer.Head.ErrorCode, $"{partition}: {ErrorTexts.SentenceOf(answer.Head.ErrorCode)}");
-        return new(partition, offset, end: Offset.None, answer.Records, aborted: null, new ConsumerOptions().MaxDecompressedBytes);
+        var aborted = isolation == IsolationLevel.ReadCommitted ? answer.Head.AbortedTransactions : null;
+        return new(partition, offset, end: Offset.None, answer.Records, aborted, new ConsumerOptions().MaxDecompressedBytes);
     }
 
     private static long? TimeOf(FetchedRecords? fetched)

@@ -22,7 +22,6 @@ internal sealed class Forwarder(
     private ProducerIdentity _identity = ProducerIdentity.None;
     private MetadataResponse.Topic? _metadata; // Null: to be requested again.
     private long _refreshedAt;
-    private long? _missingSince;
     private bool _isWaiting;
     private int _windows;
 
@@ -56,7 +55,6 @@ internal sealed class Forwarder(
             }
             catch (Exception e) // The records are still in the journal, and the next attempt may succeed.
             {
-                _missingSince = null; // Without a broker, nothing is known about the topic.
                 await WaitAsync(e, e.Message, backoff, stopping);
                 backoff = Retry.NextBackoff(client.Options, backoff);
             }
@@ -71,7 +69,7 @@ internal sealed class Forwarder(
         var topic = await TopicAsync(stopping);
         foreach (var partition in queue.Progress.Behind.Keys)
         {
-            if (topic is not null && LeaderOf(topic, partition).IsNone && partition < topic.Partitions.Length) continue;
+            if (LeaderOf(topic, partition).IsNone && partition < topic.Partitions.Length) continue;
             while (queue.Progress.Behind.TryGetValue(partition, out var window) && (await ForwardAsync(window, p => p == partition, stopping)).Count == 0)
             {
                 var (others, behind) = queue.Progress;
@@ -96,13 +94,12 @@ internal sealed class Forwarder(
         }
         if (to == from) throw new InvalidDataException($"{queue.Journal} is damaged at offset {to}");
 
-        // Without a topic the window has no partitions, and its records are refused.
         var topic = await TopicAsync(stopping);
         _identity = _identity.Epoch is < 0 or short.MaxValue
             ? await ProducerIdentity.RequestAsync(client, stopping)
             : _identity with { Epoch = (short)(_identity.Epoch + 1) };
         var behind = queue.Progress.Behind;
-        var partitions = topic?.Partitions ?? [];
+        var partitions = topic.Partitions;
         var available = Array.FindAll(partitions, p => !p.LeaderId.IsNone && !behind.ContainsKey(p.Index));
         if (hasKeyless && available.Length == 0 && !behind.IsEmpty) throw new KafkaException(ErrorCode.LeaderNotAvailable);
         var keyless = !hasKeyless ? -1 : available.Length == 0 ? 0 : available[_windows++ % available.Length].Index;
@@ -125,15 +122,19 @@ internal sealed class Forwarder(
         }
         foreach (var excluded in partitions.FindAll(p => !isIncluded(p.Partition))) excluded.Dispose();
         partitions.RemoveAll(p => !isIncluded(p.Partition));
+        var hasMoved = false; // The saved window does not know the new partitions of moved records, so they can't be left for later.
         try
         {
             for (var backoff = client.Options.RetryBackoff; partitions.Count > 0;)
             {
-                var topic = window.Partitions == 0 ? null : await TopicAsync(stopping);
+                var topic = await TopicAsync(stopping);
                 // The topic may have been deleted, and created again with fewer partitions.
-                await RefuseAllAsync(partitions.FindAll(p => topic is null || p.Partition >= topic.Partitions.Length));
-                partitions.RemoveAll(p => p.IsDone);
-                var problem = topic is null ? null : await SendNextAsync(topic, partitions, stopping);
+                foreach (var homeless in partitions.FindAll(p => p.Partition >= topic.Partitions.Length))
+                {
+                    partitions.AddRange(homeless.Divide(topic.Partitions.Length, await ProducerIdentity.RequestAsync(client, stopping)));
+                    hasMoved = partitions.Remove(homeless);
+                }
+                var problem = await SendNextAsync(topic, partitions, stopping);
                 partitions.RemoveAll(p => p.IsDone);
                 if (problem is null)
                 {
@@ -142,8 +143,9 @@ internal sealed class Forwarder(
                     continue;
                 }
                 // At first, a new leader may be elected soon.
-                if (backoff >= client.Options.MaxRetryBackoff && queue.TargetPartition is null
-                    && Array.Exists(topic!.Partitions, p => !p.LeaderId.IsNone) && partitions.TrueForAll(p => LeaderOf(topic, p.Partition).IsNone))
+                if (backoff >= client.Options.MaxRetryBackoff && queue.TargetPartition is null && !hasMoved
+                    && Array.Exists(topic.Partitions, p => !p.LeaderId.IsNone)
+                    && partitions.TrueForAll(p => LeaderOf(topic, p.Partition).IsNone))
                     return partitions.ConvertAll(p => p.Partition);
                 await WaitAsync(null, problem, backoff, stopping);
                 backoff = Retry.NextBackoff(client.Options, backoff);
@@ -162,6 +164,7 @@ internal sealed class Forwarder(
         MetadataResponse.Topic topic, List<PartitionBatches> partitions, CancellationToken stopping)
     {
         var requests = partitions
+            .DistinctBy(p => p.Partition)
             .GroupBy(p => LeaderOf(topic, p.Partition))
             .Select(leader => SendAsync(leader.Key, [.. leader], stopping));
         return Array.Find(await Task.WhenAll(requests), problem => problem is not null);
@@ -213,7 +216,7 @@ internal sealed class Forwarder(
                 partition.Accept();
                 return null;
             case ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp
-                or ErrorCode.InvalidTopicException or ErrorCode.PolicyViolation:
+                or ErrorCode.InvalidTopicException:
                 await RefuseAsync(partition, answer.ErrorCode, answer.ErrorMessage);
                 return null;
             case ErrorCode.OutOfOrderSequenceNumber or ErrorCode.InvalidProducerEpoch or ErrorCode.UnknownProducerId:
@@ -224,37 +227,30 @@ internal sealed class Forwarder(
         return new KafkaException(answer.ErrorCode, answer.ErrorMessage).Message;
     }
 
-    private async Task RefuseAllAsync(List<PartitionBatches> partitions)
-    {
-        foreach (var partition in partitions)
-            while (!partition.IsDone)
-                await RefuseAsync(partition, ErrorCode.UnknownTopicOrPartition, "The topic or partition does not exist");
-    }
-
     private async Task RefuseAsync(PartitionBatches partition, ErrorCode code, string? reason)
     {
         using var record = partition.Refuse();
         if (record is not null) await storeRefused(_topic, record, code, reason);
     }
 
-    /// <summary>The topic's partitions and leaders.</summary>
-    /// <returns>Null: the topic or the queue's partition is missing for longer than <c>default.api.timeout.ms</c>.</returns>
-    private async Task<MetadataResponse.Topic?> TopicAsync(CancellationToken stopping)
+    /// <summary>Returns the topic's partitions and leaders. It waits while the topic or the queue's partition is missing or forbidden,
+    /// because an administrator can change that.</summary>
+    private async Task<MetadataResponse.Topic> TopicAsync(CancellationToken stopping)
     {
         var time = client.Options.Time;
         if (time.GetElapsedTime(_refreshedAt) >= client.Options.MaxMetadataAge) _metadata = null; // The topic may have more partitions now.
         while (_metadata is null)
         {
             var metadata = await client.RefreshAsync([_topic], stopping, allowAutoTopicCreation: true);
-            if (metadata.Topic(_topic) is { ErrorCode: ErrorCode.None } found
-                && (queue.TargetPartition ?? 0) < found.Partitions.Length)
+            var found = metadata.Topic(_topic);
+            if (found is { ErrorCode: ErrorCode.None } && (queue.TargetPartition ?? 0) < found.Partitions.Length)
             {
-                (_metadata, _missingSince, _refreshedAt) = (found, null, time.GetTimestamp());
+                (_metadata, _refreshedAt) = (found, time.GetTimestamp());
                 break;
             }
-            _missingSince ??= time.GetTimestamp();
-            if (time.GetElapsedTime(_missingSince.Value) >= client.Options.RetryTimeout) return null;
-            await WaitAsync(null, "the topic or partition does not exist", client.Options.MaxRetryBackoff, stopping);
+            var error = found is null or { ErrorCode: ErrorCode.None } ? ErrorCode.UnknownTopicOrPartition : found.ErrorCode;
+            await WaitAsync(null, new KafkaException(error).Message, client.Options.MaxRetryBackoff, stopping);
+            stopping.ThrowIfCancellationRequested();
         }
         return _metadata;
     }

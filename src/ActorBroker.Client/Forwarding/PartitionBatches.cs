@@ -79,6 +79,20 @@ internal sealed class PartitionBatches(int partition, ProducerIdentity identity,
         return null;
     }
 
+    /// <summary>Moves the remaining records to the partitions of a topic that no longer has this partition.</summary>
+    /// <param name="producer">A new producer, because the window's producer has its own sequences in those partitions.</param>
+    public List<PartitionBatches> Divide(int partitions, ProducerIdentity producer)
+    {
+        using var records = new PooledBuffer();
+        while (_batches.TryPop(out var batch))
+            using (batch)
+            {
+                batch.Options = RecordBatchOptions.Default;
+                batch.Build(records);
+            }
+        return Of(records.WrittenSpan, new(default, default, partitions, 0, producer.Id, producer.Epoch), target: null, codec);
+    }
+
     /// <summary>The broker does not accept batches of the producer any more: the next ones are those of another producer.</summary>
     public void ChangeProducer(ProducerIdentity identity) => (_identity, _sequence) = (identity, 0);
 

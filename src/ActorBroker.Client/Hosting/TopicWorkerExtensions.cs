@@ -18,7 +18,7 @@ public static class TopicWorkerExtensions
     /// <c>ConfirmTo</c>, or <see cref="Status.Failure"/>. If it fails or throws, a new worker gets the record again after a time, see
     /// <see cref="WorkerOptions"/>.</para>
     /// <para>Keys are processed in parallel, also those of one partition. Records without a key are processed one after the other in each
-    /// partition, by workers with an empty key.</para>
+    /// partition, by workers with an empty key. A key that is not UTF-8 has its own worker, which gets the key as in <c>0x000000C8</c>.</para>
     /// <para>The committed offset of a partition is that of its first unconfirmed record. After a crash, records from there on are processed again.
     /// When the host stops, or a partition goes to another program, the workers first finish the records before the last one that was begun, so
     /// that no record is processed twice. That ends after half of the timeout of the phase <c>service-unbind</c>, or after 10 seconds.</para>
@@ -41,6 +41,20 @@ public static class TopicWorkerExtensions
     public static AkkaConfigurationBuilder WithTopicWorkers<T>(
         this AkkaConfigurationBuilder builder, string topic, string group, Func<string, IDependencyResolver, Props> worker,
         WorkerOptions? options = null, ISerializer<T>? serializer = null) =>
+        Add(builder, topic, group, (key, services) => worker(key?.ToString() ?? "", services), options, serializer);
+
+    /// <summary>Processes the records of a topic whose keys are not text by actors, one for each key.</summary>
+    /// <param name="keys">Deserializes the keys. A record fails if its key is refused.</param>
+    /// <param name="worker">Creates the worker of a key. For records without a key it gets the default of the type.</param>
+    /// <inheritdoc cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, ISerializer{T}?)"/>
+    public static AkkaConfigurationBuilder WithTopicWorkers<TKey, T>(
+        this AkkaConfigurationBuilder builder, string topic, string group, ISerializer<TKey> keys,
+        Func<TKey?, IDependencyResolver, Props> worker, WorkerOptions? options = null, ISerializer<T>? serializer = null) =>
+        Add(builder, topic, group, (key, services) => worker(key is null ? default : key.As(keys), services), options, serializer);
+
+    private static AkkaConfigurationBuilder Add<T>(
+        AkkaConfigurationBuilder builder, string topic, string group, Func<RecordKey?, IDependencyResolver, Props> worker,
+        WorkerOptions? options, ISerializer<T>? serializer) =>
         builder.WithActors((system, _, services) =>
         {
             var client = ActorBrokerClient.Get(system);

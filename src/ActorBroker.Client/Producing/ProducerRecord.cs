@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics;
-using System.Text;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client.Producing;
@@ -30,13 +29,12 @@ internal readonly record struct ProducerRecord(
     /// <param name="activity">The record's trace; null: that of the caller.</param>
     public static ProducerRecord Of<T>(Record<T> record, ISerializer<T> serializer, ArrayBufferWriter<byte> buffer, Activity? activity)
     {
-        var keyBytes = record.Key is null ? 0 : (int)Encoding.UTF8.GetBytes(record.Key, buffer);
         if (record.Value is not null) serializer.Serialize(record.Value, buffer);
         ReadOnlyMemory<byte>? none = null; // The literal null would become empty bytes.
         return new(
             record.Topic,
-            record.Key is null ? none : buffer.WrittenMemory[..keyBytes],
-            record.Value is null ? none : buffer.WrittenMemory[keyBytes..],
+            record.Key?.Bytes,
+            record.Value is null ? none : buffer.WrittenMemory,
             record.Partition,
             ProducerTraces.Headers(record.Headers, activity),
             record.Timestamp?.ToUnixTimeMilliseconds());

@@ -22,7 +22,7 @@ internal static class ProducerTraces
             .SetTag("messaging.operation.name", "send")
             .SetTag("messaging.operation.type", "send")
             .SetTag("messaging.destination.name", record.Topic)
-            .SetTag("messaging.kafka.message.key", record.Key);
+            .SetTag("messaging.kafka.message.key", record.Key?.ToString());
         return activity;
     }
 

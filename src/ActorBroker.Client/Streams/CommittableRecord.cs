@@ -1,20 +1,56 @@
-using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Streams;
 
 namespace ActorBroker.Client;
 
-/// <summary>A record of <see cref="Topics.CommittableSource"/>, or what a stream has made of it.</summary>
+/// <summary>A record of <see cref="Topics.CommittableSource"/>, or a result that a stream has made of it. The offset of the record is committed
+/// when each of its results is stored or dropped.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class CommittableRecord<T>
 {
-    internal CommittableRecord(Record<T> record, RecordOrigin origin) => (Record, Origin) = (record, origin);
+    private readonly bool _isResult;
+
+    internal CommittableRecord(Record<T> record, Claim claim, bool isResult) => (Record, Claim, _isResult) = (record, claim, isResult);
 
     public Record<T> Record { get; }
 
-    internal RecordOrigin Origin { get; }
+    internal Claim Claim { get; }
 
-    /// <summary>The record is processed. Its offset is committed with the next automatic commit if all before it are processed.</summary>
-    public void Commit() => Origin.Finish();
+    private OpenRecords Source => Claim.Origin.Source;
 
-    /// <summary>The next record of the flow: another topic, key and value, the same headers. Its commit is that of this one.</summary>
-    public CommittableRecord<TOut> To<TOut>(string topic, string? key, TOut? value) => new(Record.To(topic, key, value), Origin);
+    /// <summary>States that this element needs no sink, because the program has processed it or drops it.</summary>
+    public void Commit()
+    {
+        if (_isResult) Drop();
+        else Source.Commit(Claim);
+    }
+
+    /// <summary>Makes a result with another topic, key and value, and the same headers. The offset now waits for the result.</summary>
+    /// <exception cref="InvalidOperationException">The record is committed already.</exception>
+    public CommittableRecord<TOut> To<TOut>(string topic, RecordKey? key, TOut? value) => Result(Record.To(topic, key, value));
+
+    /// <summary>Makes any number of results at once, also none. A later <c>SelectMany(results => results)</c> emits them.</summary>
+    /// <inheritdoc cref="To"/>
+    public IReadOnlyList<CommittableRecord<TOut>> ToMany<TOut>(IEnumerable<Record<TOut>> records)
+    {
+        List<CommittableRecord<TOut>> results = [.. records.ToList().Select(Result)]; // The first result holds the offset for the others.
+        if (results.Count == 0) Drop();
+        return results;
+    }
+
+    internal void Drop() => Source.Change(Claim, uses: -1);
+
+    /// <summary>Enumerates what a stage makes of this element. Each item stands for one use of the element, because the item is a result or
+    /// carries the element to a later stage. After an exception the expansion never ends, so the offset is not committed.</summary>
+    internal IEnumerable<TOut> Expand<TOut>(Func<CommittableRecord<T>, IEnumerable<TOut>> expand)
+    {
+        Source.Change(Claim, uses: -1, expansions: 1);
+        foreach (var item in expand(this))
+        {
+            Source.Change(Claim, uses: 1);
+            yield return item;
+        }
+        Source.Change(Claim, uses: 0, expansions: -1);
+    }
+
+    private CommittableRecord<TOut> Result<TOut>(Record<TOut> record) => new(record, Source.Derive(Claim), isResult: true);
 }

@@ -14,6 +14,8 @@ public static class Topics
     /// <summary>Records that a sink has sent and that are not acknowledged yet.</summary>
     private const int MaxInFlight = 1000;
 
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
     /// <summary>The records of a topic, as a member of a group. A record is committed automatically when the stream has asked for the next one.</summary>
     /// <remarks>With stages that process several records at a time, or have a buffer, a crash loses the records that are in these stages.
     /// <see cref="CommittableSource"/> loses none.</remarks>
@@ -28,9 +30,9 @@ public static class Topics
         SourceLoop<Record<T>>.ToSource(
             closing => ReadAsync(ActorBrokerClient.Get(system).CreateConsumer(group, configure, serializer), topic, closing));
 
-    /// <summary>The records of a topic, as a member of a group. The group continues after the last record before which all are committed.</summary>
-    /// <remarks>The stream has to commit each record, also one that it drops: otherwise no later one counts, and the partition can't go to another
-    /// member. Records that are committed after the end of the source are read again.</remarks>
+    /// <summary>The records of a topic, as a member of a group. An offset is committed when all results of its record and of the earlier records
+    /// are stored or dropped. The stream may filter, multiply and reorder the records.</summary>
+    /// <remarks>A record that vanishes inside the stream is not committed, and fails the stream with an error that names the remedy.</remarks>
     /// <inheritdoc cref="Source"/>
     public static Source<CommittableRecord<T>, NotUsed> CommittableSource<T>(
         ActorSystem system, string topic, string group, Func<ConsumerOptions, ConsumerOptions>? configure = null,
@@ -38,7 +40,7 @@ public static class Topics
         SourceLoop<CommittableRecord<T>>.ToSource(closing => TrackAsync(
             ActorBrokerClient.Get(system).CreateConsumer(
                 group, options => (configure?.Invoke(options) ?? options) with { AutoCommit = true }, serializer),
-            topic, closing)).Via(new LastToEnd<CommittableRecord<T>>());
+            topic, closing)).Via(new SourceEnd<T>());
 
     /// <summary>Sends records, each to its topic and in the order of the stream. The task ends with the stream when all are acknowledged, or fails with
     /// the first record that is not.</summary>
@@ -52,42 +54,47 @@ public static class Topics
             .ToMaterialized(Dsl.Sink.Ignore<Stored>(), Keep.Right);
     }
 
-    /// <summary>As <see cref="Sink"/>, and commits each record of a <see cref="CommittableSource"/> when its result is acknowledged.</summary>
+    /// <summary>As <see cref="Sink"/>, and commits each record of a <see cref="CommittableSource"/> when its results are stored.</summary>
     /// <inheritdoc cref="Sink"/>
     public static Sink<CommittableRecord<T>, Task<Done>> CommittableSink<T>(ActorSystem system, ISerializer<T>? serializer = null)
     {
         var producer = ActorBrokerClient.Get(system).CreateProducer(serializer);
-        return Flow.Create<CommittableRecord<T>>()
-            .SelectAsync(MaxInFlight, async committable =>
-            {
-                var stored = await producer.SendAsync(committable.Record).ConfigureAwait(false);
-                committable.Commit();
-                return stored;
-            })
-            .ToMaterialized(Dsl.Sink.Ignore<Stored>(), Keep.Right);
+        return ForEachRun(() =>
+        {
+            var sources = new SinkSources();
+            return Flow.Create<CommittableRecord<T>>()
+                .SelectAsync(MaxInFlight, async result =>
+                {
+                    var source = sources.Of(result.Claim);
+                    var sending = source.Send(result.Claim);
+                    var stored = await producer.SendAsync(result.Record).ConfigureAwait(false);
+                    source.Stored(sending);
+                    return stored;
+                })
+                .WatchTermination((_, sink) => sources.EndAsync(sink));
+        });
     }
 
     /// <summary>As <see cref="CommittableSink"/>, but exactly once: the records, and the offsets from which they were made, are committed in
-    /// transactions (KIP-447). Consumers of the results set <c>isolation.level=read_committed</c>.</summary>
-    /// <remarks>Each transaction has what has arrived during the last one. The stream must keep the order of its records. If it fails, a
-    /// <c>RestartSource</c> around source and sink continues after the last transaction.</remarks>
+    /// transactions (KIP-447).</summary>
+    /// <remarks>A transaction has all results of a record or none. If the stream fails, a <c>RestartSource</c> around source and sink continues
+    /// after the last transaction.</remarks>
     /// <param name="system">The program's actor system.</param>
     /// <param name="transactionalId">See <see cref="ActorBrokerClient.CreateTransactionalProducer"/>.</param>
     /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
     public static Sink<CommittableRecord<T>, Task<Done>> TransactionalSink<T>(
         ActorSystem system, string? transactionalId = null, ISerializer<T>? serializer = null) =>
-        Flow.Setup((_, _) => TransactionalFlow<T>(new(ActorBrokerClient.Get(system).CreateTransactionalProducer(transactionalId), serializer)))
-            .ToMaterialized(Dsl.Sink.Ignore<Done>(), Keep.Right);
+        ForEachRun(() =>
+        {
+            var writer = new TransactionalWriter<T>(ActorBrokerClient.Get(system).CreateTransactionalProducer(transactionalId), serializer);
+            return Flow.Create<CommittableRecord<T>>()
+                .Via(writer.Failure.Flow<CommittableRecord<T>>())
+                .Select(writer.Add)
+                .WatchTermination((_, sink) => writer.RunAsync(sink));
+        });
 
-    private static Flow<CommittableRecord<T>, Done, NotUsed> TransactionalFlow<T>(TransactionalWriter<T> writer) =>
-        Flow.Create<CommittableRecord<T>>()
-            .Batch(MaxInFlight, first => writer.Add([], first), writer.Add)
-            .SelectAsync(1, writer.WriteAsync)
-            .WatchTermination((none, ended) =>
-            {
-                _ = ended.ContinueWith(_ => writer.DisposeAsync().AsTask(), TaskScheduler.Default);
-                return none;
-            });
+    private static Sink<T, Task<Done>> ForEachRun<T, TOut>(Func<Flow<T, TOut, Task<Done>>> create) =>
+        Flow.Setup((_, _) => create()).ToMaterialized(Dsl.Sink.Ignore<TOut>(), (run, _) => run.Unwrap());
 
     private static async IAsyncEnumerable<Record<T>> ReadAsync<T>(
         Consumer<T> consumer, string topic, [EnumeratorCancellation] CancellationToken cancellation)
@@ -101,8 +108,16 @@ public static class Topics
         Consumer<T> consumer, string topic, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await using var closing = consumer.ConfigureAwait(false);
+        var records = consumer.Records;
+        var open = new OpenRecords(records, consumer.Options.MaxPollInterval, consumer.Time);
+        (records.OnRevoking, records.OnLost, records.BeforeLeaving) = (open.ReleaseAsync, open.LoseAsync, open.CloseAsync);
+        using var checks = consumer.Time.CreateTimer(_ => open.Check(), null, CheckInterval, CheckInterval);
         consumer.Subscribe(topic);
         await foreach (var record in consumer.TrackAsync(cancellation).ConfigureAwait(false))
-            if (consumer.Begin(record)) yield return new(record, consumer.OriginOf(record));
+        {
+            if (open.Open(records.Reading!, new(record.Offset)) is not { } claim) continue;
+            yield return new(record, claim, isResult: false);
+            await open.PassAsync(cancellation).ConfigureAwait(false);
+        }
     }
 }

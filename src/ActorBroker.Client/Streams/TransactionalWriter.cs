@@ -1,60 +1,81 @@
+using System.Threading.Channels;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using Akka;
+using Akka.Streams;
 
 namespace ActorBroker.Client.Streams;
 
-/// <summary>Sends the records of one run of a stream, and the offsets from which they were made, in transactions.</summary>
-internal sealed class TransactionalWriter<T>(TransactionalProducer producer, ISerializer<T>? serializer) : IAsyncDisposable
+/// <summary>Commits the results of one run of a stream in transactions. Each transaction has all results of some records, and their offsets.</summary>
+internal sealed class TransactionalWriter<T>(TransactionalProducer producer, ISerializer<T>? serializer)
 {
-    private readonly Signal _progress = new();
-    private int _waiting;
-    private volatile bool _hasEnded;
+    /// <summary>A transaction gets no further record when it has this number of results.</summary>
+    private const int FullTransaction = 1000;
 
-    /// <summary>Adds a record to the next transaction.</summary>
-    public List<CommittableRecord<T>> Add(List<CommittableRecord<T>> batch, CommittableRecord<T> record)
+    /// <summary>The sources limit this channel, because they wait while too many of their records are not written.</summary>
+    private readonly Channel<RecordOrigin> _complete = Channel.CreateUnbounded<RecordOrigin>(new() { SingleReader = true });
+    private readonly SinkSources _sources = new();
+
+    /// <summary>Fails the stream after a failed transaction, also while no records arrive.</summary>
+    public SharedKillSwitch Failure { get; } = KillSwitches.Shared("transactions");
+
+    public Done Add(CommittableRecord<T> result)
     {
-        Interlocked.Increment(ref _waiting);
-        record.Origin.Consumer.BeforeLeaving ??= WrittenAsync;
-        batch.Add(record);
-        return batch;
+        _sources.Of(result.Claim).Keep(result.Claim, result.Record, _complete.Writer);
+        return Done.Instance;
     }
 
-    public async Task<Done> WriteAsync(List<CommittableRecord<T>> batch)
+    /// <summary>Writes until the stream has ended and its complete records are committed.</summary>
+    public async Task<Done> RunAsync(Task<Done> stream)
     {
+        await using var closing = producer.ConfigureAwait(false);
+        var writing = Task.Run(WriteAllAsync);
         try
         {
-            var transaction = await producer.BeginAsync().ConfigureAwait(false);
-            await using var ending = transaction.ConfigureAwait(false);
-            foreach (var record in batch) await transaction.SendAsync(record.Record, serializer).ConfigureAwait(false);
-            foreach (var origins in batch.Select(record => record.Origin).GroupBy(origin => origin.Consumer))
-                await origins.Key.CommitAsync(transaction, EndsOf(origins), CancellationToken.None).ConfigureAwait(false);
-            await transaction.CommitAsync().ConfigureAwait(false);
-            foreach (var record in batch) record.Commit();
-            return Done.Instance;
+            return await _sources.EndAsync(stream).ConfigureAwait(false);
         }
         finally
         {
-            Interlocked.Add(ref _waiting, -batch.Count);
-            _progress.Set();
+            _complete.Writer.TryComplete();
+            await writing.ConfigureAwait(false);
         }
     }
 
-    /// <summary>The stream has ended, so records that still wait are lost. The next run of the source reads them again.</summary>
-    public async ValueTask DisposeAsync()
+    private async Task WriteAllAsync()
     {
-        _hasEnded = true;
-        _progress.Set();
-        await producer.DisposeAsync().ConfigureAwait(false);
+        List<RecordOrigin> batch = [];
+        try
+        {
+            while (await _complete.Reader.WaitToReadAsync().ConfigureAwait(false))
+            {
+                for (var results = 0; results < FullTransaction && _complete.Reader.TryRead(out var next); results += next.Results!.Count)
+                    batch.Add(next);
+                await WriteAsync(batch).ConfigureAwait(false);
+                foreach (var origin in batch) origin.Source.Written(origin, isCommitted: true);
+                batch.Clear();
+            }
+        }
+        catch (Exception e)
+        {
+            _complete.Writer.TryComplete();
+            while (_complete.Reader.TryRead(out var next)) batch.Add(next);
+            foreach (var origin in batch) origin.Source.Written(origin, isCommitted: false);
+            Failure.Abort(e);
+            throw;
+        }
+    }
+
+    private async Task WriteAsync(List<RecordOrigin> batch)
+    {
+        var transaction = await producer.BeginAsync().ConfigureAwait(false);
+        await using var ending = transaction.ConfigureAwait(false);
+        foreach (var origin in batch)
+            foreach (var result in origin.Results!) await transaction.SendAsync((Record<T>)result, serializer).ConfigureAwait(false);
+        foreach (var origins in batch.GroupBy(origin => origin.Source.Consumer))
+            await origins.Key.CommitAsync(transaction, EndsOf(origins), CancellationToken.None).ConfigureAwait(false);
+        await transaction.CommitAsync().ConfigureAwait(false);
     }
 
     private static Dictionary<AssignedPartition, Offset> EndsOf(IEnumerable<RecordOrigin> origins) =>
         origins.GroupBy(origin => origin.Partition).ToDictionary(p => p.Key, p => new Offset(p.Max(origin => origin.Offset.Value) + 1));
-
-    /// <summary>Returns when all records are written, or the stream has ended.</summary>
-    private async Task WrittenAsync()
-    {
-        while (Volatile.Read(ref _waiting) > 0 && !_hasEnded) await _progress.WaitAsync().ConfigureAwait(false);
-        _progress.Set(); // Another consumer may wait too.
-    }
 }

@@ -25,7 +25,7 @@ public sealed class Topic<T> : UntypedActor
     private const int MaxWaiting = 10_000;
 
     private readonly string _topic;
-    private readonly Func<T, string?> _key;
+    private readonly Func<T, RecordKey?> _key;
     private readonly Producer<T> _producer;
     private readonly SilentFailures _failures;
     private readonly Dictionary<IActorRef, PacedProducer<T>> _pacedProducers = [];
@@ -34,7 +34,7 @@ public sealed class Topic<T> : UntypedActor
     /// <param name="topic">Where the values are stored.</param>
     /// <param name="key">The key of a value; null: no key.</param>
     /// <param name="producer">Stores them.</param>
-    public Topic(string topic, Func<T, string?> key, Producer<T> producer)
+    public Topic(string topic, Func<T, RecordKey?> key, Producer<T> producer)
     {
         (_topic, _key, _producer) = (topic, key, producer);
         var log = Context.GetLogger();

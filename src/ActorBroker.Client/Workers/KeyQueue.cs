@@ -3,11 +3,11 @@ using System.Diagnostics;
 namespace ActorBroker.Client.Workers;
 
 /// <summary>The unfinished records of one key, in their order. Only <see cref="KeyQueues"/> changes it.</summary>
-/// <param name="key">Of the records; empty for those without a key.</param>
+/// <param name="key">The key of the records; null if they have none.</param>
 /// <param name="partition">Null: the records have a key, so they may be in any partition.</param>
-internal sealed class KeyQueue(string key, int? partition)
+internal sealed class KeyQueue(RecordKey? key, int? partition)
 {
-    public string Key { get; } = key;
+    public RecordKey? Key { get; } = key;
 
     public int? Partition { get; } = partition;
 

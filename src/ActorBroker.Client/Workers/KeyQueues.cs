@@ -19,7 +19,7 @@ internal sealed class KeyQueues(WorkerOptions options)
 
     private readonly int _confirmTicks = Ticks(options.ConfirmTimeout);
     private readonly int _idleTicks = Ticks(options.IdleTimeout);
-    private readonly Dictionary<(string Key, int? Partition), KeyQueue> _queues = [];
+    private readonly Dictionary<(RecordKey? Key, int? Partition), KeyQueue> _queues = [];
     private readonly Dictionary<int, PartitionLoad> _loads = [];
     private readonly Queue<KeyStep> _steps = new();
 
@@ -42,7 +42,7 @@ internal sealed class KeyQueues(WorkerOptions options)
     public void Receive(Record<byte[]> record)
     {
         var partition = record.Partition!.Value;
-        var id = record.Key is { } key ? (key, (int?)null) : ("", partition);
+        var id = (record.Key, record.Key is null ? partition : (int?)null);
         ref var queue = ref CollectionsMarshal.GetValueRefOrAddDefault(_queues, id, out _);
         queue ??= new(id.Item1, id.Item2);
         queue.Records.Enqueue(record);

@@ -20,7 +20,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
 
     private readonly IWorkSource _source;
     private readonly ISerializer<T> _serializer;
-    private readonly Func<string, Props> _worker;
+    private readonly Func<RecordKey?, Props> _worker;
     private readonly WorkerOptions _options;
     private readonly Func<Record<byte[]>, Task<Stored>> _storeDeadLetter;
     private readonly KeyQueues _queues;
@@ -41,8 +41,8 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     /// <param name="options">How the workers are used.</param>
     /// <param name="storeDeadLetter">Stores a record in the topic that it names.</param>
     public TopicWorkers(
-        Func<Action<PartitionChange>, IWorkSource> connect, ISerializer<T> serializer, Func<string, Props> worker, WorkerOptions options,
-        Func<Record<byte[]>, Task<Stored>> storeDeadLetter)
+        Func<Action<PartitionChange>, IWorkSource> connect, ISerializer<T> serializer, Func<RecordKey?, Props> worker,
+        WorkerOptions options, Func<Record<byte[]>, Task<Stored>> storeDeadLetter)
     {
         (_serializer, _worker, _options, _storeDeadLetter) = (serializer, worker, options, storeDeadLetter);
         _queues = new(options);
@@ -189,7 +189,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
         using var trace = Trace(step.Queue, lastFailure: null);
         try
         {
-            var value = record.Value is null ? default : _serializer.Deserialize(record.Value);
+            var value = record.Value is null ? Serializers.Tombstone<T>() : _serializer.Deserialize(record.Value);
             WorkerOf(step.Queue).Tell(new ConsumerController.Delivery<T>(value!, AnswersTo(step), NameOf(record), record.Offset));
         }
         catch (Exception e)

@@ -215,37 +215,34 @@ public sealed class LocalStoreTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Records_of_a_topic_that_does_not_exist_do_not_hold_up_others()
+    public async Task A_dead_letter_names_its_topic_and_the_reason()
     {
-        await StartBrokerAsync(("auto.create.topics.enable", "false"));
-        await using var admin = new KafkaClient(_client.Options);
-        await new Admin.TopicAdmin(admin).CreateAsync(new() { Name = "refused", NumPartitions = 1, ReplicationFactor = 1 }, default);
+        await StartBrokerAsync(("log.cleanup.policy", "compact"));
+        await new Admin.TopicAdmin(_client).CreateAsync(
+            new() { Name = "refused", NumPartitions = 1, ReplicationFactor = 1, Configs = [new("cleanup.policy", "delete")] }, default);
         await using var store = Open(_options with { DeadLetterTopic = "refused" });
-        await store.CreateProducer<string>().SendAsync(new("missing", "k", "v") { Headers = [new("a", [66])] });
+        await store.CreateProducer<string>().SendAsync(new("compacted", null, "v") { Headers = [new("a", [66])] });
         await UntilAsync(async () => (await StoredAsync("refused")).Count == 1);
         var letter = (await StoredAsync("refused"))[0];
-        Assert.Equal(("k", "v", "B", "missing"), (letter.Key, letter.Value, letter.Headers["a"], letter.Headers[DeadLetterHeaders.Topic]));
-        Assert.Contains("UNKNOWN_TOPIC_OR_PARTITION", letter.Headers[DeadLetterHeaders.ExceptionMessage]);
+        Assert.Equal((null, "v", "B", "compacted"), (letter.Key, letter.Value, letter.Headers["a"], letter.Headers[DeadLetterHeaders.Topic]));
+        Assert.Contains("INVALID_RECORD", letter.Headers[DeadLetterHeaders.ExceptionMessage]);
     }
 
-    /// <summary>A broker that has just started may not know the topic yet.</summary>
-    [Fact]
-    public async Task During_an_outage_a_topic_does_not_count_as_missing()
+    [Theory]
+    [InlineData(ErrorCode.UnknownTopicOrPartition)]
+    [InlineData(ErrorCode.TopicAuthorizationFailed)]
+    public async Task Records_wait_for_a_missing_or_forbidden_topic_without_a_time_limit(ErrorCode error)
     {
-        var (time, topicIsMissing) = (new JumpingTime(), true);
+        var time = new JumpingTime();
         await using var broker = new FakeBroker();
-        broker.On<MetadataRequest, MetadataResponse>(_ => topicIsMissing ? new() : null);
+        broker.On<MetadataRequest, MetadataResponse>(_ => new() { Topics = [new() { Name = "orders", ErrorCode = error }] });
         await using var client = new KafkaClient(broker.ClientOptions with { Time = time });
         await using var store = new LocalStore(client, _options);
         await store.CreateProducer<string>().SendAsync(new("orders", null, "0"));
         await UntilMetadataAsync(2);
-        topicIsMissing = false;
-        await UntilMetadataAsync(2);
         time.Jump(TimeSpan.FromHours(1));
-        await UntilMetadataAsync(2);
-        topicIsMissing = true;
         await UntilMetadataAsync(3);
-        Assert.Equal(0, store.RefusedRecords);
+        Assert.Equal((1, 0), (store.WaitingRecords, store.RefusedRecords));
 
         Task UntilMetadataAsync(int more)
         {
@@ -254,6 +251,43 @@ public sealed class LocalStoreTests : IAsyncLifetime
         }
 
         int Count() => broker.Requests.Count(r => r.Key == ApiKey.Metadata);
+    }
+
+    [Theory]
+    [InlineData(ErrorCode.TopicAuthorizationFailed)]
+    [InlineData(ErrorCode.NotEnoughReplicas)]
+    [InlineData(ErrorCode.PolicyViolation)]
+    [InlineData(ErrorCode.KafkaStorageError)]
+    public async Task An_error_that_passes_makes_no_dead_letter(ErrorCode error)
+    {
+        await using var broker = new StoringBroker(partitions: 1);
+        var attempts = 0;
+        broker.Refuse = _ => Interlocked.Increment(ref attempts) <= 3 ? error : ErrorCode.None;
+        await using var client = new KafkaClient(_client.Options with { BootstrapServers = [broker.Address] });
+        await using var store = new LocalStore(client, _options);
+        await store.CreateProducer<string>().SendAsync(new("t", null, "v"));
+        await store.FlushAsync().WaitAsync(Patience);
+        Assert.Equal(["v"], broker.ValuesOf(0));
+    }
+
+    [Fact]
+    public async Task Records_of_a_topic_that_returns_with_fewer_partitions_go_to_the_partitions_of_their_keys()
+    {
+        await StartBrokerAsync(("auto.create.topics.enable", "false"));
+        var topics = new Admin.TopicAdmin(_client);
+        await topics.CreateAsync(new() { Name = "orders", NumPartitions = 7, ReplicationFactor = 1 }, default);
+        await using var store = Open();
+        await store.CreateProducer<string>().SendAsync(new("orders", "k", "old"));
+        await store.FlushAsync().WaitAsync(Patience);
+        await topics.DeleteAsync("orders", default);
+        await topics.CreateAsync(new() { Name = "orders", NumPartitions = 2, ReplicationFactor = 1 }, default);
+        var keys = Enumerable.Range(0, 100).Select(i => $"{i}").Where(key => PartitionOf(key, 7) >= 2).ToList();
+        await Task.WhenAll(keys.Select(key => store.CreateProducer<string>().SendAsync(new("orders", key, key))));
+        await store.FlushAsync().WaitAsync(Patience);
+        Assert.Equal(
+            keys.Select(key => (key, PartitionOf(key, 2))).Order(), (await StoredAsync("orders")).Select(r => (r.Value, r.Partition)).Order());
+
+        static int PartitionOf(string key, int partitions) => Murmur2.PartitionOf(Encoding.UTF8.GetBytes(key), partitions);
     }
 
     [Fact]

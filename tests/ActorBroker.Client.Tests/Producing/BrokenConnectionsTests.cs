@@ -43,7 +43,7 @@ public sealed class BrokenConnectionsTests
         var offsets = new long[3];
         await foreach (var record in consumer.ReadAsync())
         {
-            var expected = next[int.Parse(record.Key!, CultureInfo.InvariantCulture)]++;
+            var expected = next[int.Parse(record.Key!.Text, CultureInfo.InvariantCulture)]++;
             Assert.True(
                 record.Value == $"{expected}" && record.Offset == offsets[record.Partition!.Value]++,
                 $"{record} instead of {expected} at offset {offsets[record.Partition!.Value] - 1}");

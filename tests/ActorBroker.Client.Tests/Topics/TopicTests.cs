@@ -174,7 +174,7 @@ public sealed class TopicTests : TestKit, IAsyncLifetime
         _answers.Dispose();
     }
 
-    private async Task<IActorRef> TopicAsync(ClientSettings? settings = null, Func<string, string?>? key = null)
+    private async Task<IActorRef> TopicAsync(ClientSettings? settings = null, Func<string, RecordKey?>? key = null)
     {
         _client = await ActorBrokerClient.ConnectAsync($"kafka://{_broker.Address}", settings);
         var producer = _client.CreateProducer<string>();

@@ -1,7 +1,6 @@
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 using Akka.Streams;
 using Akka.Streams.Dsl;
@@ -271,7 +270,7 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
     /// <summary>The first records of a topic, read by a new group.</summary>
     private async Task<List<T>> ReadAsync<T>(string topic, int count, ActorBrokerClient? client = null)
     {
-        await using var consumer = (client ?? Client).CreateConsumer<T>($"{Guid.NewGuid()}", options => options with { IsolationLevel = IsolationLevel.ReadCommitted });
+        await using var consumer = (client ?? Client).CreateConsumer<T>($"{Guid.NewGuid()}");
         consumer.Subscribe(topic);
         return await consumer.ReadAsync(_limit).Take(count).Select(record => record.Value!).ToListAsync(_limit);
     }

@@ -43,7 +43,7 @@ public sealed class KeyQueuesProperties
         private readonly List<KeyQueue> _stopping = [];
         private readonly HashSet<int> _paused = [];
         private readonly long[] _next = new long[3];
-        private readonly Dictionary<(string Key, int Partition), long> _finished = [];
+        private readonly Dictionary<(RecordKey? Key, int Partition), long> _finished = [];
         private int _unfinished;
 
         public void Happens(int what)

@@ -70,7 +70,7 @@ public sealed class TopicWorkersTests() : TestKit("""akka.scheduler.implementati
         await LaterAsync("a2");
         Assert.Equal([0L], _source.Finished);
         var dead = _deadLetters.Last();
-        Assert.Equal(("dead", "a", "a1"), (dead.Topic, dead.Key, Encoding.UTF8.GetString(dead.Value!)));
+        Assert.Equal(("dead", "a", "a1"), (dead.Topic, dead.Key?.Text, Encoding.UTF8.GetString(dead.Value!)));
         Assert.Equal(
             ["orders", "0", "0", "2", "System.FormatException", "no address"],
             dead.Headers.Select(header => Encoding.UTF8.GetString(header.Value!)));

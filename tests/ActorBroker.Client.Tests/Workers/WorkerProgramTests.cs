@@ -39,7 +39,7 @@ public sealed class WorkerProgramTests : IAsyncLifetime
         await using var consumer = _client.CreateConsumer<int>("readers");
         consumer.Subscribe("dead");
         var dead = await consumer.ReadAsync(_limit).FirstAsync(_limit);
-        Assert.Equal((Poison, -1), (dead.Key, dead.Value));
+        Assert.Equal((Poison, -1), (dead.Key?.Text, dead.Value));
         var reasons = dead.Headers.ToDictionary(h => h.Key, h => Encoding.UTF8.GetString(h.Value!));
         Assert.Equal(("numbers", "3"), (reasons[DeadLetterHeaders.Topic], reasons[DeadLetterHeaders.Attempts]));
         Assert.Equal(("System.FormatException", "below zero"), (reasons[DeadLetterHeaders.ExceptionType], reasons[DeadLetterHeaders.ExceptionMessage]));

@@ -1,4 +1,5 @@
 using ActorBroker.Client;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Server.Tests.Support;
 
 namespace ActorBroker.Server.Tests.EndToEnd;
@@ -62,7 +63,8 @@ public sealed class TransactionCommandsTests : IDisposable
     private static async Task SendAsync(ActorBrokerClient client, Transaction transaction)
     {
         await transaction.SendAsync(new Record<string>("orders", "k", "v"));
-        await using var reader = client.CreateConsumer<string>("readers", options => options with { OffsetReset = OffsetReset.Earliest });
+        await using var reader = client.CreateConsumer<string>(
+            "readers", options => options with { OffsetReset = OffsetReset.Earliest, IsolationLevel = IsolationLevel.ReadUncommitted });
         reader.Subscribe("orders");
         await foreach (var _ in reader.ReadAsync()) break;
     }

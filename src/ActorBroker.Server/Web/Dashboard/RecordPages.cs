@@ -6,6 +6,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Commands;
 using ActorBroker.Server.Web.Rest;
@@ -112,7 +113,7 @@ internal sealed class RecordPages(KafkaClient client)
     {
         while (from < end && take > 0 && !page.IsFull && page.Elapsed < SearchTime)
         {
-            using var fetched = await RecordTimes.FetchAsync(client, id, new(from), page.FetchBytes, cancellation);
+            using var fetched = await RecordTimes.FetchAsync(client, id, new(from), page.FetchBytes, cancellation, IsolationLevel.ReadCommitted);
             if (fetched is null) return from; // Retention has deleted the records meanwhile.
             await Decoding.WaitAsync(cancellation);
             try
@@ -150,7 +151,8 @@ internal sealed class RecordPages(KafkaClient client)
         await TopicFlag.RequireAsync(client, "partition", [(query.Topic, query.Partition is { } one ? [one] : null)], cancellation);
 
     private async Task<Dictionary<TopicPartition, long>> OffsetsAsync(List<TopicPartition> ids, long timestamp, CancellationToken cancellation) =>
-        (await OffsetQueries.ListAsync(client, ids.ToDictionary(id => id, _ => timestamp), cancellation)).ToDictionary(o => o.Key, o => o.Value.Value);
+        (await OffsetQueries.ListAsync(client, ids.ToDictionary(id => id, _ => timestamp), cancellation, IsolationLevel.ReadCommitted))
+        .ToDictionary(o => o.Key, o => o.Value.Value);
 
     private async Task<Dictionary<TopicPartition, long>> StartsAsync(
         Query query, List<TopicPartition> ids, Dictionary<TopicPartition, long> ends, int each, CancellationToken cancellation)

@@ -1,0 +1,66 @@
+using Akka.Streams.Dsl;
+
+namespace ActorBroker.Client;
+
+/// <summary>The stages of Akka.Streams that drop or multiply elements, for streams of <see cref="CommittableRecord{T}"/>. The compiler prefers
+/// them to Akka's general stages. They report to the source how many results it must wait for.</summary>
+public static class CommittableStages
+{
+    /// <summary>Passes on the elements that match. The other elements count as processed.</summary>
+    public static Flow<TIn, CommittableRecord<T>, TMat> Where<TIn, T, TMat>(
+        this Flow<TIn, CommittableRecord<T>, TMat> flow, Predicate<CommittableRecord<T>> predicate) =>
+        FlowOperations.Where(flow, element => Keeps(element, predicate(element)));
+
+    /// <summary>Passes on the elements that match. The other elements count as processed.</summary>
+    public static Source<CommittableRecord<T>, TMat> Where<T, TMat>(
+        this Source<CommittableRecord<T>, TMat> source, Predicate<CommittableRecord<T>> predicate) =>
+        source.Via(Flow.Create<CommittableRecord<T>>().Where(predicate));
+
+    /// <summary>Passes on the elements that do not match. The other elements count as processed.</summary>
+    public static Flow<TIn, CommittableRecord<T>, TMat> WhereNot<TIn, T, TMat>(
+        this Flow<TIn, CommittableRecord<T>, TMat> flow, Predicate<CommittableRecord<T>> predicate) =>
+        flow.Where(element => !predicate(element));
+
+    /// <summary>Passes on the elements that do not match. The other elements count as processed.</summary>
+    public static Source<CommittableRecord<T>, TMat> WhereNot<T, TMat>(
+        this Source<CommittableRecord<T>, TMat> source, Predicate<CommittableRecord<T>> predicate) =>
+        source.Via(Flow.Create<CommittableRecord<T>>().WhereNot(predicate));
+
+    /// <summary>Converts the elements that match. The other elements count as processed.</summary>
+    public static Flow<TIn, TOut, TMat> Collect<TIn, T, TOut, TMat>(
+        this Flow<TIn, CommittableRecord<T>, TMat> flow,
+        Func<CommittableRecord<T>, bool> isDefined, Func<CommittableRecord<T>, TOut> collector) =>
+        flow.Where(element => isDefined(element)).Select(collector);
+
+    /// <summary>Converts the elements that match. The other elements count as processed.</summary>
+    public static Source<TOut, TMat> Collect<T, TOut, TMat>(
+        this Source<CommittableRecord<T>, TMat> source,
+        Func<CommittableRecord<T>, bool> isDefined, Func<CommittableRecord<T>, TOut> collector) =>
+        source.Via(Flow.Create<CommittableRecord<T>>().Collect(isDefined, collector));
+
+    /// <summary>Converts the elements. An element for which the function returns null counts as processed.</summary>
+    public static Flow<TIn, TOut, TMat> Collect<TIn, T, TOut, TMat>(
+        this Flow<TIn, CommittableRecord<T>, TMat> flow, Func<CommittableRecord<T>, TOut> collector) =>
+        flow.SelectMany(element => collector(element) is { } result ? [result] : Array.Empty<TOut>());
+
+    /// <summary>Converts the elements. An element for which the function returns null counts as processed.</summary>
+    public static Source<TOut, TMat> Collect<T, TOut, TMat>(
+        this Source<CommittableRecord<T>, TMat> source, Func<CommittableRecord<T>, TOut> collector) =>
+        source.Via(Flow.Create<CommittableRecord<T>>().Collect(collector));
+
+    /// <summary>Makes any number of elements of each element. The offset waits for all of them.</summary>
+    public static Flow<TIn, TOut, TMat> SelectMany<TIn, T, TOut, TMat>(
+        this Flow<TIn, CommittableRecord<T>, TMat> flow, Func<CommittableRecord<T>, IEnumerable<TOut>> expand) =>
+        FlowOperations.SelectMany(flow, element => element.Expand(expand));
+
+    /// <summary>Makes any number of elements of each element. The offset waits for all of them.</summary>
+    public static Source<TOut, TMat> SelectMany<T, TOut, TMat>(
+        this Source<CommittableRecord<T>, TMat> source, Func<CommittableRecord<T>, IEnumerable<TOut>> expand) =>
+        source.Via(Flow.Create<CommittableRecord<T>>().SelectMany(expand));
+
+    private static bool Keeps<T>(CommittableRecord<T> element, bool isKept)
+    {
+        if (!isKept) element.Drop();
+        return isKept;
+    }
+}
