@@ -6,8 +6,7 @@ if [[ ${1:-} == -* ]]; then
     cat <<'EOF'
 publish.sh [PLATFORM...]      .NET runtime identifiers; default: linux-x64 linux-arm64
 
-Writes dist/PLATFORM/actorbroker, librdkafka for its commands produce and consume, the configurations dist/PLATFORM/hocon, and scripts by
-Kafka's names in dist/PLATFORM/bin.
+Writes dist/PLATFORM/actorbroker, the configurations dist/PLATFORM/hocon, and scripts by Kafka's names in dist/PLATFORM/bin.
 ACTORBROKER_DIST replaces ./dist.
 EOF
     exit 2
@@ -23,6 +22,6 @@ for platform in "$@"; do
         --self-contained -p:PublishSingleFile=true -p:PublishReadyToRunComposite=false
     mkdir -p "$dist/$platform"
     # Only these: the broker needs neither the symbols nor the native library of LMDB.
-    cp -r "$root/src/ActorBroker.Server/bin/Release/net10.0/$platform/publish/"{actorbroker,*librdkafka.*,hocon} "$root/ops/"{bin,config} "$dist/$platform"
+    cp -r "$root/src/ActorBroker.Server/bin/Release/net10.0/$platform/publish/"{actorbroker,hocon} "$root/ops/"{bin,config} "$dist/$platform"
     echo "$dist/$platform/actorbroker"
 done

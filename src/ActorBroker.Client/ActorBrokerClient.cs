@@ -91,6 +91,13 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     public Consumer<T> CreateConsumer<T>(ConsumerOptions options, ISerializer<T>? serializer = null) =>
         new(new KafkaClient(_client.Options), options, serializer ?? Serializers.Default<T>());
 
+    /// <summary>Creates a member of a share group, which gets single records instead of partitions. Dispose it before the client.</summary>
+    /// <param name="group">The configs of the group decide where it starts and how often it delivers a record.</param>
+    /// <param name="topics">They may be created later.</param>
+    /// <param name="serializer">Null stands for <see cref="Serializers.Default"/>.</param>
+    public ShareConsumer<T> CreateShareConsumer<T>(string group, IReadOnlyCollection<string> topics, ISerializer<T>? serializer = null) =>
+        new(new KafkaClient(_client.Options), _consumers with { GroupId = group }, topics, serializer ?? Serializers.Default<T>());
+
     /// <summary>Reads a topic as a member of a group, and commits what the handler sends together with the offsets of the records (KIP-447). So each
     /// record has its results exactly once for consumers with <c>read_committed</c>, whatever fails.</summary>
     /// <remarks>Runs until <paramref name="cancellation"/> or an exception. Call it again after an exception: it continues after the last transaction.

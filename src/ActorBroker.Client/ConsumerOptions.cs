@@ -1,3 +1,4 @@
+using ActorBroker.Core.Groups.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client;
@@ -28,7 +29,13 @@ public sealed record ConsumerOptions(ClientSettings Settings)
 
     /// <summary>Null: no group, so the consumer can neither subscribe nor commit.</summary>
     public string? GroupId { get; init; } = Settings["group.id"];
-    internal string GroupProtocol { get; init; } = Settings.OneOf("group.protocol", ("consumer", "consumer"));
+    internal bool IsClassic { get; init; } = IsClassicIn(Settings);
+    internal TimeSpan SessionTimeout { get; init; } = Settings.Milliseconds("session.timeout.ms", min: 1);
+    internal TimeSpan HeartbeatInterval { get; init; } = Settings.Milliseconds("heartbeat.interval.ms", min: 1);
+    internal IReadOnlyList<IAssignor> Assignors { get; init; } = Array.ConvertAll(
+        Settings.Text("partition.assignment.strategy").Split(',', StringSplitOptions.TrimEntries),
+        name => AssignorList.Find(name)
+            ?? throw Settings.Problem("partition.assignment.strategy", "range, roundrobin, sticky, cooperative-sticky"));
     public string? GroupInstanceId { get; init; } = Settings["group.instance.id"];
 
     /// <summary>How the broker assigns partitions. Null: as the broker's config says.</summary>
@@ -36,7 +43,8 @@ public sealed record ConsumerOptions(ClientSettings Settings)
     public OffsetReset OffsetReset { get; init; } = Settings.OneOf(
         "auto.offset.reset",
         ("latest", OffsetReset.Latest), ("earliest", OffsetReset.Earliest), ("none", OffsetReset.None),
-        ("largest", OffsetReset.Latest), ("smallest", OffsetReset.Earliest));
+        ("largest", OffsetReset.Latest), ("smallest", OffsetReset.Earliest),
+        ("end", OffsetReset.Latest), ("beginning", OffsetReset.Earliest), ("error", OffsetReset.None));
     public bool AutoCommit { get; init; } = Settings.Flag("enable.auto.commit");
     public TimeSpan AutoCommitInterval { get; init; } = Settings.Milliseconds("auto.commit.interval.ms");
 
@@ -58,4 +66,18 @@ public sealed record ConsumerOptions(ClientSettings Settings)
 
     /// <summary>Limit of the decompressed size of a batch, so that a damaged one can't use up the memory.</summary>
     public int MaxDecompressedBytes { get; init; } = Settings.Number("fetch.max.decompressed.bytes");
+
+    /// <summary>With the newer protocol the broker has the settings of the session and the assignor, so a client that sets them means the
+    /// classic one.</summary>
+    private static bool IsClassicIn(ClientSettings settings)
+    {
+        var classic = settings.Given.FirstOrDefault(
+            given => given is { Key: "session.timeout.ms" or "heartbeat.interval.ms" or "partition.assignment.strategy", Value: not null })
+                .Key;
+        if (settings["group.protocol"] is null) return classic is not null;
+        var isClassic = settings.OneOf("group.protocol", ("consumer", false), ("classic", true));
+        return isClassic || classic is null ? isClassic : throw new ClientConfigException(
+            $"{classic} needs group.protocol=classic. With the newer protocol, set group.remote.assignor, or a config of the group: "
+            + "actorbroker groups alter GROUP --config consumer.session.timeout.ms=...");
+    }
 }

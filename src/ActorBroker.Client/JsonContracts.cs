@@ -8,14 +8,17 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ActorBroker.Client;
 
-/// <summary>Changes the contracts of System.Text.Json, so that a value either reads back with all its data or is refused when it is written.</summary>
-/// <remarks>The serializer applies the contract of each type that it meets, so the rules also hold for members and for items of collections.</remarks>
+/// <summary>Changes the contracts of System.Text.Json, so that a value either reads back with all its data or is refused when it is
+/// written.</summary>
+/// <remarks>The serializer applies the contract of each type that it meets, so the rules also hold for members and for items of
+/// collections.</remarks>
 internal static class JsonContracts
 {
     private const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
     private static readonly ConditionalWeakTable<JsonSerializerOptions, JsonSerializerOptions> Known = [];
-    private static readonly Type[] Stacks = [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
+    private static readonly Type[] Stacks =
+        [typeof(Stack<>), typeof(ConcurrentStack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>)];
 
     /// <summary>Returns a copy of the options with the rules. The copy is shared, because it caches the contracts.</summary>
     public static JsonSerializerOptions Lossless(JsonSerializerOptions options) => Known.GetValue(options, static given => new(given)
@@ -37,7 +40,8 @@ internal static class JsonContracts
             var type = value.GetType();
             var found = type == contract.Type ? problem.Value
                 : !isObject ? problem.Value ?? (contract.Type.IsInterface ? null : CollectionProblem(type))
-                : $"it is declared as {contract.Type.Name}. Add [JsonDerivedType(typeof({type.Name}), \"{type.Name}\")] to {contract.Type.Name}";
+                : $"it is declared as {contract.Type.Name}. "
+                    + $"Add [JsonDerivedType(typeof({type.Name}), \"{type.Name}\")] to {contract.Type.Name}";
             if (found is not null) throw Refusal(type, found);
             others?.Invoke(value);
         };
@@ -61,7 +65,8 @@ internal static class JsonContracts
         foreach (var field in FieldsOf(contract.Type).Where(field => !IsIgnored(field)))
         {
             var member = contract.Properties.FirstOrDefault(p => field.Equals(p.AttributeProvider))
-                ?? contract.Properties.FirstOrDefault(p => p.AttributeProvider is MemberInfo named && Plain(named.Name) == Plain(field.Name));
+                ?? contract.Properties.FirstOrDefault(
+                    p => p.AttributeProvider is MemberInfo named && Plain(named.Name) == Plain(field.Name));
             if (member is { Get: not null, Set: null } && Accepts(field.FieldType, member.PropertyType)) member.Set = field.SetValue;
             if (member is null || (member is { Get: not null, Set: null } && !IsParameter(contract.Type, field)))
                 lost ??= $"no member of the JSON restores its field {field.Name}. Add a public property of that name and type, "
@@ -80,35 +85,42 @@ internal static class JsonContracts
     private static string? ConstructorProblem(JsonTypeInfo contract) =>
         contract.CreateObject is not null
         || (contract.ConstructorAttributeProvider is ConstructorInfo constructor
-            && constructor.GetParameters().Length == contract.Properties.Count(p => p.AssociatedParameter is { IsMemberInitializer: false }))
+            && constructor.GetParameters().Length
+                == contract.Properties.Count(p => p.AssociatedParameter is { IsMemberInitializer: false }))
             ? null
             : "it has no constructor whose parameters all match members by name and type. Add one with [JsonConstructor]";
 
     /// <summary>JSON has only the items of a collection, and a reader adds them in their order.</summary>
     private static string? CollectionProblem(Type type)
     {
-        if (type.IsGenericType && Stacks.Contains(type.GetGenericTypeDefinition())) return "a stack reads back in reverse order. Use a list";
+        if (type.IsGenericType && Stacks.Contains(type.GetGenericTypeDefinition()))
+            return "a stack reads back in reverse order. Use a list";
         var extra = FieldsOf(type).FirstOrDefault(field =>
             field.DeclaringType!.Namespace?.Split('.')[0] is not ("System" or "Microsoft") && !IsIgnored(field)
             && (field.IsPublic || field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal)));
         return extra is null ? null : $"it is a collection with the further member {extra.Name}. Make the collection a member too";
     }
 
-    private static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null ? [] : type.GetFields(Declared).Concat(FieldsOf(type.BaseType));
+    private static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
+        type is null ? [] : type.GetFields(Declared).Concat(FieldsOf(type.BaseType));
 
     private static bool IsIgnored(FieldInfo field) =>
         field.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always }
         || field.FieldType.IsAssignableTo(typeof(Delegate))
         || Array.Exists(
             field.DeclaringType!.GetProperties(Declared),
-            p => Plain(p.Name) == Plain(field.Name) && p.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always });
+            p => Plain(p.Name) == Plain(field.Name)
+                && p.GetCustomAttribute<JsonIgnoreAttribute>() is { Condition: JsonIgnoreCondition.Always });
 
-    /// <summary>A reader uses a constructor with parameters only if the type has no other public one, or if an attribute chooses it.</summary>
+    /// <summary>A reader uses a constructor with parameters only if the type has no other public one, or if an attribute chooses
+    /// it.</summary>
     private static bool IsParameter(Type type, FieldInfo field) => type.GetConstructors(Declared)
-        .Where(c => c.IsDefined(typeof(JsonConstructorAttribute)) || (c.IsPublic && !type.IsValueType && type.GetConstructors().Length == 1))
+        .Where(
+            c => c.IsDefined(typeof(JsonConstructorAttribute)) || (c.IsPublic && !type.IsValueType && type.GetConstructors().Length == 1))
         .Any(c => Array.Exists(c.GetParameters(), p => Plain(p.Name!) == Plain(field.Name)));
 
-    /// <summary>Removes from a name what conventions and the compiler add to a field, as in <c>_id</c>, <c>m_id</c> and <c>&lt;Id&gt;P</c>.</summary>
+    /// <summary>Removes from a name what conventions and the compiler add to a field, as in <c>_id</c>, <c>m_id</c> and
+    /// <c>&lt;Id&gt;P</c>.</summary>
     private static string Plain(string name) =>
         (name[0] == '<' ? name[1..name.IndexOf('>')] : name.StartsWith("m_", StringComparison.Ordinal) ? name[2..] : name)
         .Trim('_').ToUpperInvariant();

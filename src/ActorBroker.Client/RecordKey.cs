@@ -5,8 +5,8 @@ using System.Text.Unicode;
 
 namespace ActorBroker.Client;
 
-/// <summary>The key of a record, which is a sequence of bytes. A string converts to a key by UTF-8, and a serializer converts any other type.
-/// A record without a key has null, which differs from an empty key.</summary>
+/// <summary>The key of a record, which is a sequence of bytes. A string converts to a key by UTF-8, and a serializer converts any other
+/// type. A record without a key has null, which differs from an empty key.</summary>
 [DataContract] // Akka's default serializer needs these attributes for a record that is sent to an actor in another process.
 public sealed class RecordKey : IEquatable<RecordKey>
 {

@@ -17,7 +17,8 @@ public interface ISerializer<T>
 /// <summary>The serializers that need no choice: text as UTF-8, bytes as they are, any other type as JSON.</summary>
 public static class Serializers
 {
-    /// <summary>This encoding throws where the usual one replaces bytes or characters, which would damage a record that is copied.</summary>
+    /// <summary>This encoding throws where the usual one replaces bytes or characters, which would damage a record that is
+    /// copied.</summary>
     internal static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { IncludeFields = true };
@@ -35,15 +36,18 @@ public static class Serializers
         : new JsonSerializer<T>(Json);
 
     /// <summary>Returns the value of a record that has none.</summary>
-    /// <exception cref="InvalidDataException">The type has no null, so the program would take the tombstone for a value such as 0.</exception>
+    /// <exception cref="InvalidDataException">The type has no null, so the program would take the tombstone for a value such as
+    /// 0.</exception>
     internal static T? Tombstone<T>() => default(T) is null
         ? default
-        : throw new InvalidDataException($"It is a tombstone, which a {typeof(T).Name} can't express. Read values of the type {typeof(T).Name}?");
+        : throw new InvalidDataException(
+            $"It is a tombstone, which a {typeof(T).Name} can't express. Read values of the type {typeof(T).Name}?");
 
     private sealed class BigEndianSerializer<T> : ISerializer<T>
         where T : IBinaryInteger<T>
     {
-        public void Serialize(T value, IBufferWriter<byte> output) => output.Advance(value.WriteBigEndian(output.GetSpan(value.GetByteCount())));
+        public void Serialize(T value, IBufferWriter<byte> output) =>
+            output.Advance(value.WriteBigEndian(output.GetSpan(value.GetByteCount())));
 
         public T Deserialize(ReadOnlySpan<byte> bytes) => bytes.Length == T.Zero.GetByteCount()
             ? T.ReadBigEndian(bytes, isUnsigned: false)

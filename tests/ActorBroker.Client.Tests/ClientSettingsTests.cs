@@ -35,7 +35,8 @@ public sealed class ClientSettingsTests
     [InlineData("linger.mss", "5", "There is no config linger.mss. Did you mean linger.ms?")]
     [InlineData("linger.ms", "soon", "linger.ms = 'soon' is not allowed. Allowed: a number from 0 to 2147483647.")]
     [InlineData("linger.ms", "-1", "linger.ms = '-1' is not allowed. Allowed: a number from 0 to 2147483647.")]
-    [InlineData("auto.offset.reset", "middle", "auto.offset.reset = 'middle' is not allowed. Allowed: latest, earliest, none, largest, smallest.")]
+    [InlineData("auto.offset.reset", "middle",
+        "auto.offset.reset = 'middle' is not allowed. Allowed: latest, earliest, none, largest, smallest, end, beginning, error.")]
     [InlineData("bootstrap.servers", "a b", "bootstrap.servers = 'a b' is not allowed. Allowed: HOST:PORT, separated by commas.")]
     [InlineData("sasl.kerberos.service.name", "k", "sasl.kerberos.service.name asks for a setting of authentication, which ActorBroker does not have yet.")]
     [InlineData("security.protocol", "SASL_PLAINTEXT", "A login needs sasl.username and sasl.password, or sasl.jaas.config.")]
@@ -66,6 +67,23 @@ public sealed class ClientSettingsTests
     [InlineData("compression.zstd.level", "3")]
     [InlineData("metadata.recovery.strategy", "rebootstrap")]
     public void Keys_that_only_Kafka_clients_need_have_no_effect(string key, string value) => Assert.Null(new ClientSettings { [key] = value }[key]);
+
+    [Theory]
+    [InlineData("queue.buffering.max.ms", "linger.ms")]
+    [InlineData("message.max.bytes", "max.request.size")]
+    [InlineData("request.required.acks", "acks")]
+    [InlineData("fetch.wait.max.ms", "fetch.max.wait.ms")]
+    public void The_names_of_librdkafka_work_too(string name, string key) => Assert.Equal("1", new ClientSettings { [name] = "1" }[key]);
+
+    [Fact]
+    public void The_settings_of_the_classic_protocol_choose_it()
+    {
+        Assert.False(new ConsumerOptions().IsClassic);
+        Assert.True(
+            new ConsumerOptions(new() { ["partition.assignment.strategy"] = "org.apache.kafka.clients.consumer.RangeAssignor" }).IsClassic);
+        Assert.Throws<ClientConfigException>(
+            () => new ConsumerOptions(new() { ["session.timeout.ms"] = "9000", ["group.protocol"] = "consumer" }));
+    }
 
     [Fact]
     public void A_key_with_several_names_has_one_value()

@@ -33,7 +33,8 @@ public sealed class JsonSerializerTests
     public void Usual_types_keep_their_json()
     {
         Assert.Equal("""{"id":"17","cents":1}""", Write(new Paid("17", 1)));
-        Assert.Equal("""{"id":[1],"pair":{"key":1,"value":2}}""", Write(new { Id = Enumerable.Range(1, 1), Pair = KeyValuePair.Create(1, 2) }));
+        Assert.Equal(
+            """{"id":[1],"pair":{"key":1,"value":2}}""", Write(new { Id = Enumerable.Range(1, 1), Pair = KeyValuePair.Create(1, 2) }));
         Assert.Equal("""{"id":"17","cents":1}""", Write<object>(new Paid("17", 1)));
         Assert.Equal("""{"id":1}""", Write(new Cached(1)));
     }

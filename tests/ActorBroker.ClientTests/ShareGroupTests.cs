@@ -1,7 +1,7 @@
 using ActorBroker.ClientTests.Processes;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using static ActorBroker.Server.Librdkafka.ShareConsumer;
+using static ActorBroker.Librdkafka.ShareConsumer;
 
 namespace ActorBroker.ClientTests;
 

@@ -22,6 +22,18 @@ internal static class ClientKeys
         ["ssl.ca.location"] = "ssl.truststore.location",
         ["ssl.certificate.location"] = "ssl.keystore.certificate.chain",
         ["ssl.key.location"] = "ssl.keystore.key",
+        ["ssl.ca.pem"] = "ssl.truststore.certificates",
+        ["ssl.certificate.pem"] = "ssl.keystore.certificate.chain",
+        ["ssl.key.pem"] = "ssl.keystore.key",
+        ["queue.buffering.max.ms"] = "linger.ms",
+        ["message.max.bytes"] = "max.request.size",
+        ["message.timeout.ms"] = "delivery.timeout.ms",
+        ["message.send.max.retries"] = "retries",
+        ["request.required.acks"] = "acks",
+        ["max.in.flight"] = "max.in.flight.requests.per.connection",
+        ["partitioner"] = "partitioner.class",
+        ["fetch.wait.max.ms"] = "fetch.max.wait.ms",
+        ["fetch.message.max.bytes"] = "max.partition.fetch.bytes",
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
     /// <summary>Starts of Kafka's keys that have no counterpart here, so that a file for Kafka's tools works unchanged.</summary>
@@ -33,6 +45,9 @@ internal static class ClientKeys
         "ssl.keystore.type", "ssl.truststore.type", "ssl.protocol", "ssl.provider", "ssl.keymanager.algorithm", "ssl.trustmanager.algorithm",
         "sasl.login.", "sasl.oauthbearer.method", "sasl.oauthbearer.jwt.retriever.class",
         "allow.auto.create.topics", "check.crcs", "exclude.internal.topics", "auto.include.jmx.reporter",
+        "config.providers", "security.providers", "sasl.client.callback.handler.class", "sasl.oauthbearer.jwt.",
+        "ssl.secure.random.implementation",
+        "queue.buffering.max.messages", "queue.buffering.max.kbytes", "batch.num.messages", "queued.", "compression.level",
     ];
 
     /// <summary>The default of each key.</summary>
@@ -44,10 +59,6 @@ internal static class ClientKeys
     {
         key = OtherNames.GetValueOrDefault(key, key);
         if (Defaults.ContainsKey(key)) return key;
-        if (key is "session.timeout.ms" or "heartbeat.interval.ms")
-            throw new ClientConfigException($"{key} is a config of the group: actorbroker groups alter GROUP --config consumer.{key}=...");
-        if (key == "partition.assignment.strategy")
-            throw new ClientConfigException($"{key} belongs to the classic protocol. Set group.remote.assignor instead.");
         if (ForeignKeys.WhyRefused(key) is { } missing)
             throw new ClientConfigException($"{key} asks for {missing}, which ActorBroker does not have yet.");
         throw new ClientConfigException(

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
@@ -9,13 +10,20 @@ internal sealed record ConsumedRecord(
     TopicPartition Partition, Offset Offset, long TimestampMs, TimestampType TimestampType, byte[]? Key, byte[]? Value,
     RecordHeader[] Headers)
 {
+    /// <summary>The compression of the record's batch.</summary>
+    public CompressionCodec Codec { get; init; }
+
+    /// <summary>Returns a record for another topic with the same key, value, headers and compression. Null stays null, and empty stays
+    /// empty.</summary>
+    public ProducerRecord To(string topic) => new(topic, Optional(Key), Optional(Value), Headers: Headers) { Codec = Codec };
+
     /// <summary>Copies the current record.</summary>
     public static ConsumedRecord Copy(FetchedRecords from)
     {
         var record = from.Current;
         return new(
             from.Partition, record.Offset, record.TimestampMs, from.TimestampType, record.HasKey ? record.Key.ToArray() : null,
-            record.HasValue ? record.Value.ToArray() : null, HeadersOf(record));
+            record.HasValue ? record.Value.ToArray() : null, HeadersOf(record)) { Codec = from.Codec };
     }
 
     public static RecordHeader[] HeadersOf(in RecordView record)
@@ -26,4 +34,7 @@ internal sealed record ConsumedRecord(
             headers.Add(new(Encoding.UTF8.GetString(header.Key), header.HasValue ? header.Value.ToArray() : null));
         return [.. headers];
     }
+
+    /// <summary>C# would convert a null array to empty bytes.</summary>
+    private static ReadOnlyMemory<byte>? Optional(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes;
 }

@@ -18,8 +18,20 @@ internal interface IAssignmentListener
     Task LoseAsync();
 }
 
+/// <summary>Keeps a consumer in its group by one of the two protocols. The disposal leaves the group.</summary>
+internal interface IGroupMembership : IAsyncDisposable
+{
+    Committer Committer { get; }
+
+    /// <summary>Completes when the member has its first partitions, or is in the group without any.</summary>
+    Task Joined { get; }
+
+    /// <summary>The application asks for records. A member that has left the group joins again.</summary>
+    void Reads();
+}
+
 /// <summary>Runs <see cref="GroupMember"/>: sends its heartbeats in the background, whether the application reads or not.</summary>
-internal sealed class GroupMembership : IAsyncDisposable
+internal sealed class GroupMembership : IGroupMembership
 {
     private readonly GroupCoordinator _coordinator;
     private readonly ConsumerOptions _options;
@@ -54,10 +66,8 @@ internal sealed class GroupMembership : IAsyncDisposable
 
     public Committer Committer => new(Volatile.Read(ref _epoch), _member.Id, _options.GroupInstanceId);
 
-    /// <summary>Completes when the member has its first partitions, or is in the group without any.</summary>
     public Task Joined => _joined.Task;
 
-    /// <summary>The application asks for records. A member that has left the group joins again.</summary>
     public void Reads() => _reads.Set();
 
     /// <summary>Leaves the group.</summary>

@@ -44,6 +44,9 @@ internal static partial class Log
     [LoggerMessage(9012, LogLevel.Warning, "{Group}: the member could not leave the group, which waits for the end of its session: {Reason}")]
     public static partial void LeaveFailed(ILogger logger, string group, string reason);
 
+    [LoggerMessage(9015, LogLevel.Warning, "{Group}: the member releases records that it can't read: {Reason}")]
+    public static partial void Unreadable(ILogger logger, string group, string reason);
+
     [LoggerMessage(9014, LogLevel.Warning, "{Group}: a callback for the group's changes failed")]
     public static partial void CallbackFailed(ILogger logger, Exception cause, string group);
 

@@ -53,6 +53,7 @@ internal sealed record ProducerOptions(ClientSettings Settings)
     public IPartitioner? Partitioner { get; init; } = Settings.Partitioner ?? Settings.OneOf<IPartitioner?>(
         "partitioner.class",
         ("sticky", null),
+        ("murmur2_random", null),
         ("roundrobin", new RoundRobinPartitioner()),
         ("org.apache.kafka.clients.producer.RoundRobinPartitioner", new RoundRobinPartitioner()));
     public IReadOnlyList<IProducerInterceptor> Interceptors { get; init; } = [.. Settings.Interceptors];

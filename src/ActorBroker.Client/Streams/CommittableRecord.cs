@@ -2,8 +2,8 @@ using ActorBroker.Client.Streams;
 
 namespace ActorBroker.Client;
 
-/// <summary>A record of <see cref="Topics.CommittableSource"/>, or a result that a stream has made of it. The offset of the record is committed
-/// when each of its results is stored or dropped.</summary>
+/// <summary>A record of <see cref="Topics.CommittableSource"/>, or a result that a stream has made of it. The offset of the record is
+/// committed when each of its results is stored or dropped.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class CommittableRecord<T>
 {

@@ -2,8 +2,8 @@ using Akka.Streams.Dsl;
 
 namespace ActorBroker.Client;
 
-/// <summary>The stages of Akka.Streams that drop or multiply elements, for streams of <see cref="CommittableRecord{T}"/>. The compiler prefers
-/// them to Akka's general stages. They report to the source how many results it must wait for.</summary>
+/// <summary>The stages of Akka.Streams that drop or multiply elements, for streams of <see cref="CommittableRecord{T}"/>. The compiler
+/// prefers them to Akka's general stages. They report to the source how many results it must wait for.</summary>
 public static class CommittableStages
 {
     /// <summary>Passes on the elements that match. The other elements count as processed.</summary>

@@ -22,7 +22,8 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
     /// <summary>A rebalance, or the end of the source, waits this long for the records that are inside the stream.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
-    /// <summary>In a stream that has always kept its order, a record counts as vanished this long after a later one has reached the sink.</summary>
+    /// <summary>In a stream that has always kept its order, a record counts as vanished this long after a later one has reached the
+    /// sink.</summary>
     private static readonly TimeSpan MaxOvertaken = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
@@ -136,11 +137,13 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
         lock (_lock)
         {
             if ((_transactions ??= transactions) != transactions)
-                throw new InvalidOperationException("A source can have only one transactional sink, because one transaction commits its offset");
+                throw new InvalidOperationException(
+                    "A source can have only one transactional sink, because one transaction commits its offset");
             RequireIncomplete(origin);
             Arrive(origin);
             if (origin.State == OriginState.Abandoned && _hasLeftEarly)
-                throw new InvalidOperationException($"{origin} has a result more than {MaxWait} after the end of its source. It is not committed");
+                throw new InvalidOperationException(
+                    $"{origin} has a result more than {MaxWait} after the end of its source. It is not committed");
             if (origin.State == OriginState.Abandoned) return; // The next owner of the partition makes this result again.
             if (origin.Results?.Count >= MaxResults) throw new InvalidOperationException($"{origin} has more than {MaxResults} results");
             (origin.Results ??= []).Add(record);
@@ -246,7 +249,8 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
         }
     }
 
-    /// <summary>A late result would be lost in a crash. The partition returns to its record, so that the last commit undoes the offset.</summary>
+    /// <summary>A late result would be lost in a crash. The partition returns to its record, so that the last commit undoes the
+    /// offset.</summary>
     private void RequireIncomplete(RecordOrigin origin)
     {
         if (origin.State != OriginState.Complete) return;
@@ -267,7 +271,8 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
                 foreach (var origin in queue)
                 {
                     origin.State = OriginState.Abandoned;
-                    consumer.Partitions.Begin(partition.Id, origin.Offset); // A partition that is being revoked counts the record as dropped.
+                    // A partition that is being revoked counts the record as dropped.
+                    consumer.Partitions.Begin(partition.Id, origin.Offset);
                     Remove(origin, isFinished: false);
                 }
             }

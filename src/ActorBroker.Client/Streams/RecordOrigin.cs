@@ -3,7 +3,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client.Streams;
 
-/// <summary>A record that a source has emitted, and the progress of its results. The lock of <see cref="OpenRecords"/> guards all fields.</summary>
+/// <summary>A record that a source has emitted, and the progress of its results. The lock of <see cref="OpenRecords"/> guards all
+/// fields.</summary>
 /// <param name="partition">The partition as it was assigned when the consumer received the record.</param>
 /// <param name="number">The position of the record among all records of the source.</param>
 internal sealed class RecordOrigin(OpenRecords source, AssignedPartition partition, Offset offset, long number)

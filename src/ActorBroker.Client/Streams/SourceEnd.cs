@@ -3,8 +3,8 @@ using Akka.Streams.Stage;
 
 namespace ActorBroker.Client.Streams;
 
-/// <summary>Passes records on, and reports to their source why the stream cancels it. After <c>Take</c> the last records are still on their way,
-/// so the consumer must stay in its group. After a failure it leaves at once.</summary>
+/// <summary>Passes records on, and reports to their source why the stream cancels it. After <c>Take</c> the last records are still on their
+/// way, so the consumer must stay in its group. After a failure it leaves at once.</summary>
 internal sealed class SourceEnd<T> : GraphStage<FlowShape<CommittableRecord<T>, CommittableRecord<T>>>
 {
     public override FlowShape<CommittableRecord<T>, CommittableRecord<T>> Shape { get; } =

@@ -30,9 +30,10 @@ public static class Topics
         SourceLoop<Record<T>>.ToSource(
             closing => ReadAsync(ActorBrokerClient.Get(system).CreateConsumer(group, configure, serializer), topic, closing));
 
-    /// <summary>The records of a topic, as a member of a group. An offset is committed when all results of its record and of the earlier records
-    /// are stored or dropped. The stream may filter, multiply and reorder the records.</summary>
-    /// <remarks>A record that vanishes inside the stream is not committed, and fails the stream with an error that names the remedy.</remarks>
+    /// <summary>The records of a topic, as a member of a group. An offset is committed when all results of its record and of the earlier
+    /// records are stored or dropped. The stream may filter, multiply and reorder the records.</summary>
+    /// <remarks>A record that vanishes inside the stream is not committed, and fails the stream with an error that names the
+    /// remedy.</remarks>
     /// <inheritdoc cref="Source"/>
     public static Source<CommittableRecord<T>, NotUsed> CommittableSource<T>(
         ActorSystem system, string topic, string group, Func<ConsumerOptions, ConsumerOptions>? configure = null,
@@ -77,8 +78,8 @@ public static class Topics
 
     /// <summary>As <see cref="CommittableSink"/>, but exactly once: the records, and the offsets from which they were made, are committed in
     /// transactions (KIP-447).</summary>
-    /// <remarks>A transaction has all results of a record or none. If the stream fails, a <c>RestartSource</c> around source and sink continues
-    /// after the last transaction.</remarks>
+    /// <remarks>A transaction has all results of a record or none. If the stream fails, a <c>RestartSource</c> around source and sink
+    /// continues after the last transaction.</remarks>
     /// <param name="system">The program's actor system.</param>
     /// <param name="transactionalId">See <see cref="ActorBrokerClient.CreateTransactionalProducer"/>.</param>
     /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>

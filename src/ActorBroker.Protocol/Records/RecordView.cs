@@ -28,7 +28,11 @@ public readonly ref struct RecordView
     public long TimestampMs { get; }
 
     /// <summary><see cref="TimestampMs"/>, limited to the years 1 to 9999, because a producer can send any number.</summary>
-    public DateTimeOffset Timestamp => DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(TimestampMs, -62_135_596_800_000, 253_402_300_799_999));
+    public DateTimeOffset Timestamp => TimeOf(TimestampMs);
+
+    /// <inheritdoc cref="Timestamp"/>
+    public static DateTimeOffset TimeOf(long timestampMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(timestampMs, -62_135_596_800_000, 253_402_300_799_999));
 
     public int OffsetDelta => _layout.OffsetDelta;
 

@@ -72,10 +72,10 @@ internal static class Cli
 
     public static RootCommand Commands(CommandIo io) => Root(
         ServeCommand.Create(io),
-        new("topics", "Create, list, describe, alter, reassign and delete topics")
+        new("topics", "Create, list, describe, alter, reassign, copy and delete topics")
         {
             TopicsCreate.Create(io), TopicsList.Create(io), TopicsDescribe.Create(io), TopicsAlter.Create(io),
-            TopicsReassign.Create(io), TopicsElectLeaders.Create(io), TopicsDelete.Create(io),
+            TopicsReassign.Create(io), TopicsElectLeaders.Create(io), TopicsCopy.Create(io), TopicsDelete.Create(io),
         },
         ProduceCommand.Create(io),
         ConsumeCommand.Create(io),
@@ -86,7 +86,7 @@ internal static class Cli
         },
         new("dlq", "List and show dead letters, and send them back to their topics")
         {
-            DlqCommands.List(io), DlqCommands.Show(io), DlqCommands.Redrive(io),
+            DlqCommands.List(io), DlqCommands.Show(io), DlqRedrive.Create(io),
         },
         new("exchanges", "Create, list, bind and delete exchanges, which send records on to topics")
         {

@@ -47,23 +47,21 @@ internal sealed class ClusterFlags
 
     public Output Output(ParseResult parsed, CommandIo io) => new(io, parsed.GetValue(_json));
 
-    /// <summary>The settings of commands that use the small client of this program.</summary>
-    /// <exception cref="UsageException">The file can't be read.</exception>
+    /// <summary>The settings of the environment and of the file.</summary>
+    /// <param name="flag">A flag with further settings, which override those.</param>
+    /// <exception cref="UsageException">The file can't be read, or the flag is not KEY=VALUE.</exception>
     /// <exception cref="ClientConfigException">There is no such key.</exception>
-    public ClientSettings Settings(ParseResult parsed)
-    {
-        var settings = new ClientSettings { ["default.api.timeout.ms"] = "20000" }; // A person waits for the command.
-        foreach (var (key, value) in Given(parsed)) settings[key] = value;
-        return settings;
-    }
+    public ClientSettings Settings(ParseResult parsed, Option<string[]>? flag = null) =>
+        SettingsOf(Given(parsed).Concat(flag is null ? [] : KeyValues.Parse(flag.Name, parsed.GetValue(flag))));
 
-    /// <summary>The settings as the user wrote them, for librdkafka. Later ones override earlier ones.</summary>
-    /// <exception cref="UsageException">A flag is not KEY=VALUE, the file can't be read, or the bootstrap servers are not a list of addresses.</exception>
-    public List<KeyValuePair<string, string>> Properties(ParseResult parsed, CommandIo io, Option<string[]> flag)
+    /// <summary>Connects to a second cluster. It gets no settings of the first one, so that no password goes to another cluster.</summary>
+    /// <returns>Null if both arguments are null.</returns>
+    public static KafkaClient? ConnectToOther(CommandIo io, string? servers, string? file)
     {
-        List<KeyValuePair<string, string>> properties = [.. Given(parsed), .. KeyValues.Parse(flag.Name, parsed.GetValue(flag))];
-        if (Servers(parsed, io) is { } servers) properties.Add(new("bootstrap.servers", servers));
-        return properties;
+        if (servers is null && file is null) return null;
+        var settings = SettingsOf(file is null ? [] : KeyValues.ReadFile(file));
+        if (servers is not null) settings["bootstrap.servers"] = servers;
+        return new(new(settings) { Time = io.Time, IsCommand = true });
     }
 
     /// <exception cref="UsageException">The bootstrap servers are not a list of addresses.</exception>
@@ -73,6 +71,13 @@ internal sealed class ClusterFlags
         if (Servers(parsed, io) is { } servers) settings["bootstrap.servers"] = servers;
         var options = new ClientOptions(settings) { Time = io.Time, IsCommand = true };
         return new KafkaClient(io.Broker is { } broker ? options with { BootstrapServers = broker.BootstrapServers, Connect = broker.Connect, Login = broker.Login } : options);
+    }
+
+    private static ClientSettings SettingsOf(IEnumerable<KeyValuePair<string, string>> given)
+    {
+        var settings = new ClientSettings { ["default.api.timeout.ms"] = "20000" }; // A person waits for the command.
+        foreach (var (key, value) in given) settings[key] = value;
+        return settings;
     }
 
     private IEnumerable<KeyValuePair<string, string>> Given(ParseResult parsed)

@@ -1,9 +1,11 @@
 using System.CommandLine;
-using System.Globalization;
 using System.Text;
-using ActorBroker.Server.Librdkafka;
-using Confluent.Kafka;
-using ConsumedRecord = Confluent.Kafka.ConsumeResult<byte[]?, byte[]?>;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
@@ -13,14 +15,7 @@ namespace ActorBroker.Server.Commands;
 /// </summary>
 internal static class ConsumeCommand
 {
-    /// <summary>After this time without a record, the consumer looks whether it must end.</summary>
-    private static readonly TimeSpan PollTime = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>Limit for the first answer of a broker, which may take longer than the time of <c>--timeout-ms</c>.</summary>
-    private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(10);
-
-    /// <summary>With a busy topic, output is written and counts as consumed after this number of records.</summary>
-    private const int MaxUnwritten = 10_000;
+    private const string Classic = "--consumer-property group.protocol=classic";
 
     /// <summary>After Ctrl-C. A consumer whose coordinator is dead can't leave its group.</summary>
     private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(5);
@@ -63,10 +58,13 @@ internal static class ConsumeCommand
         };
         var consumerProperty = new Option<string[]>("--consumer-property")
         {
-            Description = "A setting of librdkafka or of Kafka's consumer, such as group.id=g; may be repeated",
+            Description = "A setting of Kafka's consumer, such as group.id=g; may be repeated",
             HelpName = "KEY=VALUE",
         };
-        var isolation = new Option<string?>("--isolation-level") { Description = "read_uncommitted or read_committed" };
+        var isolation = new Option<string?>("--isolation-level")
+        {
+            Description = "read_committed (the default, unlike Kafka's script) or read_uncommitted",
+        };
         var command = new Command("consume", "Read records from a topic")
         {
             include, group, shareGroup, release, reject, fromBeginning, partition, offset, key, maxMessages, timeout, property, consumerProperty, isolation,
@@ -75,202 +73,71 @@ internal static class ConsumeCommand
         cluster.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var properties = cluster.Properties(parsed, io, consumerProperty);
-            if ((parsed.GetValue(shareGroup) ?? parsed.GetValue(group)) is { } name) properties.Add(new("group.id", name));
-            if (parsed.GetValue(fromBeginning)) properties.Add(new("auto.offset.reset", "earliest"));
-            if (parsed.GetValue(isolation) is { } level) properties.Add(new("isolation.level", level));
+            var settings = cluster.Settings(parsed, consumerProperty);
+            var sharing = parsed.GetValue(shareGroup);
+            if ((sharing ?? parsed.GetValue(group)) is { } name) settings["group.id"] = name;
+            if (parsed.GetValue(fromBeginning)) settings["auto.offset.reset"] = "earliest";
+            if (parsed.GetValue(isolation) is { } level) settings["isolation.level"] = level;
             var printed = new LineProperties();
             printed.Add(KeyValues.Parse(property.Name, parsed.GetValue(property)));
-            var settings = LibrdkafkaSettings.OfConsumer(properties);
-            var request = new Request(
+            var request = new ConsumeRequest(
                 topic.SplitAtCommas(parsed),
                 parsed.GetValue(include), parsed.GetValue(partition), parsed.GetValue(offset),
                 parsed.GetValue(key) is { } text ? Encoding.UTF8.GetBytes(text) : null,
-                parsed.GetValue(maxMessages) ?? long.MaxValue, parsed.GetValue(timeout), settings.GetValueOrDefault("group.id"),
-                settings.GetValueOrDefault("auto.offset.reset") is "earliest" or "smallest" or "beginning");
-            ShareGroupReader? shared = null;
-            if (parsed.GetValue(shareGroup) is { } sharing)
-            {
-                if (parsed.GetValue(fromBeginning))
-                    throw new UsageException($"A share group decides itself where it starts: groups alter {sharing} --config share.auto.offset.reset=earliest");
-                if (parsed.GetValue(group) is not null || request is not { Include: null, Partition: null, StartAt: null, Key: null })
-                    throw new UsageException("--share-group can't be combined with --group, --include, --partition, --offset or --key");
-                var acknowledgement = parsed.GetValue(reject) ? ShareConsumer.Acknowledgement.Reject
-                    : parsed.GetValue(release) ? ShareConsumer.Acknowledgement.Release
-                    : ShareConsumer.Acknowledgement.Accept;
-                shared = new(request.Topics, acknowledgement, request.MaxMessages, request.TimeoutMs);
-            }
+                parsed.GetValue(maxMessages) ?? long.MaxValue, parsed.GetValue(timeout), new ConsumerOptions(settings));
+            if (sharing is not null && parsed.GetValue(fromBeginning))
+                throw new UsageException(
+                    $"A share group decides itself where it starts: groups alter {sharing} --config share.auto.offset.reset=earliest");
+            if (sharing is not null
+                && (parsed.GetValue(group) is not null || request is not { Include: null, Partition: null, StartAt: null, Key: null }))
+                throw new UsageException("--share-group can't be combined with --group, --include, --partition, --offset or --key");
             request.Validate();
+            var answer = parsed.GetValue(reject) ? AcknowledgeType.Reject
+                : parsed.GetValue(release) ? AcknowledgeType.Release
+                : AcknowledgeType.Accept;
 
-            var buffered = new BufferedStream(io.Out, 64 << 10); // Not disposed: that would close standard output.
+            var buffered = new BufferedStream(io.Out, 64 << 10); // Its disposal would close standard output.
             var output = cluster.Output(parsed, io with { Out = buffered });
             var printer = new RecordPrinter(buffered, printed);
             Action<ConsumedRecord> write = output.IsJson ? record => output.Json(RecordPrinter.ToJson(record)) : printer.Write;
-            settings["enable.partition.eof"] = "true"; // Otherwise, an empty partition gives no sign of life.
-            settings["enable.auto.offset.store"] = "false"; // See Written.
-            if (request.Group is null)
-            {
-                settings["group.id"] = "actorbroker"; // librdkafka needs one. The group never exists, because the consumer neither subscribes nor commits.
-                settings["enable.auto.commit"] = "false";
-            }
-            var clients = new LibrdkafkaClients(io, settings);
+            await using var client = cluster.Connect(parsed, io, settings);
+            await FindTopicsAsync(io, client, request.Topics, cancellation);
+            using var tooLate = new CancellationTokenSource();
+            using var stop = cancellation.Register(() => tooLate.CancelAfter(LeaveLimit));
+            var loop = new ConsumeLoop(io, client, request, write, buffered);
             try
             {
-                var partitions = await FindAsync(io, clients, request, cancellation);
-                // On a thread of its own, because librdkafka waits in it.
-                using var tooLate = new CancellationTokenSource();
-                using var stop = cancellation.Register(() => tooLate.CancelAfter(LeaveLimit));
-                var count = await Task.Factory.StartNew(
-                    () => shared?.Read(settings, write, buffered, io.Time, cancellation)
-                        ?? Read(io, clients, request, partitions, output.IsJson ? "all" : printer.Fields, write, buffered, cancellation),
-                    CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).WaitAsync(tooLate.Token);
+                var count = await (sharing is null ? loop.ReadAsync(cancellation) : loop.ShareAsync(answer, cancellation))
+                    .WaitAsync(tooLate.Token);
                 if (!output.IsJson) io.Error.WriteLine($"Processed a total of {count} messages");
                 return ExitCode.Ok;
             }
-            catch (KafkaException e) when (e.Error.Code == ErrorCode.GroupIdNotFound) // A missing group would be created.
+            catch (KafkaException e) when (e.Code == ErrorCode.GroupIdNotFound) // The broker would create a missing group.
             {
-                throw new InvalidDataException(shared is null
-                    ? $"{request.Group} is a share group (use --share-group), or its members need --consumer-property group.protocol=classic"
-                    : $"{request.Group} is a consumer group: use --group");
+                throw new InvalidDataException(sharing is null
+                    ? $"{request.Options.GroupId} is a share group (use --share-group), or its members need {Classic}"
+                    : $"{sharing} is a consumer group: use --group");
             }
-            catch (KafkaException e)
+            catch (KafkaException e) when (e.Code == ErrorCode.UnsupportedVersion && sharing is null
+                && request is { Subscribes: true, Options.IsClassic: false })
             {
-                throw clients.Explain(e.Error);
+                throw new InvalidDataException($"{e.Message}. Before Kafka 4.0, a group needs {Classic}");
             }
         });
         return command;
     }
 
-    /// <summary>The partitions to read; none if the group assigns them. Lets the broker create missing topics, as Kafka's consumer does. Without a
-    /// warning, a misspelt name would look like a topic without records.</summary>
-    private static async Task<List<TopicPartition>> FindAsync(CommandIo io, LibrdkafkaClients clients, Request request, CancellationToken cancellation)
+    /// <summary>Lets the broker create missing topics, as Kafka's consumer does. Without a warning, a misspelt name would look like a topic
+    /// without records.</summary>
+    private static async Task FindTopicsAsync(CommandIo io, KafkaClient client, string[] topics, CancellationToken cancellation)
     {
-        using var lookup = new TopicLookup(clients);
-        var partitions = new List<TopicPartition>();
-        if (request.Topics.Length == 0) return partitions;
-        foreach (var found in await lookup.FindAsync(request.Topics, cancellation))
-        {
-            var topic = found;
-            if (topic.Error.Code == ErrorCode.UnknownTopicOrPart)
-            {
-                topic = await lookup.CreateAsync(topic.Name, cancellation);
-                io.Warn(topic.Error.IsError ? $"Topic {topic.Name} does not exist." : $"Topic {topic.Name} did not exist. The broker has created it.");
-            }
-            if (!request.Subscribes) partitions.AddRange(TopicLookup.PartitionsOf(topic, request.Partition).Select(p => new TopicPartition(topic.Name, p.Partition)));
-        }
-        return partitions;
-    }
-
-    private static long Read(
-        CommandIo io, LibrdkafkaClients clients, Request request, List<TopicPartition> partitions, string fields, Action<ConsumedRecord> write,
-        Stream output, CancellationToken cancellation)
-    {
-        using var consumer = clients.Consumer(fields, revoking: Written);
-        using var progress = new ProgressLine(io, "records", isShown: !io.OutIsTerminal);
-        progress.Done = () => progress.Count / (double)(progress.Count + Math.Min(request.MaxMessages - progress.Count, LagOf(consumer)));
-        try
-        {
-            if (request.Include is { } pattern) consumer.Subscribe($"^({pattern})$"); // librdkafka knows a pattern by the first letter.
-            else if (request.Subscribes) consumer.Subscribe(request.Topics);
-            else
-            {
-                // Without a leader, librdkafka waits half a second before it asks for offsets. This request finds the leaders of a topic.
-                foreach (var first in partitions.DistinctBy(p => p.Topic)) consumer.QueryWatermarkOffsets(first, TopicLookup.Limit);
-                consumer.Assign(partitions.Select(p => new TopicPartitionOffset(p, request.StartOf(consumer, p))));
-            }
-
-            long? idleSince = null;
-            var startTime = StartTime;
-            while (progress.Count < request.MaxMessages && !cancellation.IsCancellationRequested) // Ctrl-C is the normal end of a consumer without a limit.
-            {
-                if (Next(io, consumer, request, TimeSpan.Zero) is not { } record)
-                {
-                    Written(consumer);
-                    idleSince ??= io.Time.GetTimestamp();
-                    var left = request.TimeLeft(io.Time.GetElapsedTime(idleSince.Value)) + startTime;
-                    if (left <= TimeSpan.Zero) break;
-                    record = Next(io, consumer, request, left < PollTime ? left : PollTime);
-                    if (record is null) continue;
-                }
-                (idleSince, startTime) = (null, TimeSpan.Zero);
-                if (record.IsPartitionEOF || !request.Matches(record)) continue;
-                write(record);
-                progress.Add((record.Message.Key?.Length ?? 0) + (record.Message.Value?.Length ?? 0));
-                if (progress.Count % MaxUnwritten == 0) Written(consumer);
-            }
-            Written(consumer);
-        }
-        finally
-        {
-            consumer.Close(); // Commits, and leaves the group.
-        }
-        return progress.Count;
-
-        // A record counts as consumed when it is written, so that a crash loses none.
-        void Written(IConsumer<byte[]?, byte[]?> consumer)
-        {
-            output.Flush();
-            if (request.Group is null) return;
-            foreach (var partition in consumer.Assignment)
-                if (consumer.Position(partition) is { IsSpecial: false } next) consumer.StoreOffset(new TopicPartitionOffset(partition, next));
-        }
-    }
-
-    /// <returns>A record, or the end of a partition; null: neither in this time.</returns>
-    private static ConsumedRecord? Next(CommandIo io, IConsumer<byte[]?, byte[]?> consumer, Request request, TimeSpan time)
-    {
-        try
-        {
-            return consumer.Consume(time);
-        }
-        catch (ConsumeException e) when (e.Error.Code == ErrorCode.GroupAuthorizationFailed && request.Group is null)
-        {
-            return null; // The group that librdkafka needs does not matter.
-        }
-        catch (ConsumeException e) when (e.Error.Code is ErrorCode.UnknownTopicOrPart or ErrorCode.Local_MaxPollExceeded && request.Subscribes)
-        {
-            io.Warn(e.Error.Reason); // The consumer continues when the topic exists, or joins the group again.
-            return null;
-        }
-    }
-
-    /// <summary>Records between the consumer's positions and the ends that it has seen.</summary>
-    private static long LagOf(IConsumer<byte[]?, byte[]?> consumer) => consumer.Assignment.Sum(partition =>
-        consumer.Position(partition) is { IsSpecial: false } next ? Math.Max(0, consumer.GetWatermarkOffsets(partition).High - next) : 0);
-
-    /// <param name="StartAt">The value of --offset; null: start at the committed offset, or as auto.offset.reset says.</param>
-    /// <param name="Key">The key of the records to print; null: all.</param>
-    /// <param name="FromBeginning">Where a consumer without a group starts.</param>
-    private sealed record Request(
-        string[] Topics, string? Include, int? Partition, string? StartAt, byte[]? Key, long MaxMessages, long? TimeoutMs, string? Group, bool FromBeginning)
-    {
-        /// <summary>Does the group assign the partitions?</summary>
-        public bool Subscribes => Include is not null || (Group is not null && Partition is null);
-
-        public bool Matches(ConsumedRecord record) => Key is null || (record.Message.Key is { } key && key.AsSpan().SequenceEqual(Key));
-
-        public TimeSpan TimeLeft(TimeSpan sinceLastRecord) =>
-            TimeoutMs is { } ms ? TimeSpan.FromMilliseconds(ms) - sinceLastRecord : PollTime;
-
-        /// <exception cref="UsageException">The flags contradict each other.</exception>
-        public void Validate()
-        {
-            if (Topics.Length == 0 == Include is null) throw new UsageException("Give either topics or --include");
-            if (Include is not null && Group is null) throw new UsageException("--include needs a --group");
-            if (StartAt is not null && Group is not null && Partition is null)
-                throw new UsageException("--offset with a --group needs --partition");
-            if (StartAt is not (null or "earliest" or "latest")
-                && !long.TryParse(StartAt, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _))
-                throw new UsageException($"--offset: '{StartAt}' is neither a number nor earliest nor latest");
-        }
-
-        public Offset StartOf(IConsumer<byte[]?, byte[]?> consumer, TopicPartition partition)
-        {
-            if (StartAt is null) return Group is not null ? Offset.Stored : FromBeginning ? Offset.Beginning : Offset.End;
-            _ = long.TryParse(StartAt, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number); // 0 for earliest and latest.
-            var log = consumer.QueryWatermarkOffsets(partition, TopicLookup.Limit);
-            // Below its log start, a consumer would by default continue at the end.
-            return Math.Max(log.Low, StartAt == "latest" || number < 0 ? log.High + number : number);
-        }
+        // A wrong address fails here, and not in the background.
+        if (topics.Length == 0) await new TopicAdmin(client).ListAsync([], cancellation);
+        foreach (var topic in topics)
+            if (await TopicLookup.CreateIfMissingAsync(client, topic, cancellation))
+                io.Warn(client.Metadata.Topic(topic) is { ErrorCode: ErrorCode.None }
+                    ? $"Topic {topic} did not exist. The broker has created it."
+                    : $"Topic {topic} does not exist.");
+            else if (client.Metadata.Topic(topic) is { ErrorCode: ErrorCode.TopicAuthorizationFailed }) client.Metadata.RequireTopic(topic);
     }
 }

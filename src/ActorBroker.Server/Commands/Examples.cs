@@ -17,6 +17,7 @@ internal static class Examples
             "topics reassign orders --partition 0 --replica-assignment 2:3:1 --throttle 10000000 --wait", "topics reassign --list",
         ],
         ["topics elect-leaders"] = ["topics elect-leaders", "topics elect-leaders --topic orders:0"],
+        ["topics copy"] = ["topics copy orders orders-wide --by-key", "topics copy orders orders --to-bootstrap-server other:9092"],
         ["topics delete"] = ["topics delete orders"],
         ["produce"] =
         [
@@ -39,7 +40,7 @@ internal static class Examples
         ["groups delete"] = ["groups delete readers"],
         ["dlq list"] = ["dlq list"],
         ["dlq show"] = ["dlq show dlq.orders", "dlq show dlq.orders --group workers --max-messages 10"],
-        ["dlq redrive"] = ["dlq redrive dlq.orders --dry-run", "dlq redrive dlq.orders"],
+        ["dlq redrive"] = ["dlq redrive dlq.orders --dry-run", "dlq redrive dlq.orders --to orders"],
         ["exchanges create"] = ["exchanges create orders --type topic", "exchanges create mails --type fanout --alternate unrouted"],
         ["exchanges list"] = ["exchanges list"],
         ["exchanges bind"] = ["exchanges bind orders invoices --key '*.paid'", "exchanges bind files reports --header format=pdf --header type=report"],

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using Confluent.Kafka;
+using ActorBroker.Client.Producing;
+using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Server.Commands;
 
@@ -33,15 +34,16 @@ internal sealed class LineParser
         if (_keySeparator.Length == 0) throw new UsageException("The key separator is empty");
     }
 
+    /// <returns>A record without a topic. It refers to the bytes of the line, which are not copied.</returns>
     /// <exception cref="FormatException">A separator is missing, and ignore.error is not set.</exception>
-    public Message<byte[]?, byte[]?> Parse(ReadOnlySpan<byte> line)
+    public ProducerRecord Parse(ReadOnlyMemory<byte> line)
     {
         _line++;
-        var record = new Message<byte[]?, byte[]?>();
-        if (_parseHeaders && TryTakeUntil(ref line, _headersDelimiter, "headers delimiter", out var headers)) record.Headers = HeadersOf(Encoding.UTF8.GetString(headers));
-        if (_parseKey && TryTakeUntil(ref line, _keySeparator, "key separator", out var key)) record.Key = NullOr(key);
-        record.Value = NullOr(line);
-        return record;
+        var headers = _parseHeaders && TryTakeUntil(ref line, _headersDelimiter, "headers delimiter", out var text)
+            ? HeadersOf(Encoding.UTF8.GetString(text.Span))
+            : null;
+        var key = _parseKey && TryTakeUntil(ref line, _keySeparator, "key separator", out var bytes) ? NullOr(bytes) : null;
+        return new(Topic: "", key, NullOr(line), Headers: headers);
     }
 
     /// <summary>Replaces \t, \n, \r, \0, \\ and \u0001 in a separator, as the shell does not. Other backslashes stay.</summary>
@@ -49,28 +51,29 @@ internal sealed class LineParser
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(Unescape(text));
 
-    private bool TryTakeUntil(ref ReadOnlySpan<byte> line, byte[] separator, string name, out ReadOnlySpan<byte> part)
+    private bool TryTakeUntil(ref ReadOnlyMemory<byte> line, byte[] separator, string name, out ReadOnlyMemory<byte> part)
     {
-        var at = line.IndexOf(separator);
+        var at = line.Span.IndexOf(separator);
         part = at < 0 ? default : line[..at];
         if (at < 0) return _ignoreError ? false : throw new FormatException($"Line {_line} has no {name}");
         line = line[(at + separator.Length)..];
         return true;
     }
 
-    private byte[]? NullOr(ReadOnlySpan<byte> bytes) => _nullMarker is not null && bytes.SequenceEqual(_nullMarker) ? null : bytes.ToArray();
+    private ReadOnlyMemory<byte>? NullOr(ReadOnlyMemory<byte> bytes) =>
+        _nullMarker is not null && bytes.Span.SequenceEqual(_nullMarker) ? default(ReadOnlyMemory<byte>?) : bytes;
 
-    private Headers HeadersOf(string text)
+    private RecordHeader[] HeadersOf(string text)
     {
-        var headers = new Headers();
+        var headers = new List<RecordHeader>();
         foreach (var header in text.Split(_headersSeparator, StringSplitOptions.RemoveEmptyEntries))
         {
             var at = header.IndexOf(_headerKeySeparator, StringComparison.Ordinal);
             if (at < 0 && !_ignoreError)
                 throw new FormatException($"Line {_line}: the header '{header}' has no '{_headerKeySeparator}'");
-            if (at < 0) headers.Add(header, null);
-            else headers.Add(header[..at], NullOr(Encoding.UTF8.GetBytes(header[(at + _headerKeySeparator.Length)..])));
+            if (at < 0) headers.Add(new(header, null));
+            else headers.Add(new(header[..at], NullOr(Encoding.UTF8.GetBytes(header[(at + _headerKeySeparator.Length)..]))?.ToArray()));
         }
-        return headers;
+        return [.. headers];
     }
 }

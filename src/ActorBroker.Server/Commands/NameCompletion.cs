@@ -23,7 +23,7 @@ internal static class NameCompletion
 
         bool Add(List<Func<CompletionContext, IEnumerable<CompletionItem>>> sources, string name)
         {
-            if (name is "TOPIC" or "--topic" or "--topic-list") sources.Add(context => Complete(context, connect, TopicsAsync));
+            if (name is "TOPIC" or "SOURCE" or "--topic" or "--topic-list") sources.Add(context => Complete(context, connect, TopicsAsync));
             else if (name is "GROUP" or "--group") sources.Add(context => Complete(context, connect, GroupsAsync));
             else return false;
             return true;

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
-using Confluent.Kafka;
-using ConsumedRecord = Confluent.Kafka.ConsumeResult<byte[]?, byte[]?>;
+using ActorBroker.Client.Consuming;
 
 namespace ActorBroker.Server.Commands;
 
@@ -35,33 +34,30 @@ internal sealed class RecordPrinter
         _nullLiteral = Bytes(properties.Text("null.literal") ?? "null");
     }
 
-    /// <summary>The parts of a record that are printed, as <c>dotnet.consumer.consume.result.fields</c> names them. The others cost time.</summary>
-    public string Fields => string.Join(',', new[] { _timestamp ? "timestamp" : null, _headers ? "headers" : null }.OfType<string>().DefaultIfEmpty("none"));
-
     public void Write(ConsumedRecord record)
     {
         var isFirst = true;
-        if (_timestamp) Part(Text($"{record.Message.Timestamp.Type}:{record.Message.Timestamp.UnixTimestampMs}"), ref isFirst);
-        if (_partition) Part(Text($"Partition:{record.Partition.Value}"), ref isFirst);
-        if (_offset) Part(Text($"Offset:{record.Offset.Value}"), ref isFirst);
-        if (_headers) Part(HeadersOf(record.Message.Headers), ref isFirst);
-        if (_key) Part(record.Message.Key ?? _nullLiteral, ref isFirst);
-        if (_value) Part(record.Message.Value ?? _nullLiteral, ref isFirst);
+        if (_timestamp) Part(Text($"{record.TimestampType}:{record.TimestampMs}"), ref isFirst);
+        if (_partition) Part(Text($"Partition:{record.Partition.Partition}"), ref isFirst);
+        if (_offset) Part(Text($"Offset:{record.Offset}"), ref isFirst);
+        if (_headers) Part(HeadersOf(record), ref isFirst);
+        if (_key) Part(record.Key ?? _nullLiteral, ref isFirst);
+        if (_value) Part(record.Value ?? _nullLiteral, ref isFirst);
         _out.Write(_lineEnd);
     }
 
     /// <summary>A record as JSON. Keys and values that are not UTF-8 become base64, in <c>keyBase64</c> and <c>valueBase64</c>.</summary>
     public static object ToJson(ConsumedRecord record) => new Dictionary<string, object?>
     {
-        ["topic"] = record.Topic,
-        ["partition"] = record.Partition.Value,
+        ["topic"] = record.Partition.Topic,
+        ["partition"] = record.Partition.Partition,
         ["offset"] = record.Offset.Value,
-        ["timestamp"] = record.Message.Timestamp.UnixTimestampMs,
-        ["timestampType"] = record.Message.Timestamp.Type.ToString(),
-        [NameOf("key", record.Message.Key)] = TextOf(record.Message.Key),
-        [NameOf("value", record.Message.Value)] = TextOf(record.Message.Value),
-        ["headers"] = record.Message.Headers.Select(
-            h => new Dictionary<string, object?> { ["key"] = h.Key, [NameOf("value", h.GetValueBytes())] = TextOf(h.GetValueBytes()) }),
+        ["timestamp"] = record.TimestampMs,
+        ["timestampType"] = record.TimestampType.ToString(),
+        [NameOf("key", record.Key)] = TextOf(record.Key),
+        [NameOf("value", record.Value)] = TextOf(record.Value),
+        ["headers"] = record.Headers.Select(
+            h => new Dictionary<string, object?> { ["key"] = h.Key, [NameOf("value", h.Value)] = TextOf(h.Value) }),
     };
 
     private static string NameOf(string name, byte[]? bytes) => bytes is null || Utf8.IsValid(bytes) ? name : name + "Base64";
@@ -76,15 +72,15 @@ internal sealed class RecordPrinter
         _out.Write(bytes);
     }
 
-    private byte[] HeadersOf(Headers headers)
+    private byte[] HeadersOf(ConsumedRecord record)
     {
-        if (headers.Count == 0) return "NO_HEADERS"u8.ToArray();
+        if (record.Headers.Length == 0) return "NO_HEADERS"u8.ToArray();
         using var text = new MemoryStream();
-        foreach (var (at, header) in headers.Index())
+        foreach (var (at, header) in record.Headers.Index())
         {
             if (at > 0) text.Write(Encoding.UTF8.GetBytes(_headersSeparator));
             text.Write(Encoding.UTF8.GetBytes(header.Key + ":"));
-            text.Write(header.GetValueBytes() ?? _nullLiteral);
+            text.Write(header.Value ?? _nullLiteral);
         }
         return text.ToArray();
     }

@@ -1,4 +1,3 @@
-using System.Text;
 using ActorBroker.Appending;
 using ActorBroker.Client;
 using ActorBroker.Core.Exchanges;
@@ -94,7 +93,7 @@ internal sealed class ExchangeRound(
     }
 
     private Record<byte[]> MessageOf(in RecordView record) =>
-        new(source.Topic, record.HasKey ? Encoding.UTF8.GetString(record.Key) : null, record.HasValue ? record.Value.ToArray() : null)
+        new(source.Topic, record.HasKey ? record.Key.ToArray() : null, record.HasValue ? record.Value.ToArray() : null)
         {
             Partition = source.Partition,
             Offset = record.Offset.Value,

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ActorBroker.Benchmarks.Harness;
 using ActorBroker.Benchmarks.Sockets;
-using ActorBroker.Server.Librdkafka;
+using ActorBroker.Librdkafka;
 using Confluent.Kafka;
 
 namespace ActorBroker.Benchmarks.Clients;

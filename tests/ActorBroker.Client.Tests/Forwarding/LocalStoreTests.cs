@@ -224,7 +224,8 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await store.CreateProducer<string>().SendAsync(new("compacted", null, "v") { Headers = [new("a", [66])] });
         await UntilAsync(async () => (await StoredAsync("refused")).Count == 1);
         var letter = (await StoredAsync("refused"))[0];
-        Assert.Equal((null, "v", "B", "compacted"), (letter.Key, letter.Value, letter.Headers["a"], letter.Headers[DeadLetterHeaders.Topic]));
+        Assert.Equal(
+            (null, "v", "B", "compacted"), (letter.Key, letter.Value, letter.Headers["a"], letter.Headers[DeadLetterHeaders.Topic]));
         Assert.Contains("INVALID_RECORD", letter.Headers[DeadLetterHeaders.ExceptionMessage]);
     }
 
@@ -285,7 +286,8 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await Task.WhenAll(keys.Select(key => store.CreateProducer<string>().SendAsync(new("orders", key, key))));
         await store.FlushAsync().WaitAsync(Patience);
         Assert.Equal(
-            keys.Select(key => (key, PartitionOf(key, 2))).Order(), (await StoredAsync("orders")).Select(r => (r.Value, r.Partition)).Order());
+            keys.Select(key => (key, PartitionOf(key, 2))).Order(), (await StoredAsync("orders")).Select(r => (r.Value, r.Partition))
+                .Order());
 
         static int PartitionOf(string key, int partitions) => Murmur2.PartitionOf(Encoding.UTF8.GetBytes(key), partitions);
     }

@@ -40,7 +40,8 @@ public sealed class StreamResultsTests(ConsumerBroker broker) : IClassFixture<Co
                     await WorkAsync(line.Text);
                     return line.Record.To(Results, null, line.Text);
                 })
-                : Source().SelectMany(r => "abc".Select(part => r.To(Results, null, $"{r.Record.Value}{part}"))).SelectAsync(1, async line =>
+                : Source().SelectMany(r => "abc".Select(part => r.To(Results, null, $"{r.Record.Value}{part}")))
+                    .SelectAsync(1, async line =>
                 {
                     await WorkAsync(line.Record.Value!);
                     return line;

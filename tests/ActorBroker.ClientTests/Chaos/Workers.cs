@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ActorBroker.Checker;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Server.Librdkafka;
+using ActorBroker.Librdkafka;
 using Confluent.Kafka;
 using ErrorCode = ActorBroker.Protocol.ErrorCode;
 

@@ -42,8 +42,8 @@ public sealed class LineParserTests
     {
         var record = new LineParser(Properties("parse.headers=true", "parse.key=true", "null.marker=NULL"), null)
             .Parse(Bytes("h1:v1,h2:NULL\tk\tNULL"));
-        Assert.Equal(["h1", "h2"], record.Headers.Select(h => h.Key));
-        Assert.Equal(["v1", null], record.Headers.Select(h => Text(h.GetValueBytes())));
+        Assert.Equal(["h1", "h2"], record.Headers!.Select(h => h.Key));
+        Assert.Equal(["v1", null], record.Headers!.Select(h => h.Value is null ? null : Text(h.Value)));
         Assert.Equal("k", Text(record.Key));
         Assert.Null(record.Value);
     }
@@ -99,5 +99,5 @@ public sealed class LineParserTests
         return properties;
     }
 
-    private static string? Text(byte[]? bytes) => bytes is null ? null : Encoding.UTF8.GetString(bytes);
+    private static string? Text(ReadOnlyMemory<byte>? bytes) => bytes is { } some ? Encoding.UTF8.GetString(some.Span) : null;
 }

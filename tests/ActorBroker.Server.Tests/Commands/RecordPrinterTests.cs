@@ -1,14 +1,21 @@
 using System.Text;
 using System.Text.Json;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Commands;
-using Confluent.Kafka;
-using ConsumedRecord = Confluent.Kafka.ConsumeResult<byte[]?, byte[]?>;
 
 namespace ActorBroker.Server.Tests.Commands;
 
 public sealed class RecordPrinterTests
 {
-    private static readonly Headers Headers = [new Header("h", "x"u8.ToArray()), new Header("n", null)];
+    private static readonly ConsumedRecord Record = new(
+        new("t", 3),
+        new(42),
+        1700000000000,
+        TimestampType.CreateTime,
+        "k"u8.ToArray(),
+        "v"u8.ToArray(),
+        [new("h", "x"u8.ToArray()), new("n", null)]);
 
     [Theory]
     [InlineData("v\n")]
@@ -18,12 +25,12 @@ public sealed class RecordPrinterTests
     [InlineData("CreateTime:1700000000000\tPartition:3\tOffset:42\th:x,n:null\tk\tv\n",
         "print.key=true", "print.timestamp=true", "print.partition=true", "print.offset=true", "print.headers=true")]
     public void Records_are_printed_in_the_format_of_Kafkas_console_consumer(string expected, params string[] properties) =>
-        Assert.Equal(expected, Print(Record("k"u8.ToArray(), "v"u8.ToArray(), Headers), properties));
+        Assert.Equal(expected, Print(Record, properties));
 
     [Fact]
     public void A_missing_key_or_value_is_printed_as_null_or_as_the_null_literal()
     {
-        var tombstone = Record(null, null, []);
+        var tombstone = Record with { Key = null, Value = null, Headers = [] };
         Assert.Equal("NO_HEADERS\tnull\tnull\n", Print(tombstone, "print.key=true", "print.headers=true"));
         Assert.Equal("-\n", Print(tombstone, "null.literal=-"));
     }
@@ -31,18 +38,12 @@ public sealed class RecordPrinterTests
     [Fact]
     public void In_JSON_bytes_that_are_not_UTF_8_are_base64()
     {
-        var json = JsonSerializer.SerializeToElement(RecordPrinter.ToJson(Record("k"u8.ToArray(), [0xFF], Headers)));
+        var json = JsonSerializer.SerializeToElement(RecordPrinter.ToJson(Record with { Value = [0xFF] }));
         Assert.Equal("k", json.GetProperty("key").GetString());
         Assert.Equal("/w==", json.GetProperty("valueBase64").GetString());
         Assert.Equal(42, json.GetProperty("offset").GetInt64());
         Assert.Equal("x", json.GetProperty("headers")[0].GetProperty("value").GetString());
     }
-
-    private static ConsumedRecord Record(byte[]? key, byte[]? value, Headers headers) => new()
-    {
-        TopicPartitionOffset = new("t", 3, 42),
-        Message = new() { Key = key, Value = value, Headers = headers, Timestamp = new(1700000000000, TimestampType.CreateTime) },
-    };
 
     private static string Print(ConsumedRecord record, params string[] properties)
     {

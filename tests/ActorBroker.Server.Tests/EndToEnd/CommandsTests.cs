@@ -274,6 +274,22 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
         Assert.Equal("b\nc\n", (await broker.RunAsync($"consume --topic {topic} --offset {offset} --max-messages 2 --timeout-ms 30000")).Out);
     }
 
+    [Theory]
+    [InlineData("classic-a", "--topic classic-a")]
+    [InlineData("classic-b", "--include classic-[b]")]
+    public async Task A_group_can_use_the_classic_protocol(string topic, string subscription)
+    {
+        await broker.RunAsync($"produce {topic}", "a\nb\n");
+        var consume =
+            $"consume {subscription} --group {topic} --consumer-property group.protocol=classic --from-beginning --max-messages 1";
+        Assert.Equal("a\n", (await broker.RunAsync(consume)).Out);
+        Assert.Equal("b\n", (await broker.RunAsync(consume)).Out);
+    }
+
+    [Fact]
+    public void The_executable_does_not_depend_on_librdkafka() =>
+        Assert.DoesNotContain(typeof(Server.Commands.Cli).Assembly.GetReferencedAssemblies(), used => used.Name == "Confluent.Kafka");
+
     [Fact]
     [Trait("Category", "Process")]
     public async Task Without_standard_input_nothing_is_produced() =>
@@ -291,7 +307,7 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     /// <param name="rest">The end of the shell's command line.</param>
     private async Task<string> OutputAsync(string command, string rest)
     {
-        var folder = AppContext.BaseDirectory; // The tests' list of dependencies says where librdkafka is.
+        var folder = AppContext.BaseDirectory;
         var line = $"dotnet exec --depsfile {folder}ActorBroker.Server.Tests.deps.json {folder}actorbroker.dll {command} -b {broker.Servers} {rest}";
         using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", line]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         try

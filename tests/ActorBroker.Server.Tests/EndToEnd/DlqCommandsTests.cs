@@ -24,6 +24,7 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         Assert.Equal(["dead", "2", "2"], Words((await broker.RunAsync("dlq list")).Lines[1]));
         var json = (await broker.RunAsync("consume jobs --from-beginning --max-messages 1 --json")).Json;
         Assert.Equal("broken", json.GetProperty("value").GetString());
+        Assert.Null(json.GetProperty("key").GetString());
         Assert.Equal("own", Assert.Single(json.GetProperty("headers").EnumerateArray()).GetProperty("key").GetString());
     }
 
@@ -66,8 +67,40 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
     {
         await broker.RunAsync("topics create parcels --partitions 1");
         await broker.RunAsync("produce parcels.failed --property parse.headers=true", "__dlq.errors.topic:parcels\t1\n");
+        var listed = (await broker.RunAsync("dlq list")).Lines.Select(line => Words(line)[0]).ToList();
+        Assert.Equal((true, false), (listed.Contains("parcels.failed"), listed.Contains("parcels")));
         Assert.Contains("1 records of", (await broker.RunAsync("dlq redrive parcels.failed")).Error, StringComparison.Ordinal);
         Assert.Contains("0 records of", (await broker.RunAsync("dlq redrive parcels.failed")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task With_ACLs_records_go_only_to_the_topics_that_the_administrator_names()
+    {
+        await using var guarded = await EmbeddedBroker.StartAsync(new()
+        {
+            Configs =
+            {
+                ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                ["super.users"] = "User:ANONYMOUS",
+            },
+        });
+        await RunAsync(0, "topics create payroll");
+        await RunAsync(0, "topics create jobs");
+        await RunAsync(
+            0, "produce dead --property parse.headers=true", "__dlq.errors.topic:jobs\tjob\n__dlq.errors.topic:payroll\tforged\n");
+
+        Assert.Contains("1 records of dead claim to come from payroll", (await RunAsync(0, "dlq redrive dead --dry-run")).Error);
+        await RunAsync(1, "dlq redrive dead");
+        await RunAsync(1, "dlq redrive dead --to jobs");
+        await RunAsync(0, "dlq redrive dead --to jobs --skip-others");
+        Assert.Equal(["job"], (await RunAsync(0, "consume jobs,payroll --from-beginning --timeout-ms 600")).Lines);
+
+        async Task<TestIo> RunAsync(int expected, string line, string input = "")
+        {
+            var (exit, io) = await TestIo.RunAsync(input, [.. line.Split(' '), "-b", guarded.BootstrapServers]);
+            Assert.True(exit == expected, $"{line}: {io.Error}");
+            return io;
+        }
     }
 
     private static string[] Words(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries);

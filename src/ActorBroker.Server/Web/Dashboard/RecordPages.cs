@@ -113,7 +113,8 @@ internal sealed class RecordPages(KafkaClient client)
     {
         while (from < end && take > 0 && !page.IsFull && page.Elapsed < SearchTime)
         {
-            using var fetched = await RecordTimes.FetchAsync(client, id, new(from), page.FetchBytes, cancellation, IsolationLevel.ReadCommitted);
+            using var fetched = await RecordTimes.FetchAsync(
+                client, id, new(from), page.FetchBytes, cancellation, IsolationLevel.ReadCommitted);
             if (fetched is null) return from; // Retention has deleted the records meanwhile.
             await Decoding.WaitAsync(cancellation);
             try

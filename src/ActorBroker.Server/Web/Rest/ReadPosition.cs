@@ -29,7 +29,8 @@ internal static class ReadPosition
         if (offsets is not null)
             return partitions.ToDictionary(p => p, p => offsets.TryGetValue(p, out var offset) ? offset
                 : throw new BadHttpRequestException($"from: '{from}' has no offset of partition {p.Partition}"));
-        var found = await OffsetQueries.ListAsync(client, partitions.ToDictionary(p => p, _ => timestamp), cancellation, IsolationLevel.ReadCommitted);
+        var found = await OffsetQueries.ListAsync(
+            client, partitions.ToDictionary(p => p, _ => timestamp), cancellation, IsolationLevel.ReadCommitted);
         var later = found.Where(f => f.Value.IsNone).ToDictionary(f => f.Key, _ => OffsetQueries.Latest); // No record is so new.
         foreach (var (end, offset) in await OffsetQueries.ListAsync(client, later, cancellation, IsolationLevel.ReadCommitted))
             found[end] = offset;

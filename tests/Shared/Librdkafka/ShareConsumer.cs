@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using Confluent.Kafka;
 
-namespace ActorBroker.Server.Librdkafka;
+namespace ActorBroker.Librdkafka;
 
 /// <summary>A share consumer of librdkafka (KIP-932), which Confluent.Kafka has no API for. Not thread-safe.</summary>
 /// <remarks>The methods throw <see cref="KafkaException"/> for errors of librdkafka and of brokers.</remarks>

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorBroker.Server.Librdkafka;
+namespace ActorBroker.Librdkafka;
 
 internal sealed partial class ShareConsumer
 {

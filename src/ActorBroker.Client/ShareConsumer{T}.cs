@@ -1,0 +1,43 @@
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Shares;
+
+namespace ActorBroker.Client;
+
+/// <summary>Gets records as a member of a share group (KIP-932). Each record goes to one member at a time, until a member accepts or
+/// rejects it. One caller at a time may use the consumer, but any thread may answer a record.</summary>
+/// <typeparam name="T">The type of the values.</typeparam>
+public sealed class ShareConsumer<T> : IAsyncDisposable
+{
+    private readonly KafkaClient _client;
+    private readonly ShareReader _reader;
+    private readonly ISerializer<T> _serializer;
+
+    /// <param name="client">The consumer disposes it. It has connections of its own, because its requests wait for records.</param>
+    internal ShareConsumer(KafkaClient client, ConsumerOptions options, IReadOnlyCollection<string> topics, ISerializer<T> serializer) =>
+        (_client, _reader, _serializer) = (client, new(client, options, topics), serializer);
+
+    /// <summary>Sends the answers for the last records, and waits for at least one further record. If a broker refuses an answer, the
+    /// consumer logs a warning and the group delivers the record again.</summary>
+    /// <param name="maxRecords">The program must answer this many records within the group's <c>share.record.lock.duration.ms</c>. Kafka
+    /// 4.1 may return more, up to the end of a batch.</param>
+    /// <exception cref="InvalidOperationException">One of the last records has no answer.</exception>
+    /// <exception cref="KafkaException">A broker returned an error that can't be retried.</exception>
+    public async Task<IReadOnlyList<SharedRecord<T>>> ReceiveAsync(int maxRecords = 100, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxRecords);
+        var records = await _reader.ReceiveAsync(maxRecords, cancellation).ConfigureAwait(false);
+        return records.ConvertAll(record => new SharedRecord<T>(record, _serializer));
+    }
+
+    /// <summary>Sends the answers that were given so far, and returns when the broker has stored them.</summary>
+    /// <exception cref="KafkaException">The broker has refused an answer, for example because the record's lock has expired.</exception>
+    /// <exception cref="IOException">The connection broke, so the group may deliver the records again.</exception>
+    public Task CommitAsync(CancellationToken cancellation = default) => _reader.AcknowledgeAsync(cancellation);
+
+    /// <summary>Sends the last answers and leaves the group. Other members get the records without an answer.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _reader.DisposeAsync().ConfigureAwait(false);
+        await _client.DisposeAsync().ConfigureAwait(false);
+    }
+}

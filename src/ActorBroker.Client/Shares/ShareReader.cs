@@ -1,0 +1,195 @@
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Core.Groups.Consumers;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Client.Shares;
+
+/// <summary>Acquires records as a member of a share group (KIP-932), and acknowledges them. One caller at a time may use it.</summary>
+/// <remarks>The reader fetches only while its caller waits, because the lock of a record expires. It fetches from all leaders at once, and
+/// returns the records of one leader at a time. That leader's session is then free for the acknowledgements.</remarks>
+internal sealed class ShareReader : IAsyncDisposable
+{
+    private readonly KafkaClient _client;
+    private readonly ConsumerOptions _options;
+    private readonly string[] _topics;
+    private readonly ILogger _log;
+    private readonly ShareMembership _membership;
+    private readonly Dictionary<BrokerId, LeaderSession> _sessions = [];
+    private readonly Signal _changed = new();
+    private readonly CancellationTokenSource _stop = new();
+    private List<AcquiredRange> _held = [];
+    private LeaderSession? _holder;
+    private Task? _refreshing;
+    private TimeSpan _pause = TimeSpan.Zero; // The next request for metadata waits this long, and each failure doubles the time.
+    private bool _isStale = true;
+
+    /// <exception cref="ClientConfigException">The options have no group.</exception>
+    public ShareReader(KafkaClient client, ConsumerOptions options, IReadOnlyCollection<string> topics)
+    {
+        (_client, _options, _topics) = (client, options, [.. topics]);
+        _log = client.Options.Logging.CreateLogger<ShareReader>();
+        var group = options.GroupId ?? throw new ClientConfigException("A share consumer needs a group.id");
+        _membership = new(new(client, group), _topics, _log, _changed.Set);
+    }
+
+    /// <summary>The reader has had an answer to a fetch, so an empty result means that the group has no records.</summary>
+    public bool HasFetched { get; private set; }
+
+    /// <summary>Sends the answers for the last records, and waits for the next records. A cancellation loses none.</summary>
+    /// <exception cref="InvalidOperationException">One of the last records has no answer.</exception>
+    /// <exception cref="KafkaException">A broker returned an error that can't be retried.</exception>
+    public async Task<List<AcquiredRange>> ReceiveAsync(int maxRecords, CancellationToken cancellation)
+    {
+        ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, this);
+        if (_held.Find(range => range.Answer is null or AcknowledgeType.Renew) is { Record: { } open })
+            throw new InvalidOperationException($"Accept, release or reject the record of {open.Partition} at offset {open.Offset} first");
+        while (true)
+        {
+            await TryAcknowledgeAsync(_stop.Token);
+            if (_membership.Running.IsCompleted) await _membership.Running;
+            if (_sessions.Values.FirstOrDefault(session => session.Fetch is { IsCompleted: true }) is { } answered)
+            {
+                (_holder, _held) = (answered, await TakeAsync(answered));
+                if (_held.FindAll(range => range.Record is not null) is { Count: > 0 } records) return records;
+                continue;
+            }
+            await StartFetchesAsync(maxRecords);
+            await _changed.WaitAsync(cancellation);
+        }
+    }
+
+    /// <summary>Sends the answers that were given since the last call, and returns when the broker has stored them.</summary>
+    /// <exception cref="KafkaException">The broker has refused an answer, so it may deliver the record again.</exception>
+    public async Task AcknowledgeAsync(CancellationToken cancellation)
+    {
+        var answered = _held.FindAll(range => range.Answer is not null);
+        if (answered.Count == 0) return;
+        foreach (var range in answered) range.IsSettled = range.Answer != AcknowledgeType.Renew;
+        _held.RemoveAll(range => range.IsSettled);
+        try
+        {
+            await _holder!.AcknowledgeAsync(answered, cancellation);
+        }
+        finally
+        {
+            foreach (var range in answered.Where(range => range.Answer == AcknowledgeType.Renew)) range.Answer = null;
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_stop.IsCancellationRequested) return;
+        using (var limit = new CancellationTokenSource(_client.Options.ConnectTimeout, _client.Options.Time))
+        {
+            await TryAcknowledgeAsync(limit.Token);
+            await Task.WhenAll(_sessions.Values.Select(session => CloseAsync(session, limit.Token)));
+        }
+        await _stop.CancelAsync();
+        await _membership.DisposeAsync();
+    }
+
+    private static bool Passes(Exception error) => Retry.IsRetriable(error) || error is KafkaException
+    {
+        Code: ErrorCode.ShareSessionNotFound or ErrorCode.InvalidShareSessionEpoch or ErrorCode.ShareSessionLimitReached,
+    };
+
+    private async Task TryAcknowledgeAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await AcknowledgeAsync(cancellation);
+        }
+        catch (Exception e) when (e is KafkaException or OperationCanceledException || Retry.IsRetriable(e))
+        {
+            Log.CommitFailed(_log, _options.GroupId!, e.Message); // The group delivers these records again.
+        }
+    }
+
+    private async Task CloseAsync(LeaderSession session, CancellationToken cancellation)
+    {
+        try
+        {
+            if (session.Fetch is { } fetch) await fetch.WaitAsync(cancellation);
+            await session.CloseAsync(cancellation);
+        }
+        catch (Exception e) // The broker ends the session when its connection closes.
+        {
+            Log.FetchFailed(_log, session.Leader, e.Message);
+        }
+    }
+
+    private async Task StartFetchesAsync(int maxRecords)
+    {
+        if (_refreshing is { IsCompleted: true } refreshed)
+        {
+            (_refreshing, _isStale) = (null, false);
+            foreach (var session in _sessions.Values) session.HasFailed = false;
+            await refreshed;
+        }
+        foreach (var partitions in _membership.Assigned.GroupBy(LeaderOf))
+        {
+            _isStale |= partitions.Key.IsNone;
+            if (partitions.Key.IsNone) continue;
+            if (!_sessions.TryGetValue(partitions.Key, out var session))
+                _sessions[partitions.Key] = session = new(_client, partitions.Key, _options, _membership.Id);
+            if (!session.HasFailed) session.Fetch ??= Watch(session.FetchAsync([.. partitions], maxRecords, _stop.Token));
+        }
+        if (_isStale) _refreshing ??= Watch(RefreshAsync());
+    }
+
+    private async Task RefreshAsync()
+    {
+        var pause = _pause;
+        _pause = pause == TimeSpan.Zero ? _client.Options.RetryBackoff : Retry.NextBackoff(_client.Options, pause);
+        await Task.Delay(pause, _client.Options.Time, _stop.Token);
+        try
+        {
+            await _client.RefreshAsync(_topics, _stop.Token);
+        }
+        catch (Exception e) when (Retry.IsRetriable(e))
+        {
+            Log.RefreshFailed(_log, e.Message);
+        }
+    }
+
+    private async Task<List<AcquiredRange>> TakeAsync(LeaderSession session)
+    {
+        var fetch = session.Fetch!;
+        session.Fetch = null;
+        var ranges = new List<AcquiredRange>();
+        try
+        {
+            var response = await fetch;
+            HasFetched = true;
+            foreach (var topic in response.Responses)
+                foreach (var answer in topic.Partitions)
+                    if (_client.Metadata.NameOf(topic.TopicId) is { } name) // Otherwise the topic was deleted meanwhile.
+                        ranges.AddRange(AcquiredRange.Of(
+                            topic.TopicId, name, answer, _options.MaxDecompressedBytes,
+                            e => Log.Unreadable(_log, _options.GroupId!, e.Message)));
+            foreach (var answer in response.Responses.SelectMany(topic => topic.Partitions))
+                KafkaException.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);
+            if (!_isStale) _pause = TimeSpan.Zero;
+        }
+        // The next fetch repeats a lasting error, after the caller has these records.
+        catch (Exception e) when (Passes(e) || ranges.Count > 0)
+        {
+            Log.FetchFailed(_log, session.Leader, e.Message);
+            _isStale = session.HasFailed = true;
+        }
+        return ranges;
+    }
+
+    private BrokerId LeaderOf(TopicIdPartition partition) =>
+        _client.Metadata.NameOf(partition.Topic) is { } name ? _client.Metadata.LeaderOf(new(name, partition.Partition)) : BrokerId.None;
+
+    private TTask Watch<TTask>(TTask task)
+        where TTask : Task
+    {
+        task.ContinueWith(_ => _changed.Set(), TaskScheduler.Default);
+        return task;
+    }
+}

@@ -1,0 +1,113 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Shares;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>Prints the records of <c>consume</c> until a limit or Ctrl-C. A record counts as consumed only after the output is flushed, so
+/// a crash loses none.</summary>
+internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeRequest request, Action<ConsumedRecord> write, Stream output)
+{
+    /// <summary>The loop flushes the output after at most this many records.</summary>
+    private const int MaxUnwritten = 10_000;
+
+    /// <summary>A member of a share group acquires at most this many records at a time, as Kafka's console consumer does.</summary>
+    private const int MaxAcquired = 500;
+
+    /// <summary>The loop checks its limits after this time without a record.</summary>
+    private static readonly TimeSpan PollTime = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The time of <c>--timeout-ms</c> starts with the first answer to a fetch, or at the latest after this time.</summary>
+    private static readonly TimeSpan StartTime = TimeSpan.FromSeconds(10);
+
+    /// <returns>The number of printed records.</returns>
+    public async Task<long> ReadAsync(CancellationToken cancellation)
+    {
+        await using var consumer = new RecordConsumer(client, request.Options);
+        if (request.Subscribes) consumer.Subscribe(new Subscription(request.Topics, request.Include));
+        else await consumer.AssignAsync(await request.StartsAsync(client, cancellation), cancellation);
+        return await RunAsync(
+            async (left, print) =>
+            {
+                var records = await consumer.PollAsync(PollTime, cancellation, (int)Math.Min(left, MaxUnwritten));
+                print(records);
+                consumer.FinishRead();
+                return records.Count > 0;
+            },
+            lag: () => consumer.Lags() is { Count: > 0 } lags ? lags.Sum(partition => partition.Lag) : null,
+            cancellation);
+    }
+
+    /// <summary>Reads as a member of a share group, and gives each printed record the same answer.</summary>
+    /// <inheritdoc cref="ReadAsync"/>
+    public async Task<long> ShareAsync(AcknowledgeType answer, CancellationToken cancellation)
+    {
+        await using var reader = new ShareReader(client, request.Options, request.Topics);
+        return await RunAsync(
+            async (left, print) =>
+            {
+                using var over = new CancellationTokenSource(PollTime, io.Time);
+                var receiving = reader.ReceiveAsync((int)Math.Min(left, MaxAcquired), over.Token);
+                await ((Task)receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (receiving.IsCanceled) return false;
+                // The end of the session returns the others.
+                var printed = (await receiving).Take((int)Math.Min(left, int.MaxValue)).ToList();
+                print(printed.ConvertAll(acquired => acquired.Record!));
+                foreach (var acquired in printed) acquired.Answer = answer;
+                try
+                {
+                    await reader.AcknowledgeAsync(CancellationToken.None);
+                }
+                catch (Exception e) when (e is KafkaException or IOException or TimeoutException)
+                {
+                    io.Warn($"The group may deliver the last records again: {e.Message}");
+                }
+                return true;
+            },
+            lag: () => reader.HasFetched ? 0 : null,
+            cancellation);
+    }
+
+    /// <param name="poll">Gets the number of records that may still be printed, and the function that prints. Returns whether records
+    /// arrived.</param>
+    /// <param name="lag">Returns the number of known records that have not arrived, or null before the first answer to a fetch.</param>
+    private async Task<long> RunAsync(
+        Func<long, Action<IReadOnlyList<ConsumedRecord>>, Task<bool>> poll, Func<long?> lag, CancellationToken cancellation)
+    {
+        using var progress = new ProgressLine(io, "records", isShown: !io.OutIsTerminal);
+        progress.Done = () => lag() is > 0 and var rest
+            ? progress.Count / (double)(progress.Count + Math.Min(request.MaxMessages - progress.Count, rest))
+            : null;
+        var (started, idleSince, hasWarned) = (io.Time.GetTimestamp(), (long?)null, false);
+        try
+        {
+            while (progress.Count < request.MaxMessages && !cancellation.IsCancellationRequested)
+            {
+                if (client.Outage is { } outage && !hasWarned) io.Warn($"{outage.Message} The command tries again.");
+                hasWarned = client.Outage is not null;
+                if (await poll(request.MaxMessages - progress.Count, Print)) idleSince = io.Time.GetTimestamp();
+                else if (idleSince is null)
+                    idleSince = lag() is not null || io.Time.GetElapsedTime(started) > StartTime ? io.Time.GetTimestamp() : null;
+                else if (io.Time.GetElapsedTime(idleSince.Value).TotalMilliseconds >= request.TimeoutMs) break;
+            }
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            // Ctrl-C is the normal end of a consumer without a limit.
+        }
+        return progress.Count;
+
+        void Print(IReadOnlyList<ConsumedRecord> records)
+        {
+            foreach (var record in records)
+            {
+                if (!request.Matches(record)) continue;
+                write(record);
+                progress.Add((record.Key?.Length ?? 0) + (record.Value?.Length ?? 0));
+            }
+            output.Flush();
+        }
+    }
+}

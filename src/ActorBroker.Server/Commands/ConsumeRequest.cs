@@ -1,0 +1,47 @@
+using System.Globalization;
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>What <c>consume</c> reads, and when it ends.</summary>
+/// <param name="StartAt">The value of --offset. With null the consumer starts at the committed offset, or as auto.offset.reset
+/// says.</param>
+/// <param name="Key">The key of the records to print; null prints all.</param>
+internal sealed record ConsumeRequest(
+    string[] Topics, string? Include, int? Partition, string? StartAt, byte[]? Key, long MaxMessages, long? TimeoutMs,
+    ConsumerOptions Options)
+{
+    /// <summary>Does the group assign the partitions?</summary>
+    public bool Subscribes => Include is not null || (Options.GroupId is not null && Partition is null);
+
+    public bool Matches(ConsumedRecord record) => Key is null || (record.Key is { } key && key.AsSpan().SequenceEqual(Key));
+
+    /// <exception cref="UsageException">The flags contradict each other.</exception>
+    public void Validate()
+    {
+        if (Topics.Length == 0 == Include is null) throw new UsageException("Give either topics or --include");
+        if (Include is not null && Options.GroupId is null) throw new UsageException("--include needs a --group");
+        if (StartAt is not null && Options.GroupId is not null && Partition is null)
+            throw new UsageException("--offset with a --group needs --partition");
+        if (StartAt is not (null or "earliest" or "latest")
+            && !long.TryParse(StartAt, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _))
+            throw new UsageException($"--offset: '{StartAt}' is neither a number nor earliest nor latest");
+    }
+
+    /// <summary>Returns the first offset of each partition, for a consumer that does not subscribe.</summary>
+    public async Task<Dictionary<TopicPartition, Offset>> StartsAsync(KafkaClient client, CancellationToken cancellation)
+    {
+        List<TopicPartition> partitions = [.. Topics.Distinct().SelectMany(topic => TopicLookup.PartitionsOf(client, topic, Partition))];
+        if (StartAt is null) return partitions.ToDictionary(p => p, _ => Offset.None);
+        _ = long.TryParse(StartAt, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number); // A word leaves 0.
+        var log = await TopicRange.OfAsync(client, partitions, Options, cancellation);
+
+        // Below the log start, a consumer would by default continue at the end.
+        return partitions.ToDictionary(
+            p => p,
+            p => new Offset(Math.Max(log.Starts[p].Value, StartAt == "latest" || number < 0 ? log.Ends[p].Value + number : number)));
+    }
+}

@@ -1,0 +1,145 @@
+using System.CommandLine;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Producing;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Scheduling;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>dlq redrive</c> sends dead letters back to the topics from which they came.</summary>
+/// <remarks>Each writer of a dead-letter topic can name any origin, and the command writes with the rights of an administrator. So with
+/// ACLs the administrator names the permitted topics. Without ACLs a forged origin gains nothing, because its writer may write to each
+/// topic.</remarks>
+internal static class DlqRedrive
+{
+    /// <summary>The committed offsets of this group are the position of the command in each dead-letter topic.</summary>
+    public const string Group = "actorbroker-redrive";
+
+    public static Command Create(CommandIo io)
+    {
+        var cluster = new ClusterFlags();
+        var topic = Names.One("TOPIC", "The dead-letter topic", "-t");
+        var dryRun = new Option<bool>("--dry-run") { Description = "Only count the records for each topic" };
+        var to = new Option<string[]>("--to")
+        {
+            Description = "A topic that may get records; may be repeated. Needed with ACLs", HelpName = "TOPIC",
+        };
+        var skipOthers = new Option<bool>("--skip-others")
+        {
+            Description = "Skip for good the records that name another topic than those of --to",
+        };
+        var command = new Command(
+            "redrive", $"Send records back to their topics. The group {Group} has the position, so the next run sends only new records")
+        {
+            dryRun, to, skipOthers,
+        };
+        topic.AddTo(command);
+        cluster.AddTo(command);
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var (name, named) = (topic.Single(parsed)!, parsed.GetValue(to) ?? []);
+            if (parsed.GetValue(skipOthers) && named.Length == 0) throw new UsageException($"{skipOthers.Name} needs {to.Name}");
+            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
+            var range = await (await TopicRange.OfAsync(client, name, cancellation)).AfterAsync(Group, cancellation);
+            var origins = await CountAsync(io, range, name, cancellation);
+            var trustsAll = named.Length == 0 && !await HasAclsAsync(client, cancellation);
+            var others = origins.Where(origin => !trustsAll && !named.Contains(origin.Key)).ToList();
+            foreach (var (other, count) in others)
+            {
+                origins.Remove(other);
+                io.Error.WriteLine($"{count} records of {name} claim to come from {other}, which {to.Name} does not name");
+            }
+            if (others.Count > 0 && !parsed.GetValue(skipOthers) && !parsed.GetValue(dryRun))
+                throw new InvalidDataException(
+                    $"No record was sent, because each writer of {name} can forge an origin. Name the right topics by {to.Name}, "
+                    + $"and add {skipOthers.Name} to skip the other records");
+            if (!parsed.GetValue(dryRun)) await SendAsync(range, origins, cancellation);
+            io.Error.WriteLine(
+                $"{origins.Values.Sum()} records of {name} {(parsed.GetValue(dryRun) ? "would be" : "were")} sent back"
+                + string.Concat(origins.Select(origin => $"\n  {origin.Value} to {origin.Key}")));
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    /// <summary>Counts the records that can go to each topic, and reports those that can go nowhere.</summary>
+    private static async Task<SortedDictionary<string, long>> CountAsync(
+        CommandIo io, TopicRange range, string name, CancellationToken cancellation)
+    {
+        var (origins, exists) = (new SortedDictionary<string, long>(StringComparer.Ordinal), new Dictionary<string, bool>());
+        var isDeadLetterTopic = false;
+        await foreach (var record in range.ReadAsync(cancellation))
+        {
+            var origin = DlqCommands.HeaderOf(record, DeadLetterNames.Topic);
+
+            // The dead-letter topics of the .NET client have no config that marks them.
+            isDeadLetterTopic = isDeadLetterTopic || origin is not null
+                || (await DlqCommands.AcceptingAsync(range.Client, [name], cancellation)).Count > 0;
+            if (!isDeadLetterTopic)
+                throw new InvalidDataException(
+                    $"{name} is no dead-letter topic: it does not have {TopicConfigs.AcceptsDeadLetters}=true, "
+                    + $"and {record.Partition}@{record.Offset} has no header {DeadLetterNames.Topic}. See: actorbroker dlq list");
+            var obstacle = origin is null ? $"has no header {DeadLetterNames.Topic}"
+                : !HasCopy(record) ? "has no copy of the record"
+                : TopicNames.Problem(origin) is not null ? "has an origin that is no topic's name"
+                : !await ExistsAsync(origin) ? $"came from {origin}, which does not exist,"
+                : range.Client.Metadata.Topic(origin) is { IsInternal: true } ? $"names the internal topic {origin}"
+                : null;
+            if (obstacle is null) origins[origin!] = origins.GetValueOrDefault(origin!) + 1;
+            // An error would keep back all later records.
+            else io.Error.WriteLine($"{record.Partition}@{record.Offset} {obstacle} and is skipped");
+        }
+        return origins;
+
+        async Task<bool> ExistsAsync(string origin)
+        {
+            if (!exists.TryGetValue(origin, out var known))
+                exists[origin] = known = (await new TopicAdmin(range.Client).ListAsync([origin], cancellation)).Topic(origin)
+                    is not { ErrorCode: ErrorCode.UnknownTopicOrPartition or ErrorCode.InvalidTopicException };
+            return known;
+        }
+    }
+
+    private static async Task SendAsync(TopicRange range, SortedDictionary<string, long> origins, CancellationToken cancellation)
+    {
+        await using var producer = new RecordProducer(range.Client, new ProducerOptions(range.Client.Options.Settings) { Acks = -1 });
+        var hasRecords = false;
+        await foreach (var record in range.ReadAsync(cancellation))
+        {
+            hasRecords = true;
+            if (DlqCommands.HeaderOf(record, DeadLetterNames.Topic) is not { } origin || !origins.ContainsKey(origin) || !HasCopy(record))
+                continue;
+            var headers = Array.FindAll(
+                record.Headers, h => !h.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal) && !DueTime.IsHeader(h.Key));
+            await producer.SendAsync(record.To(origin) with { Headers = headers }, cancellation);
+        }
+        await producer.FlushAsync(cancellation);
+        if (producer.Failure is { } failure) throw failure;
+
+        // In an empty queue with retention.consumed that is named by mistake, an offset of this group would keep records for ever.
+        if (hasRecords) await GroupOffsets.CommitAsync(new(range.Client, Group), Committer.NoMember, range.Ends, cancellation);
+    }
+
+    /// <summary>With <c>errors.deadletterqueue.copy.record.enable=false</c> a dead letter has only headers.</summary>
+    private static bool HasCopy(ConsumedRecord record) => record is not { Key: null, Value: null };
+
+    private static async Task<bool> HasAclsAsync(KafkaClient client, CancellationToken cancellation)
+    {
+        try
+        {
+            await new AclAdmin(client).ListAsync(AclFilter.All with { ResourceTypeFilter = AclResourceType.Cluster }, cancellation);
+            return true;
+        }
+        catch (KafkaException e)
+        {
+            return e.Code != ErrorCode.SecurityDisabled;
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using System.CommandLine;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Producing;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>topics copy</c> appends the records that a topic has now to another topic, with their bytes, timestamps and
+/// partitions.</summary>
+internal static class TopicsCopy
+{
+    /// <summary>The broker's limits decide which records are too large, so the producer's limit is that of a whole request.</summary>
+    private const int MaxRecordBytes = 100 << 20;
+
+    /// <summary>A new target gets these configs of the source, because they decide which records it accepts and keeps.</summary>
+    private static readonly string[] Inherited =
+        ["cleanup.policy", "retention.ms", "retention.bytes", "delete.retention.ms", "max.message.bytes", "compression.type"];
+
+    public static Command Create(CommandIo io)
+    {
+        var cluster = new ClusterFlags();
+        var source = new Argument<string>("SOURCE") { Description = "The topic to read" };
+        var target = new Argument<string>("TARGET") { Description = "The topic to write to; it is created if it does not exist" };
+        var byKey = new Option<bool>("--by-key")
+        {
+            Description = "Choose each partition by the key, for a target with another number of partitions",
+        };
+        var servers = new Option<string?>("--to-bootstrap-server")
+        {
+            Description = "The brokers of the target's cluster", HelpName = "HOST:PORT,...",
+        };
+        var config = new Option<string?>("--to-command-config")
+        {
+            Description = "A file of client properties for that cluster", HelpName = "FILE",
+        };
+        var command = new Command("copy", "Copy the records of a topic to another topic, also in another cluster")
+        {
+            source, target, byKey, servers, config,
+        };
+        cluster.AddTo(command);
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var (from, to) = (parsed.GetRequiredValue(source), parsed.GetRequiredValue(target));
+            await using var reading = cluster.Connect(parsed, io, cluster.Settings(parsed));
+            await using var writing = ClusterFlags.ConnectToOther(io, parsed.GetValue(servers), parsed.GetValue(config))
+                ?? cluster.Connect(parsed, io, cluster.Settings(parsed));
+            var range = await TopicRange.OfAsync(reading, from, cancellation);
+            await WarnOfOpenTransactionsAsync(io, range, cancellation);
+            var partitions = await PrepareAsync(io, reading, from, writing, to, cancellation);
+            if (partitions != range.Ends.Count && !parsed.GetValue(byKey))
+                throw new UsageException(
+                    $"{from} has {range.Ends.Count} partitions and {to} has {partitions}. With {byKey.Name} the keys decide");
+
+            // Records without a key stay together, so they keep their order too.
+            var count = await CopyAsync(io, range, writing, record => record.To(to) with
+            {
+                Partition = parsed.GetValue(byKey) && record.Key is not null ? null : record.Partition.Partition % partitions,
+                TimestampMs = record.TimestampMs,
+            }, cancellation);
+            cluster.Output(parsed, io)
+                .Result(new { source = from, target = to, records = count }, $"Copied {count} records from {from} to {to}.");
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    private static async Task WarnOfOpenTransactionsAsync(CommandIo io, TopicRange range, CancellationToken cancellation)
+    {
+        var ends = await OffsetQueries.ListAsync(
+            range.Client, range.Ends.ToDictionary(end => end.Key, _ => OffsetQueries.Latest), cancellation);
+        foreach (var (partition, end) in ends.Where(end => end.Value > range.Ends[end.Key]))
+            io.Warn($"The copy of {partition} ends at offset {range.Ends[partition]}. "
+                + $"The offsets up to {end} are newer, or wait for an open transaction.");
+    }
+
+    /// <summary>Creates the target if it is missing, and checks that it keeps the records as they are.</summary>
+    /// <returns>The number of the target's partitions.</returns>
+    private static async Task<int> PrepareAsync(
+        CommandIo io, KafkaClient reading, string from, KafkaClient writing, string to, CancellationToken cancellation)
+    {
+        var topics = new TopicAdmin(writing);
+        var metadata = await topics.ListAsync([to], cancellation);
+        if (from == to && metadata.Response.ClusterId == reading.Metadata.Response.ClusterId)
+            throw new UsageException("The source and the target are the same topic");
+        if (metadata.Topic(to) is null or { ErrorCode: ErrorCode.UnknownTopicOrPartition })
+        {
+            var own = await new ConfigAdmin(reading).OwnAsync(ConfigResourceType.Topic, [from], cancellation);
+            var configs = (own.GetValueOrDefault(from) ?? []).Where(c => Inherited.Contains(c.Name));
+            var request = new CreateTopicsRequest.Topic
+            {
+                Name = to,
+                NumPartitions = TopicLookup.PartitionsOf(reading, from).Count,
+                ReplicationFactor = -1,
+                Configs =
+                    [.. configs.Select(c => new CreateTopicsRequest.Config(c.Name, c.Value)), new("message.timestamp.type", "CreateTime")],
+            };
+            await topics.CreateAsync(request, cancellation);
+            return request.NumPartitions;
+        }
+        var partitions = TopicLookup.PartitionsOf(writing, to).Count;
+        try
+        {
+            var configs = await new ConfigAdmin(writing).DescribeAsync(ConfigResourceType.Topic, to, cancellation);
+            if (Array.Exists(configs, c => c is { Name: "message.timestamp.type", Value: "LogAppendTime" }))
+                throw new UsageException($"{to} would replace the timestamps. Set its message.timestamp.type to CreateTime for the copy");
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
+        {
+            io.Warn($"The user may not describe the configs of {to}. "
+                + "If it has message.timestamp.type=LogAppendTime, it replaces the timestamps.");
+        }
+        return partitions;
+    }
+
+    private static async Task<long> CopyAsync(
+        CommandIo io, TopicRange range, KafkaClient writing, Func<ConsumedRecord, ProducerRecord> copy, CancellationToken cancellation)
+    {
+        var options = new ProducerOptions(writing.Options.Settings) { Acks = -1, Partitioner = null, MaxRequestBytes = MaxRecordBytes };
+        await using var producer = new RecordProducer(writing, options);
+        using var progress = new ProgressLine(io, "records");
+        var size = range.Size;
+        progress.Done = () => progress.Count / (double)size;
+        await foreach (var record in range.ReadAsync(cancellation))
+        {
+            if (producer.Failure is not null) break;
+            await producer.SendAsync(copy(record), cancellation);
+            progress.Add((record.Key?.Length ?? 0) + (record.Value?.Length ?? 0));
+        }
+        await producer.FlushAsync(cancellation);
+        return producer.Failure is { } failure
+            ? throw new IOException(
+                $"The copy is incomplete after {progress.Count - producer.FailedRecords} records: {failure.Message}", failure)
+            : progress.Count;
+    }
+}
