@@ -46,7 +46,7 @@ public sealed class SimulationTests(Simulators simulators, ITestOutputHelper out
     /// <summary>So a failure in CI can be reproduced elsewhere.</summary>
     [Theory]
     [InlineData(0)] // This seed has flushes, transactions, delays and compaction.
-    [InlineData(22)] // This seed has members, a share group, topic configs, racks and an administrator.
+    [InlineData(2)] // This seed has members, a share group, an exchange, topic configs and an administrator.
     public async Task A_seed_gives_the_same_run_in_each_process_with_or_without_a_trace(int seed)
     {
         var trace = Path.GetTempFileName();

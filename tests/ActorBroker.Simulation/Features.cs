@@ -52,7 +52,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Shares = Has(nameof(Shares), percent: 40),
             Delays = Has(nameof(Delays), percent: 30),
             Compaction = Has(nameof(Compaction), percent: 40),
-            Exchanges = Has(nameof(Exchanges), percent: 0),
+            Exchanges = Has(nameof(Exchanges), percent: 40),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
         };
 

@@ -150,13 +150,30 @@ internal static class Regressions
         }
     }
 
+    /// <summary>In seed 205 a broker never joined: its first request only removed its last incarnation, and then its clock was set back,
+    /// so Akka's deadline for the next request was hours away.</summary>
+    public static void A_broker_whose_clock_is_set_back_while_it_joins_joins_nevertheless()
+    {
+        using var run = new ClusterRun(1, features: Features.None);
+        Assert.Null(run.Begin());
+        var broker = run.Brokers[1];
+        broker.Crash();
+        run.World.RunFor(TimeSpan.FromSeconds(1));
+        broker.Start();
+        run.World.RunFor(TimeSpan.FromSeconds(0.6));
+        Assert.False(broker.IsMember);
+        broker.Node!.Time.ShiftTimeOfDay(-TimeSpan.FromHours(1));
+        run.World.RunFor(TimeSpan.FromSeconds(100));
+        Assert.True(broker.IsServing);
+    }
+
     /// <summary>With <c>seed % 3</c> no run had groups, transactions and share groups together.</summary>
     public static void The_first_hundred_seeds_have_each_pair_of_features_in_all_combinations()
     {
         bool[][] seeds = [.. Enumerable.Range(0, 100).Select(Features.Of).Select(f => new[]
         {
             f.Flushes, f.Members > 0, f.Administrator, f.Disks > 1, f.Racks, f.Transactions, f.Shares, f.Delays, f.Compaction,
-            f.TopicConfigs,
+            f.Exchanges, f.TopicConfigs,
         })];
         for (var one = 0; one < seeds[0].Length; one++)
         {

@@ -24,7 +24,7 @@ public enum FormationStep
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>state</term><description>next step</description></listheader>
-/// <item><term>a broker in a cluster has answered</term><description>Join, once</description></item>
+/// <item><term>a broker in a cluster has answered</term><description>Join, and again after 90 s</description></item>
 /// <item><term>no majority of the voters answers, or this broker is no voter</term><description>Wait</description></item>
 /// <item><term>all voters answer, and this one is the lowest</term><description>Start</description></item>
 /// <item><term>a higher voter is missing</term><description>Start after <c>maxWait</c></description></item>
@@ -41,11 +41,15 @@ public sealed class ClusterFormation(BrokerId self, ImmutableArray<BrokerId> vot
 {
     private const int MaxWaitsWithLower = 4;
 
+    /// <summary>Akka repeats a join, and ends the process after a minute without success. It measures both by the time of day, so it does
+    /// neither after the clock was set back. A new join restarts Akka's minute, so this time must be longer.</summary>
+    private static readonly TimeSpan JoinAgainAfter = TimeSpan.FromSeconds(90);
+
     private readonly Dictionary<BrokerId, TimeSpan> _received = [];
     private readonly Dictionary<BrokerId, TimeSpan> _answered = [];
     private TimeSpan? _clusterSeen;
     private TimeSpan? _majoritySince;
-    private bool _isJoining;
+    private TimeSpan? _joiningSince;
 
     /// <summary>A broker in no cluster has sent a request to this one.</summary>
     public void Asked(BrokerId broker, TimeSpan now) => _received[broker] = now;
@@ -65,11 +69,11 @@ public sealed class ClusterFormation(BrokerId self, ImmutableArray<BrokerId> vot
     {
         if (_clusterSeen is { } seen && now - seen <= maxWait)
         {
-            var isNew = !_isJoining;
-            _isJoining = true;
-            return isNew ? FormationStep.Join : FormationStep.Wait;
+            if (now - _joiningSince < JoinAgainAfter) return FormationStep.Wait;
+            _joiningSince = now;
+            return FormationStep.Join;
         }
-        _isJoining = false;
+        _joiningSince = null;
         var answering = Answering(now).Length;
         _majoritySince = answering > voters.Length / 2 ? _majoritySince ?? now : null;
         if (_majoritySince is not { } since || !voters.Contains(self)) return FormationStep.Wait;

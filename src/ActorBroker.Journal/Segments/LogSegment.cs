@@ -156,6 +156,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
             Times.Truncate(nextOffset);
             Aborted?.Truncate(nextOffset);
             file.SetLength(position);
+            file.Flush(); // Otherwise a power cut could bring back a truncated batch before the next records, and the log would look valid.
             _bytesSinceIndexEntry = position - (Offsets.Last?.Position ?? 0);
             ReadTimestamps(file);
         }

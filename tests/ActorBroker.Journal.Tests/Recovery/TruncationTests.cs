@@ -10,6 +10,23 @@ public sealed class TruncationTests
 
     private readonly TestDisk _disk = new();
 
+    /// <summary>The simulation found a log with a truncated batch, followed by the new leader's batches. The last leader epoch was
+    /// right, so the follower saw no divergence.</summary>
+    [Fact]
+    public void A_truncated_batch_does_not_return_after_a_power_cut() => ForAnySeed(seed =>
+    {
+        var disk = new TestDisk();
+        var log = disk.Open();
+        log.AppendMany(2);
+        log.Flush();
+        log.TruncateTo(new(1), TestBatch.Time);
+        for (var i = 0; i < 2; i++) log.Append(TestBatch.Of(1), epoch: 2);
+        disk.Files.CutPower(new Random(seed));
+        log.Dispose();
+        using var reopened = disk.Open();
+        Assert.All(reopened.ReadAll().Skip(1), batch => Assert.Equal(2, TestBatch.Header(batch).LeaderEpoch.Value));
+    });
+
     [Fact]
     public void After_appends_truncations_and_restarts_in_any_order_the_log_equals_a_list_of_batches() => ForAnySeed(seed =>
     {
