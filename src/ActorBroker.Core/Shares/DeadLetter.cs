@@ -16,6 +16,9 @@ public sealed class DeadLetter(string group, TopicPartition source, string topic
     /// <summary>The header with the dead-letter topics through which the record has passed, separated by commas.</summary>
     public const string PathHeader = DeadLetterNames.Prefix + "path";
 
+    /// <summary>The key of a letter in a compacted topic whose record had none, from the headers with its origin.</summary>
+    public static byte[] KeyOf(string? topic, string? partition, string? offset) => Encoding.UTF8.GetBytes($"{topic}-{partition}@{offset}");
+
     /// <param name="nowMs">The letter's timestamp, so that the topic's retention starts now.</param>
     /// <returns>Null if the record has been in the dead-letter topic before. It would circle for ever otherwise.</returns>
     public RecordCopy? Of(in RecordView record, DeadLetters letters, long nowMs)
@@ -42,11 +45,9 @@ public sealed class DeadLetter(string group, TopicPartition source, string topic
         });
         Add(PathHeader, string.Join(',', path.Append(topic)));
         var key = copies && record.HasKey ? OptionalBytes.FromSpan(record.Key)
-            : needsKey ? OptionalBytes.FromSpan(Encoding.UTF8.GetBytes($"{source}@{record.Offset}"))
+            : needsKey ? OptionalBytes.FromSpan(KeyOf(source.Topic, $"{source.Partition}", $"{record.Offset}"))
             : OptionalBytes.Null;
-        var value = copies && record.HasValue ? OptionalBytes.FromSpan(record.Value)
-            : needsKey ? OptionalBytes.FromSpan([]) // Compaction would remove a letter without a value as a tombstone.
-            : OptionalBytes.Null;
+        var value = copies && record.HasValue ? OptionalBytes.FromSpan(record.Value) : OptionalBytes.Null;
         return RecordCopy.Of(record.Offset, nowMs, key, value, headers.ToArray());
 
         void Add(string name, IConvertible text) => headers.Add(new(name, Encoding.UTF8.GetBytes(text.ToString(CultureInfo.InvariantCulture))));

@@ -96,7 +96,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
         if (replica.IsInternal) return new(ErrorCode.InvalidTopicException, "Only the broker itself writes to an internal topic.");
         error = RecordBatchValidator.CheckProduce(request.Batch.Span, out var header);
         if (!error.IsNone) return error;
-        request.Header = header;
+        (request.Header, request.Traffic) = (header, replica.Traffic);
         if (!header.Attributes.IsTransactional) request.TransactionalId = null;
         else if (string.IsNullOrEmpty(request.TransactionalId))
             return new(ErrorCode.TransactionalIdAuthorizationFailed, "A transactional batch needs a transactional id in its request.");

@@ -57,7 +57,7 @@ internal abstract class PartitionCoordinator(int partition, int loadBufferBytes,
 
     protected override void PostRestart(Exception reason)
     {
-        PreStart();
+        Become(() => NotServing(ErrorCode.NotCoordinator)); // Another broker may lead the partition now.
         Context.Parent.Tell(new CoordinatorRunner.LoadAgain(partition));
     }
 

@@ -211,7 +211,11 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     private void Route()
     {
         var (read, image) = (_reader.Answer, Image);
-        if (!image.ConfigsOf(ConfigResource.Topic(_source.Topic)).ContainsKey(Exchange.TypeKey)) return; // The runner is about to end this run.
+        if (!image.ConfigsOf(ConfigResource.Topic(_source.Topic)).ContainsKey(Exchange.TypeKey))
+        {
+            Context.Stop(Self); // The topic is no exchange any more. If it becomes one again, the runner starts another forwarder.
+            return;
+        }
         if (read.Error is ErrorCode.OffsetOutOfRange) _position = read.LogStart; // The group's offset is that of another log.
         if (read.Range is null && !_reader.IsAtEnd)
         {

@@ -41,6 +41,9 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>The first batch of a transaction adds the partition to it (KIP-890). Otherwise the client has done so before.</summary>
     public bool AddsPartition { get; set; }
 
+    /// <summary>Counts the batch for the metrics when it is stored; null: it does not count.</summary>
+    public PartitionTraffic? Traffic { get; set; }
+
     public bool IsAnswered { get; private set; }
 
     public ErrorCode Error { get; private set; }
@@ -59,7 +62,11 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>The timestamp of all records if the topic uses LogAppendTime; else -1.</summary>
     public long LogAppendTimeMs { get; internal set; } = -1;
 
-    public void Appended(Offset baseOffset, Offset logStart) => Answer(ErrorCode.None, null, baseOffset, logStart);
+    public void Appended(Offset baseOffset, Offset logStart)
+    {
+        Traffic?.Appended(Header.RecordCount, Batch.Length);
+        Answer(ErrorCode.None, null, baseOffset, logStart);
+    }
 
     public void Refused(ErrorCode error, string? message = null) => Answer(error, message, Offset.None, Offset.None);
 

@@ -16,9 +16,6 @@ internal sealed class PartitionAppend(PendingProduce request) : AppendRequest(Ap
 
     private int _index;
 
-    /// <summary>The replica that got the batch, to count its traffic.</summary>
-    public LocalReplica? Replica { get; set; }
-
     public void Start(int index)
     {
         Reset();
@@ -40,11 +37,8 @@ internal sealed class PartitionAppend(PendingProduce request) : AppendRequest(Ap
     /// <summary>Releases the reference to the frame.</summary>
     public void End() => Batch = default;
 
-    protected override void Answered()
-    {
-        if (Error == ErrorCode.None) Replica?.Traffic.Appended(Header.RecordCount, Batch.Length);
-        request.PartAnswered(); // From now on the connection may use this object for another batch.
-    }
+    /// <summary>From now on the connection may use this object for another batch.</summary>
+    protected override void Answered() => request.PartAnswered();
 
     private static ProduceResponse.RecordError[] ToResponse(ImmutableArray<RecordError> errors)
     {

@@ -55,7 +55,7 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
     private void Append(PartitionAppend part, PendingProduce request, in ProduceRequestReader produce, LocalReplica replica, ClientRights? rights)
     {
         var batch = produce.Records is { } range ? request.Frame.Memory.Slice(range.Start, range.Length) : default;
-        (part.Replica, part.Batch, part.Acks, part.Timeout) = (replica, batch, request.Acks, request.Timeout);
+        (part.Batch, part.Acks, part.Timeout) = (batch, request.Acks, request.Timeout);
         (part.TransactionalId, part.AddsPartition) = (produce.TransactionalId, request.Version >= FirstVersionThatAddsPartition);
         if (request.Version < FirstVersionWithZstd && LogAppender.CheckRight(rights, replica.Partition.Topic).IsNone
             && RecordBatchHeader.TryRead(batch.Span, out var header) && header.Attributes.Codec == CompressionCodec.Zstd)
