@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
-using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
@@ -31,11 +30,11 @@ internal static class DlqCommands
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var metadata = await new TopicAdmin(client).ListAsync(null, cancellation);
             string[] names = [.. metadata.Response.Topics.Where(t => !t.IsInternal).Select(t => t.Name).OfType<string>()];
-            var found = new ConcurrentBag<string>(await AcceptingAsync(client, names, cancellation));
+            var found = new ConcurrentBag<string>(await DeadLetterTopics.AcceptingAsync(client, names, cancellation));
             var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxParallel, CancellationToken = cancellation };
             await Parallel.ForEachAsync(names.Except(found).ToList(), parallel, async (name, token) =>
             {
-                if (await HasLettersAsync(io, client, name, token)) found.Add(name);
+                if (await DeadLetterTopics.HasLettersAsync(client, name, Warn, token)) found.Add(name);
             });
             var rows = new List<object?[]>();
             foreach (var name in found.Order(StringComparer.Ordinal))
@@ -47,6 +46,11 @@ internal static class DlqCommands
             return ExitCode.Ok;
         });
         return command;
+
+        void Warn(string text)
+        {
+            lock (io) io.Warn(text);
+        }
     }
 
     public static Command Show(CommandIo io)
@@ -75,46 +79,11 @@ internal static class DlqCommands
                 ]);
                 if (letters.Count >= parsed.GetValue(max)) break;
 
-                string? Header(string name) => HeaderOf(record, name);
+                string? Header(string name) => DeadLetterTopics.HeaderOf(record, name);
             }
             cluster.Output(parsed, io).Rows(LetterColumns, letters);
             return ExitCode.Ok;
         });
         return command;
-    }
-
-    /// <summary>Returns those of the topics to which share groups may send dead letters.</summary>
-    public static async Task<List<string>> AcceptingAsync(KafkaClient client, string[] topics, CancellationToken cancellation)
-    {
-        var configs = await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Topic, topics, cancellation);
-        return [.. topics.Where(
-            topic => configs.GetValueOrDefault(topic)?.Exists(c => c is { Name: TopicConfigs.AcceptsDeadLetters, Value: "true" }) is true)];
-    }
-
-    public static string? HeaderOf(ConsumedRecord record, string name) =>
-        Array.FindLast(record.Headers, h => h.Key == name).Value is { } value ? Encoding.UTF8.GetString(value) : null;
-
-    /// <summary>No config marks the dead-letter topics of programs. So the command reads the first and the last batch of one partition with
-    /// records, which keeps its cost independent of a topic's size.</summary>
-    private static async Task<bool> HasLettersAsync(CommandIo io, KafkaClient client, string topic, CancellationToken cancellation)
-    {
-        try
-        {
-            var led = TopicLookup.PartitionsOf(client, topic).FindAll(p => !client.Metadata.LeaderOf(p).IsNone);
-            var range = await TopicRange.OfAsync(client, led, new(), cancellation);
-            foreach (var partition in led.Where(p => range.Starts[p] < range.Ends[p]).Take(1))
-                foreach (var offset in new[] { range.Starts[partition], range.Ends[partition] + -1 })
-                {
-                    using var batch = await RecordTimes.FetchAsync(client, partition, offset, maxBytes: 1, cancellation);
-                    if (batch?.MoveNext() == true && HeaderOf(ConsumedRecord.Copy(batch), DeadLetterNames.Topic) is not null) return true;
-                }
-        }
-        catch (Exception e) when (e is KafkaException or CorruptRecordException)
-        {
-            // A user who may not read a topic can't handle its dead letters either, so that needs no warning.
-            if (e is not KafkaException { Code: ErrorCode.TopicAuthorizationFailed })
-                lock (io) io.Warn($"{topic} may have dead letters, but can't be read: {e.Message}");
-        }
-        return false;
     }
 }

@@ -7,6 +7,7 @@ using ActorBroker.Client.Producing;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
@@ -77,11 +78,11 @@ internal static class DlqRedrive
         var isDeadLetterTopic = false;
         await foreach (var record in range.ReadAsync(cancellation))
         {
-            var origin = DlqCommands.HeaderOf(record, DeadLetterNames.Topic);
+            var origin = DeadLetterTopics.HeaderOf(record, DeadLetterNames.Topic);
 
             // The dead-letter topics of the .NET client have no config that marks them.
             isDeadLetterTopic = isDeadLetterTopic || origin is not null
-                || (await DlqCommands.AcceptingAsync(range.Client, [name], cancellation)).Count > 0;
+                || (await DeadLetterTopics.AcceptingAsync(range.Client, [name], cancellation)).Count > 0;
             if (!isDeadLetterTopic)
                 throw new InvalidDataException(
                     $"{name} is no dead-letter topic: it does not have {TopicConfigs.AcceptsDeadLetters}=true, "
@@ -114,11 +115,11 @@ internal static class DlqRedrive
         await foreach (var record in range.ReadAsync(cancellation))
         {
             hasRecords = true;
-            if (DlqCommands.HeaderOf(record, DeadLetterNames.Topic) is not { } origin || !origins.ContainsKey(origin) || !HasCopy(record))
+            if (DeadLetterTopics.HeaderOf(record, DeadLetterNames.Topic) is not { } origin || !origins.ContainsKey(origin) || !HasCopy(record))
                 continue;
             var headers = Array.FindAll(
                 record.Headers, h => !h.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal) && !DueTime.IsHeader(h.Key));
-            await producer.SendAsync(record.To(origin) with { Headers = headers }, cancellation);
+            await producer.SendAsync((record with { Key = KeyOf(record) }).To(origin) with { Headers = headers }, cancellation);
         }
         await producer.FlushAsync(cancellation);
         if (producer.Failure is { } failure) throw failure;
@@ -128,7 +129,16 @@ internal static class DlqRedrive
     }
 
     /// <summary>With <c>errors.deadletterqueue.copy.record.enable=false</c> a dead letter has only headers.</summary>
-    private static bool HasCopy(ConsumedRecord record) => record is not { Key: null, Value: null };
+    private static bool HasCopy(ConsumedRecord record) => record.Value is not null || KeyOf(record) is not null;
+
+    /// <summary>In a compacted topic, the broker gives a letter without a key its origin as the key.</summary>
+    private static byte[]? KeyOf(ConsumedRecord letter)
+    {
+        var origin = DeadLetter.KeyOf(Header(DeadLetterNames.Topic), Header(DeadLetterNames.Partition), Header(DeadLetterNames.Offset));
+        return origin.AsSpan().SequenceEqual(letter.Key) ? null : letter.Key;
+
+        string? Header(string name) => DeadLetterTopics.HeaderOf(letter, name);
+    }
 
     private static async Task<bool> HasAclsAsync(KafkaClient client, CancellationToken cancellation)
     {

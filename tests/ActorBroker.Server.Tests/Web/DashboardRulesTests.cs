@@ -112,7 +112,10 @@ public sealed class DashboardRulesTests
     public void Dead_letters_and_waiting_records_are_shown()
     {
         var history = HistoryOf("dead", "later");
-        history.AddDeadLetters(new() { ["dead"] = 3 });
+        history.AddGroups([new(DlqRedrive.Group, "", "Empty", "classic")]);
+        history.AddEnds(0, [new(new("dead", 0), new() { Offset = new(5) }), new(new("later", 0), new() { Offset = new(5) })]);
+        history.AddOffsets(0, [new(DlqRedrive.Group, new() { [new("dead", 0)] = 2 })]);
+        history.AddDeadLetters(new HashSet<string> { "dead" });
         history.AddWaiting([new("later", 2), new("later", 5)]);
         var rows = new RowBuilder(history, nowMs: 0);
         Assert.Equal((3, 7), (rows.Topic(history.Topics["dead"]).DeadLetters, rows.Topic(history.Topics["later"]).Waiting));

@@ -113,10 +113,14 @@ internal sealed class ClusterHistory
         foreach (var (name, topic) in Topics) topic.Waiting = byTopic[name].Sum();
     }
 
-    /// <param name="letters">For each dead-letter topic, the records that were not sent back.</param>
-    public void AddDeadLetters(Dictionary<string, long> letters)
+    /// <summary>Counts the records of these dead-letter topics that <c>dlq redrive</c> has not sent back.</summary>
+    public void AddDeadLetters(IReadOnlySet<string> deadLetterTopics)
     {
-        foreach (var (name, topic) in Topics) topic.DeadLetters = letters.GetValueOrDefault(name);
+        var sentBack = Groups.GetValueOrDefault(DlqRedrive.Group)?.Offsets;
+        foreach (var (name, topic) in Topics)
+            topic.DeadLetters = !deadLetterTopics.Contains(name) ? 0 : topic.Partitions.Sum(p => Left(new(name, p.Metadata.Index), p.Start ?? 0));
+
+        long Left(TopicPartition id, long start) => LagOf(id, Math.Max(start, sentBack?.GetValueOrDefault(id).Offset ?? 0)) ?? 0;
     }
 
     private void AddLag(long nowMs, LagHistory lag, IEnumerable<KeyValuePair<TopicPartition, Progress>> offsets)

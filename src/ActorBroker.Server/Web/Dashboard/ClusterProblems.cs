@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Server.Commands;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
@@ -14,6 +15,7 @@ internal static class ClusterProblems
     public static string[] Of(ClusterHistory history)
     {
         var behind = history.Groups.Values.Where(g => g.Lag.Records.Last > 0 && g.Lag.Seconds.Last >= LongLag.TotalSeconds)
+            .Where(g => g.Listed.GroupId != DlqRedrive.Group)
             .OrderByDescending(g => g.Lag.Seconds.Last).ToList();
         // A group that reads the dead letters handles them, so only its lag is a problem.
         var dead = history.Topics.Values.Where(t => t.DeadLetters > 0 && !t.Readers.Exists(g => g.Listed.GroupState != "Empty"))

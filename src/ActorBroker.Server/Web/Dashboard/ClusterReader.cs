@@ -17,9 +17,15 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
 
     private const int GroupsPerRequest = 1_000;
     private const int RecordsPerRound = 200;
+    /// <summary>So many topics are searched for the dead letters of programs in one slow turn.</summary>
+    private const int SearchesPerTurn = 20;
+
     private static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(10);
 
     private readonly ClusterAdmin _cluster = new(client);
+
+    /// <summary>Whether each topic that was searched has dead letters of programs. A topic is searched when it first has records.</summary>
+    private readonly Dictionary<TopicId, bool> _hasLetters = [];
     private Dictionary<string, int> _minInSync = [];
     private BrokerId[] _silent = [];
     private long? _slowAt;
@@ -59,6 +65,8 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
                 history.AddStarts(starts);
                 history.AddLastRecords(newest);
             });
+            var deadLetterTopics = await DeadLetterTopicsAsync(topics, [.. newest.Select(each => each.Key.Topic)], cancellation);
+            update(history => history.AddDeadLetters(deadLetterTopics));
             try
             {
                 List<DescribeLogDirsResponse.WaitingTopic> waiting = [];
@@ -86,6 +94,26 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
             foreach (var (partition, timeMs) in times.Where(t => t.Value >= 0))
                 history.Partition(partition)?.Times.Add(wanted[partition].Value, timeMs);
         });
+    }
+
+    private async Task<HashSet<string>> DeadLetterTopicsAsync(
+        MetadataResponse.Topic[] topics, HashSet<string> withRecords, CancellationToken cancellation)
+    {
+        var candidates = Array.FindAll(topics, t => !t.IsInternal && withRecords.Contains(t.Name!));
+        HashSet<string> found = candidates.Length == 0
+            ? []
+            : [.. await DeadLetterTopics.AcceptingAsync(client, [.. candidates.Select(t => t.Name!)], cancellation)];
+        foreach (var gone in _hasLetters.Keys.Except(topics.Select(t => t.TopicId)).ToList()) _hasLetters.Remove(gone);
+        // A request to a silent leader would be repeated until the whole reading has taken too long.
+        var unknown = candidates.Where(t => !_hasLetters.ContainsKey(t.TopicId) && !t.Partitions.Any(p => _silent.Contains(p.LeaderId)));
+        foreach (var topic in unknown.Take(SearchesPerTurn).ToList())
+        {
+            var isKnown = true;
+            var hasLetters = await DeadLetterTopics.HasLettersAsync(client, topic.Name!, _ => isKnown = false, cancellation);
+            if (isKnown) _hasLetters[topic.TopicId] = hasLetters;
+        }
+        found.UnionWith(candidates.Where(t => _hasLetters.GetValueOrDefault(t.TopicId)).Select(t => t.Name!));
+        return found;
     }
 
     /// <summary>Leaves out partitions without a leader or with an error, so that they do not hide the others.</summary>

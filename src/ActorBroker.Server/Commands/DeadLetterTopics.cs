@@ -1,0 +1,51 @@
+using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Core.Configs;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>Recognizes dead-letter topics, for <c>dlq</c> and for the dashboard.</summary>
+internal static class DeadLetterTopics
+{
+    /// <summary>Returns those of the topics to which share groups may send dead letters.</summary>
+    public static async Task<List<string>> AcceptingAsync(KafkaClient client, string[] topics, CancellationToken cancellation)
+    {
+        var configs = await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Topic, topics, cancellation);
+        return [.. topics.Where(
+            topic => configs.GetValueOrDefault(topic)?.Exists(c => c is { Name: TopicConfigs.AcceptsDeadLetters, Value: "true" }) is true)];
+    }
+
+    public static string? HeaderOf(ConsumedRecord record, string name) =>
+        Array.FindLast(record.Headers, h => h.Key == name).Value is { } value ? Encoding.UTF8.GetString(value) : null;
+
+    /// <summary>No config marks the dead-letter topics of programs. So this method reads the first and the last batch of one partition with
+    /// records, which keeps its cost independent of a topic's size.</summary>
+    public static async Task<bool> HasLettersAsync(
+        KafkaClient client, string topic, Action<string> warn, CancellationToken cancellation)
+    {
+        try
+        {
+            var led = TopicLookup.PartitionsOf(client, topic).FindAll(p => !client.Metadata.LeaderOf(p).IsNone);
+            var range = await TopicRange.OfAsync(client, led, new(), cancellation);
+            foreach (var partition in led.Where(p => range.Starts[p] < range.Ends[p]).Take(1))
+                foreach (var offset in new[] { range.Starts[partition], range.Ends[partition] + -1 })
+                {
+                    using var batch = await RecordTimes.FetchAsync(client, partition, offset, maxBytes: 1, cancellation);
+                    if (batch?.MoveNext() == true && HeaderOf(ConsumedRecord.Copy(batch), DeadLetterNames.Topic) is not null) return true;
+                }
+        }
+        catch (Exception e) when (e is KafkaException or CorruptRecordException)
+        {
+            // A user who may not read a topic can't handle its dead letters either, so that needs no warning.
+            if (e is not KafkaException { Code: ErrorCode.TopicAuthorizationFailed })
+                warn($"{topic} may have dead letters, but can't be read: {e.Message}");
+        }
+        return false;
+    }
+}
