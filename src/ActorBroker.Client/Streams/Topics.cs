@@ -16,9 +16,10 @@ public static class Topics
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The records of a topic, as a member of a group. A record is committed automatically when the stream has asked for the next one.</summary>
-    /// <remarks>With stages that process several records at a time, or have a buffer, a crash loses the records that are in these stages.
-    /// <see cref="CommittableSource"/> loses none.</remarks>
+    /// <summary>The records of a topic, for a stream that needs them all after each start, such as one that fills a cache. The source
+    /// commits nothing, because it can't know when the stream has processed a record. It starts at the group's offsets, or at the oldest
+    /// record.</summary>
+    /// <remarks><see cref="CommittableSource"/> continues where the last run has ended.</remarks>
     /// <param name="system">The program's actor system.</param>
     /// <param name="topic">It may be created later.</param>
     /// <param name="group">The members of a group share the topic's partitions.</param>
@@ -27,8 +28,9 @@ public static class Topics
     public static Source<Record<T>, NotUsed> Source<T>(
         ActorSystem system, string topic, string group, Func<ConsumerOptions, ConsumerOptions>? configure = null,
         ISerializer<T>? serializer = null) =>
-        SourceLoop<Record<T>>.ToSource(
-            closing => ReadAsync(ActorBrokerClient.Get(system).CreateConsumer(group, configure, serializer), topic, closing));
+        SourceLoop<Record<T>>.ToSource(closing => ReadAsync(
+            ActorBrokerClient.Get(system).CreateConsumer(group, options => WithoutCommits(options, configure), serializer),
+            topic, closing));
 
     /// <summary>The records of a topic, as a member of a group. An offset is committed when all results of its record and of the earlier
     /// records are stored or dropped. The stream may filter, multiply and reorder the records.</summary>
@@ -40,7 +42,7 @@ public static class Topics
         ISerializer<T>? serializer = null) =>
         SourceLoop<CommittableRecord<T>>.ToSource(closing => TrackAsync(
             ActorBrokerClient.Get(system).CreateConsumer(
-                group, options => (configure?.Invoke(options) ?? options) with { AutoCommit = true }, serializer),
+                group, options => (configure?.Invoke(options) ?? options) with { AutoCommit = true, CommitsOnReceipt = false }, serializer),
             topic, closing)).Via(new SourceEnd<T>());
 
     /// <summary>Sends records, each to its topic and in the order of the stream. The task ends with the stream when all are acknowledged, or fails with
@@ -93,6 +95,13 @@ public static class Topics
                 .Select(writer.Add)
                 .WatchTermination((_, sink) => writer.RunAsync(sink));
         });
+
+    /// <summary>A program that wants each record at most once can still set <see cref="ConsumerOptions.CommitsOnReceipt"/>.</summary>
+    private static ConsumerOptions WithoutCommits(ConsumerOptions options, Func<ConsumerOptions, ConsumerOptions>? configure)
+    {
+        options = options with { OffsetReset = OffsetReset.Earliest };
+        return (configure?.Invoke(options) ?? options) with { AutoCommit = false };
+    }
 
     private static Sink<T, Task<Done>> ForEachRun<T, TOut>(Func<Flow<T, TOut, Task<Done>>> create) =>
         Flow.Setup((_, _) => create()).ToMaterialized(Dsl.Sink.Ignore<TOut>(), (run, _) => run.Unwrap());

@@ -78,6 +78,15 @@ public sealed class StreamTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_plain_source_commits_no_record_that_may_still_be_in_the_stream()
+    {
+        await SendAsync(10);
+        for (var run = 0; run < 2; run++)
+            Assert.Equal(0, await Topics.Source<Order>(_system, "orders", group: "cache").Select(record => record.Value!.Id)
+                .Grouped(5).Select(ids => ids.First()).RunWith(Sink.First<int>(), _materializer).WaitAsync(Patience));
+    }
+
+    [Fact]
     public async Task A_sink_fails_with_its_first_record_that_is_refused()
     {
         var sending = Source.Single(new Record<string>("not a topic", "k", "v")).RunWith(Topics.Sink<string>(_system), _materializer);
