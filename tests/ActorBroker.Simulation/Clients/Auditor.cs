@@ -40,6 +40,8 @@ internal sealed class Auditor(ClusterClient cluster, Recorder recorder, IReadOnl
     private async Task ReadAsync(TopicPartition account, List<string> transfers)
     {
         var position = Offset.Zero;
+        // The broker may have become a follower, or may have restarted. Then its high watermark is below acknowledged records.
+        var acknowledged = tellers.Max(teller => teller.AcknowledgedEnds[account.Partition]);
         while (true)
         {
             try
@@ -52,7 +54,7 @@ internal sealed class Auditor(ClusterClient cluster, Recorder recorder, IReadOnl
                     if (head.ErrorCode == ErrorCode.None)
                     {
                         position = Take(records, head.AbortedTransactions!, position, transfers);
-                        if (position == head.HighWatermark) return;
+                        if (position == head.HighWatermark && position >= acknowledged) return;
                         if (records.Length > 0) continue;
                     }
                 }

@@ -31,6 +31,9 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
     /// <summary>The number of the last committed transfer.</summary>
     public long Committed { get; private set; }
 
+    /// <summary>The offset after the teller's last acknowledged record in each account.</summary>
+    public Offset[] AcknowledgedEnds { get; } = new Offset[Accounts];
+
     public bool IsDone { get; private set; }
 
     public async Task RunAsync()
@@ -136,6 +139,7 @@ internal sealed class Teller(ClusterClient cluster, Recorder recorder, string na
                     if (error == ErrorCode.None)
                     {
                         _sequences[account]++;
+                        AcknowledgedEnds[account] = answer.Responses[0].PartitionResponses[0].BaseOffset + 1;
                         return true;
                     }
                     if (error is ErrorCode.InvalidProducerEpoch or ErrorCode.InvalidTxnState or ErrorCode.TransactionAbortable
