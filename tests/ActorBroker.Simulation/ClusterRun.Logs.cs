@@ -79,7 +79,8 @@ internal sealed partial class ClusterRun
             Shared = _features.Shares
                 ?
                 [
-                    new(ShareGroup, Topic, [.. Logs(image.Topic(SimulatedOptions.DeadLetterTopic)!).First().Records.Select(record => record.Value!)])
+                    new(ShareGroup, Topic,
+                        [.. Logs(image.Topic(SimulatedOptions.DeadLetterTopic)!).First().Records.Select(record => record.Value!)])
                     {
                         MayBeDeleted = image.Topic(Topic)!.Partitions.Select(partition => new TopicPartition(Topic, partition.Index))
                             .ToDictionary(partition => partition, _recorder.DeletedBefore),

@@ -66,7 +66,8 @@ public class ArchitectureTests
     {
         Assert.Equal(["LogReader", "PartitionFetch"], CallersOf("ActorBroker.Replicas.ReadRequest", ".ctor"));
         Assert.Equal(
-            ["LogReader", "ResponseStream", "VoterStore"], CallersOf("ActorBroker.Journal.Segments.LogRange", "Read", "ToArray", "get_File"));
+            ["LogReader", "ResponseStream", "VoterStore"],
+            CallersOf("ActorBroker.Journal.Segments.LogRange", "Read", "ToArray", "get_File"));
     }
 
     /// <summary>Readers and coordinators need a leadership, and only the runner makes one.</summary>
@@ -117,10 +118,12 @@ public class ArchitectureTests
         using var broker = ModuleDefinition.ReadModule(typeof(EmbeddedBroker).Assembly.Location);
         return
         [
-            .. broker.GetTypes().Where(each => each.Methods.Where(method => method.HasBody).SelectMany(method => method.Body.Instructions).Any(
-                    code => code.Operand is MethodReference called && called.DeclaringType.FullName == type && methods.Contains(called.Name)))
+            .. broker.GetTypes().Where(each => each.Methods.Any(method => method.HasBody && method.Body.Instructions.Any(IsCall)))
                 .Select(each => each.FullName.Split('/')[0].Split('.')[^1]).Distinct().Order(StringComparer.Ordinal),
         ];
+
+        bool IsCall(Mono.Cecil.Cil.Instruction code) =>
+            code.Operand is MethodReference called && called.DeclaringType.FullName == type && methods.Contains(called.Name);
     }
 
     private static bool IsAkka(string assembly) => assembly == "Akka" || assembly.StartsWith("Akka.", StringComparison.Ordinal);

@@ -36,7 +36,8 @@ public static class TopicConfigs
 
     public const string RetentionConsumed = "retention.consumed";
 
-    /// <summary>Kafka 3 has this one limit in the place of <c>message.timestamp.before.max.ms</c> and <c>after.max.ms</c> (KIP-937).</summary>
+    /// <summary>Kafka 3 has this one limit in the place of <c>message.timestamp.before.max.ms</c> and <c>after.max.ms</c>
+    /// (KIP-937).</summary>
     public const string TimestampDifference = "message.timestamp.difference.max.ms";
 
     private const string NoRemoteStorage = "Has no effect, as in Kafka without tiered storage.";
@@ -97,7 +98,8 @@ public static class TopicConfigs
             "max.compaction.lag.ms", Long, AtLeast(1), "A record is compacted at the latest after this time.",
             "log.cleaner.max.compaction.lag.ms"),
         Key("max.message.bytes", Int, AtLeast(0), "Largest size of a record batch, after compression.", "message.max.bytes"),
-        Fixed("message.downconversion.enable", ConfigType.Boolean, Any, "true", "Has no effect: as in Kafka 4, batches are never converted."),
+        Fixed(
+            "message.downconversion.enable", ConfigType.Boolean, Any, "true", "Has no effect: as in Kafka 4, batches are never converted."),
         Fixed("message.format.version", ConfigType.String, Any, "3.0-IV1", "Has no effect: as in Kafka 3, all batches have format 2."),
         Key(
             "message.timestamp.after.max.ms", Long, AtLeast(0), "How far a record's time may lie after the broker's clock.",

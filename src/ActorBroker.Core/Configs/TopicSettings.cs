@@ -40,7 +40,8 @@ public sealed record TopicSettings(
     /// <summary>What each batch for the topic must obey.</summary>
     public TopicRecordRules RecordRules => new(
         MaxMessageBytes, SegmentBytes, RequiresKeys: Compact, LogAppendTime ? TimestampType.LogAppendTime : TimestampType.CreateTime,
-        TimestampBeforeMaxMs, TimestampAfterMaxMs, IsExchange ? Exchange.MaxDecompressedBytes : TopicRecordRules.Default.MaxDecompressedBytes,
+        TimestampBeforeMaxMs, TimestampAfterMaxMs,
+        IsExchange ? Exchange.MaxDecompressedBytes : TopicRecordRules.Default.MaxDecompressedBytes,
         Compression, DeliveryDelayMs, AllowsDeletion: Delete);
 
     public static TopicSettings Of(string topic, MetadataImage image, BrokerId broker, BrokerSettings settings)
@@ -95,8 +96,9 @@ public sealed record TopicSettings(
             _ => null, // producer
         };
 
-        long TimestampLimit(string name) =>
-            Long(!overrides.ContainsKey(name) && overrides.ContainsKey(TopicConfigs.TimestampDifference) ? TopicConfigs.TimestampDifference : name);
+        long TimestampLimit(string name) => overrides.ContainsKey(name) || !overrides.ContainsKey(TopicConfigs.TimestampDifference)
+            ? Long(name)
+            : Long(TopicConfigs.TimestampDifference);
 
         long Long(string name) => long.Parse(Text(name), CultureInfo.InvariantCulture);
         int Int(string name) => int.Parse(Text(name), CultureInfo.InvariantCulture);

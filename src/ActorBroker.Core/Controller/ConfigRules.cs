@@ -68,7 +68,8 @@ public static class ConfigRules
                 return new Verdict(ErrorCode.InvalidRequest, $"The request names the config {edit.Key} more than once.");
             verdict = FindKey(change.Resource, edit.Key, out var key);
             // As in Kafka, any name can be deleted. MirrorMaker 2 deletes all keys that have their default in a cluster of any version.
-            if (key is null && edit.Operation is ConfigOperation.Delete && change.Resource.Type is not ConfigResourceType.ClientQuota) continue;
+            if (key is null && edit.Operation is ConfigOperation.Delete && change.Resource.Type is not ConfigResourceType.ClientQuota)
+                continue;
             if (!verdict.IsOk) return verdict;
             // Append and subtract start from the default if the list is not set.
             verdict = Edit(

@@ -39,7 +39,8 @@ internal static class ScheduledTopicRules
     private static List<TopicImage> Affected(MetadataImage image, MetadataEvent change) => change switch
     {
         MetadataEvent.PartitionsAdded added when image.Topic(added.Topic) is { } topic => [topic],
-        MetadataEvent.ConfigChanged { Resource.Type: ConfigResourceType.Topic } config when image.Topic(config.Resource.Name) is { } topic => [topic],
+        MetadataEvent.ConfigChanged { Resource.Type: ConfigResourceType.Topic } config
+            when image.Topic(config.Resource.Name) is { } topic => [topic],
         // An earlier version has created internal topics that inherit fewer configs.
         MetadataEvent.BrokerRegistered => [.. image.Topics.Values.Where(topic => image.Topic(ScheduledTopic.NameOf(topic.Id)) is not null)],
         _ => [],

@@ -22,7 +22,8 @@ internal sealed class GroupOffsets(GroupContext context)
     /// <summary>Offsets of open transactions.</summary>
     public PendingOffsets Pending { get; } = new();
 
-    /// <summary>The group has never had an offset. A group whose last offset was deleted stays until it is deleted or expires, as in Kafka.</summary>
+    /// <summary>The group has never had an offset. A group whose last offset was deleted stays until it is deleted or expires, as in
+    /// Kafka.</summary>
     public bool WereNeverUsed => !_hadOffsets && _committed.Count == 0 && _appending.Count == 0 && Pending.IsEmpty;
 
     /// <summary>Is the partition's committed offset safe from a change of the coordinator, from a commit that is being appended, and from the end of a

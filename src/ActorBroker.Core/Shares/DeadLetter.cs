@@ -50,7 +50,8 @@ public sealed class DeadLetter(string group, TopicPartition source, string topic
         var value = copies && record.HasValue ? OptionalBytes.FromSpan(record.Value) : OptionalBytes.Null;
         return RecordCopy.Of(record.Offset, nowMs, key, value, headers.ToArray());
 
-        void Add(string name, IConvertible text) => headers.Add(new(name, Encoding.UTF8.GetBytes(text.ToString(CultureInfo.InvariantCulture))));
+        void Add(string name, IConvertible text) =>
+            headers.Add(new(name, Encoding.UTF8.GetBytes(text.ToString(CultureInfo.InvariantCulture))));
     }
 
     /// <summary>A letter has no headers of an earlier failure. It does not expire, and only its topic's own delay applies to it.</summary>

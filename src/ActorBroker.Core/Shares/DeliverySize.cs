@@ -1,8 +1,9 @@
 namespace ActorBroker.Core.Shares;
 
 /// <summary>
-/// Counts the records of one response to a member, over all its partitions. A member that dies of one record fails all records of that response.
-/// So responses shrink with each failed delivery, and a record's last delivery has no other record (as in KAFKA-17541). Not thread-safe.
+/// Counts the records of one response to a member, over all its partitions. A member that dies of one record fails all records of that
+/// response. So responses shrink with each failed delivery, and a record's last delivery has no other record (as in KAFKA-17541). Not
+/// thread-safe.
 /// </summary>
 /// <param name="limit">The largest number of records that the member accepts.</param>
 public sealed class DeliverySize(long limit = long.MaxValue)

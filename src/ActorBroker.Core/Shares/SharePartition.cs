@@ -237,8 +237,8 @@ public sealed class SharePartition
         return ErrorCode.None;
     }
 
-    /// <summary>The member is gone, or its session has ended. Others get its records. The delivery counts even after an orderly end, because
-    /// a program also closes its consumer when a record makes it fail (KAFKA-19972).</summary>
+    /// <summary>The member is gone, or its session has ended. Others get its records. The delivery counts even after an orderly end,
+    /// because a program also closes its consumer when a record makes it fail (KAFKA-19972).</summary>
     public void Release(string member, TimeSpan now)
     {
         for (var i = 0; i < _ranges.Count; i++)

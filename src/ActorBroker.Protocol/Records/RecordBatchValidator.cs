@@ -90,7 +90,8 @@ public static class RecordBatchValidator
         var position = 0;
         for (var i = 0; i < header.RecordCount; i++)
         {
-            if (!RecordLayout.TryRead(records, ref position, out var record) || (record.HeaderCount > 0 && !record.HasWholeHeaders(records)))
+            if (!RecordLayout.TryRead(records, ref position, out var record)
+                || (record.HeaderCount > 0 && !record.HasWholeHeaders(records)))
                 return Invalid($"Record {i} of {header.RecordCount} is malformed");
             if (record.OffsetDelta != i) return Invalid($"Record {i} has offset delta {record.OffsetDelta}");
         }

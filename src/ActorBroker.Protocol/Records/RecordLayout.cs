@@ -51,7 +51,8 @@ internal struct RecordLayout
     }
 
     /// <summary>Replaces this record by the next one of its batch.</summary>
-    /// <remarks>Earlier versions stored compressed batches unchecked. With a forged offset delta, a record could pass for another one.</remarks>
+    /// <remarks>Earlier versions stored compressed batches unchecked. With a forged offset delta, a record could pass for another
+    /// one.</remarks>
     /// <param name="index">Of the next record in the batch.</param>
     /// <exception cref="RecordFormatException">The bytes are not a whole record, or its offset is out of order or outside of the batch.</exception>
     public void ReadNext(ReadOnlySpan<byte> records, ref int position, int index, in RecordBatchHeader batch)

@@ -7,7 +7,8 @@ namespace ActorBroker.Protocol.Records;
 
 /// <summary>
 /// Reads all records of a producer's batch, as Kafka's LogValidator does: a consumer must be able to read them, and each one must obey the
-/// topic's rules. The scan reads the decompressed bytes piece by piece and keeps none of them, so its memory does not grow with the records.
+/// topic's rules. The scan reads the decompressed bytes piece by piece and keeps none of them, so its memory does not grow with the
+/// records.
 /// </summary>
 internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rules, long nowMs) : IRecordSink
 {

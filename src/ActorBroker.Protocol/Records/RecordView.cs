@@ -63,7 +63,8 @@ public readonly ref struct RecordView
     public RecordCopy Copy()
     {
         var start = _layout.KeyAt;
-        var moved = _layout with { KeyAt = 0, ValueAt = _layout.ValueAt - start, HeadersAt = _layout.HeadersAt - start, End = _layout.End - start };
+        var moved =
+            _layout with { KeyAt = 0, ValueAt = _layout.ValueAt - start, HeadersAt = _layout.HeadersAt - start, End = _layout.End - start };
         return new(_records[start.._layout.End].ToArray(), moved, Offset, TimestampMs);
     }
 }

@@ -55,5 +55,5 @@ public sealed record TopicRecordRules(
     internal BatchError CheckNotAhead(long timestampMs, long nowMs) =>
         timestampMs <= nowMs || timestampMs - nowMs <= TimestampAfterMaxMs ? default : new(ErrorCode.InvalidTimestamp, string.Create(
             CultureInfo.InvariantCulture,
-            $"Timestamp {timestampMs} is {timestampMs - nowMs} ms ahead, more than message.timestamp.after.max.ms = {TimestampAfterMaxMs}"));
+            $"Timestamp {timestampMs} is {timestampMs - nowMs} ms ahead, above message.timestamp.after.max.ms = {TimestampAfterMaxMs}"));
 }

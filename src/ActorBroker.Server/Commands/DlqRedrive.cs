@@ -115,7 +115,8 @@ internal static class DlqRedrive
         await foreach (var record in range.ReadAsync(cancellation))
         {
             hasRecords = true;
-            if (DeadLetterTopics.HeaderOf(record, DeadLetterNames.Topic) is not { } origin || !origins.ContainsKey(origin) || !HasCopy(record))
+            if (DeadLetterTopics.HeaderOf(record, DeadLetterNames.Topic) is not { } origin || !origins.ContainsKey(origin)
+                || !HasCopy(record))
                 continue;
             var headers = Array.FindAll(
                 record.Headers, h => !h.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal) && !DueTime.IsHeader(h.Key));

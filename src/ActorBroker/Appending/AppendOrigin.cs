@@ -14,6 +14,7 @@ internal enum AppendOrigin : sbyte
     /// <summary>The state of a coordinator. It must name its leader epoch, and the topic's size limit and codec apply.</summary>
     Coordinator = 2,
 
-    /// <summary>A transaction's marker or a scheduler's attempt. No config of a topic may refuse it, or the partition would stall.</summary>
+    /// <summary>A transaction's marker or a scheduler's attempt. No config of a topic may refuse it, or the partition would
+    /// stall.</summary>
     Control = 3,
 }

@@ -17,7 +17,8 @@ internal sealed class KnownRules(BrokerId self, MetadataCache metadata, BrokerSe
         var image = metadata.Current;
         if (!ReferenceEquals(image.Configs, _configs)) _rules.Clear();
         _configs = image.Configs;
-        if (!_rules.TryGetValue(topic, out var rules)) _rules.Add(topic, rules = TopicSettings.Of(topic, image, self, settings).RecordRules);
+        if (!_rules.TryGetValue(topic, out var rules))
+            _rules.Add(topic, rules = TopicSettings.Of(topic, image, self, settings).RecordRules);
         return rules;
     }
 }

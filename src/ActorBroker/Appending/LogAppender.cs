@@ -13,9 +13,9 @@ namespace ActorBroker.Appending;
 
 /// <summary>
 /// The one way into a log, for each protocol and for the broker itself. It checks the writer's rights, the batch's format and the topic's
-/// rules, applies the topic's codec and delay, and passes the batch to the leader's replica. The replica then checks the leader epoch and the
-/// producer's sequence, and waits for <c>flush.messages</c> and for the ISR. Thread-safe; it runs on the caller's thread and never throws
-/// because of a batch.
+/// rules, applies the topic's codec and delay, and passes the batch to the leader's replica. The replica then checks the leader epoch and
+/// the producer's sequence, and waits for <c>flush.messages</c> and for the ISR. Thread-safe; it runs on the caller's thread and never
+/// throws because of a batch.
 /// </summary>
 /// <param name="waiting">Limits the delayed records on this broker.</param>
 internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, WaitingRecords waiting, TimeProvider time, ILogger log)
@@ -45,7 +45,8 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
     {
         var leader = replicas.Metadata.Current.Partition(partition)?.Leader ?? BrokerId.None;
         if (leader == self) Append(request, partition);
-        else if (leader.IsNone || Others.IsNobody()) request.Refused(ErrorCode.NotEnoughReplicas, $"{partition} has no leader at the moment.");
+        else if (leader.IsNone || Others.IsNobody())
+            request.Refused(ErrorCode.NotEnoughReplicas, $"{partition} has no leader at the moment.");
         else Others.Tell(new RemoteAppends.Forward(request, partition, leader), ActorRefs.NoSender);
     }
 

@@ -7,9 +7,9 @@ using Akka.Actor;
 namespace ActorBroker.Appending;
 
 /// <summary>
-/// The broker's own producer: it appends records to users' topics for an actor, with acks=all and under all rules of these topics. It keeps the
-/// order in each partition. If a topic refuses a batch, the writer halves it until it has found the records that are to blame, and reports
-/// only these. The owning actor passes each <see cref="Append"/> that it receives to <see cref="Answered"/>. Not thread-safe.
+/// The broker's own producer: it appends records to users' topics for an actor, with acks=all and under all rules of these topics. It keeps
+/// the order in each partition. If a topic refuses a batch, the writer halves it until it has found the records that are to blame, and
+/// reports only these. The owning actor passes each <see cref="Append"/> that it receives to <see cref="Answered"/>. Not thread-safe.
 /// </summary>
 /// <param name="timeout">How long a batch may wait for the ISR.</param>
 /// <param name="refused">Gets each record that its topic does not accept, with the reason.</param>
@@ -46,7 +46,8 @@ internal sealed class RecordWriter(
     public bool IsDone => _unfinished == 0;
 
     /// <summary>The records that are neither stored nor refused yet.</summary>
-    public IEnumerable<RecordCopy> Unfinished => _partitions.Values.SelectMany(each => each.Records.Skip(each.Next), (_, next) => next.Record);
+    public IEnumerable<RecordCopy> Unfinished =>
+        _partitions.Values.SelectMany(each => each.Records.Skip(each.Next), (_, next) => next.Record);
 
     /// <summary>Forgets the earlier records.</summary>
     /// <param name="transaction">The next records belong to it. Each transaction has its own producer epoch (KIP-890). Null: the records
@@ -150,13 +151,17 @@ internal sealed class RecordWriter(
         if (outgoing.Count == 0) outgoing.Count = outgoing.CountFitting();
         var options = new RecordBatchOptions { Codec = outgoing.Records[outgoing.Next].Codec };
         if (_transaction is var (_, producer))
-            options = options with { ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = outgoing.Sequence, IsTransactional = true };
+            options = options with
+            {
+                ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = outgoing.Sequence, IsTransactional = true,
+            };
         using var builder = new RecordBatchBuilder(options);
         for (var i = 0; i < outgoing.Count; i++) builder.Append(outgoing.Records[outgoing.Next + i].Record.View);
         return builder.Build();
     }
 
-    /// <summary>The records for one partition. The batch that is being sent has <see cref="Count"/> of them, from <see cref="Next"/> on.</summary>
+    /// <summary>The records for one partition. The batch that is being sent has <see cref="Count"/> of them, from <see cref="Next"/>
+    /// on.</summary>
     internal sealed class Outgoing(TopicPartition partition, int maxBatchBytes)
     {
         public TopicPartition Partition => partition;

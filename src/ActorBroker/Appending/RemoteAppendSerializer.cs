@@ -63,7 +63,8 @@ internal sealed class RemoteAppendSerializer(ExtendedActorSystem system) : Messa
             wire.Int64(), wire.Partition(), wire.Int16(), TimeSpan.FromMilliseconds(wire.Int64()), wire.Bytes(flexible: true),
             AppendOrigin.Delayed, TransactionalId: null);
         for (var tags = wire.Tags(); wire.Next(ref tags);)
-            if (tags.Number == WriterTag) append = append with { Origin = (AppendOrigin)wire.Int8(), TransactionalId = wire.OptionalText() };
+            if (tags.Number == WriterTag)
+                append = append with { Origin = (AppendOrigin)wire.Int8(), TransactionalId = wire.OptionalText() };
         return append;
     }
 }

@@ -6,8 +6,8 @@ using Akka.Actor;
 namespace ActorBroker.Appending;
 
 /// <summary><c>/user/broker/appends</c>: sends batches to the leaders on other brokers, and appends those that other brokers send.</summary>
-/// <remarks>Akka.Remote has a largest message and no back-pressure, and its connection also carries the cluster's heartbeats. So a large batch
-/// travels in parts, and each broker gets only <see cref="WindowBytes"/> that it has not confirmed.</remarks>
+/// <remarks>Akka.Remote has a largest message and no back-pressure, and its connection also carries the cluster's heartbeats. So a large
+/// batch travels in parts, and each broker gets only <see cref="WindowBytes"/> that it has not confirmed.</remarks>
 internal sealed class RemoteAppends : ReceiveActor, IWithTimers
 {
     /// <summary>A batch of Kafka's default maximum size needs only one message.</summary>
@@ -33,7 +33,8 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
     /// <summary>From this broker's <see cref="LogAppender"/>.</summary>
     public sealed record Forward(AppendRequest Request, TopicPartition Partition, BrokerId Leader);
 
-    /// <summary>To another broker: the next bytes of a batch whose <see cref="AppendBatch"/> follows. Answered by <see cref="Received"/>.</summary>
+    /// <summary>To another broker: the next bytes of a batch whose <see cref="AppendBatch"/> follows. Answered by
+    /// <see cref="Received"/>.</summary>
     public sealed record BatchPart(long Ticket, byte[] Bytes);
 
     /// <summary>To another broker. Answered by <see cref="BatchAppended"/>.</summary>
@@ -143,7 +144,9 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
             return;
         }
         link.Unsent.Dequeue();
-        leader.Tell(new AppendBatch(outgoing.Ticket, partition, request.Acks, request.Timeout, bytes, request.Origin, request.TransactionalId), Self);
+        leader.Tell(
+            new AppendBatch(outgoing.Ticket, partition, request.Acks, request.Timeout, bytes, request.Origin, request.TransactionalId),
+            Self);
     }
 
     private void Confirm(Outgoing outgoing, int bytes)
@@ -165,7 +168,8 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
     {
         if (append.Batch.Length >= SmallBytes) Sender.Tell(new Received(append.Ticket, append.Batch.Length));
         var bytes = append.Batch;
-        if (_incoming.Remove(Sender.Path.Address, out var earlier) && earlier.Ticket == append.Ticket) bytes = Joined([.. earlier.Parts, bytes]);
+        if (_incoming.Remove(Sender.Path.Address, out var earlier) && earlier.Ticket == append.Ticket)
+            bytes = Joined([.. earlier.Parts, bytes]);
         _appender.Append(
             new FromOther(append.Origin, Sender, append.Ticket)
             {

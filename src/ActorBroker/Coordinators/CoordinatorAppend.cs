@@ -5,8 +5,8 @@ using ActorBroker.Replicas;
 
 namespace ActorBroker.Coordinators;
 
-/// <summary>Stores a batch of a coordinator with acks=all. The log refuses it in any later leader epoch, in which another coordinator may have
-/// changed the state.</summary>
+/// <summary>Stores a batch of a coordinator with acks=all. The log refuses it in any later leader epoch, in which another coordinator may
+/// have changed the state.</summary>
 internal sealed class CoordinatorAppend : AppendRequest
 {
     private readonly Action<ErrorCode> _answered;

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Coordinators;
 
-/// <summary>Runs the coordinators of an internal topic. A coordinator outlives its runs, so that no client's request is lost in the mailbox of
-/// a stopped actor: it receives a <see cref="Leadership"/> when a run begins, and <see cref="Resign"/> when the run ends.</summary>
+/// <summary>Runs the coordinators of an internal topic. A coordinator outlives its runs, so that no client's request is lost in the mailbox
+/// of a stopped actor: it receives a <see cref="Leadership"/> when a run begins, and <see cref="Resign"/> when the run ends.</summary>
 internal abstract class CoordinatorRunner : PartitionRunner
 {
     protected CoordinatorRunner(BrokerId self, LocalReplicas replicas, LocalCoordinators coordinators, ILogger log)

@@ -133,7 +133,8 @@ internal sealed class LogLoader : ReceiveActor, IWithTimers
         {
             if (ControlRecord.Of(batch.Bytes) is { } marker)
                 _state.EndTransaction(
-                    batch.Header.ProducerId, marker.Type is ControlRecordType.Commit, batch.Header.LastOffset < _reader.Answer.HighWatermark);
+                    batch.Header.ProducerId, marker.Type is ControlRecordType.Commit,
+                    batch.Header.LastOffset < _reader.Answer.HighWatermark);
             return;
         }
         using var records = RecordBatchReader.Open(batch.Bytes, maxDecompressedBytes: int.MaxValue);

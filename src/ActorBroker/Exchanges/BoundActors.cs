@@ -25,11 +25,13 @@ internal sealed class BoundActors(ActorSystem system) : IDisposable
     /// <summary>Sends the records in order, and waits until all have an answer.</summary>
     /// <returns>Those that an actor does not accept: it has answered with a <see cref="Status.Failure"/>.</returns>
     /// <exception cref="TimeoutException">An actor does not exist, or does not answer.</exception>
-    public async Task<List<(string Path, Record<byte[]> Record, Exception Why)>> DeliverAsync(List<(string Path, Record<byte[]> Record)> records)
+    public async Task<List<(string Path, Record<byte[]> Record, Exception Why)>> DeliverAsync(
+        List<(string Path, Record<byte[]> Record)> records)
     {
         foreach (var (path, _) in records) await FindAsync(path).ConfigureAwait(false);
         return await AnsweredAsync(
-            [.. records.Select(each => (each.Path, each.Record, _found[each.Path].Ask<object>(each.Record, Timeout.InfiniteTimeSpan, _waiting.Token)))])
+            [.. records.Select(
+                each => (each.Path, each.Record, _found[each.Path].Ask<object>(each.Record, Timeout.InfiniteTimeSpan, _waiting.Token)))])
             .ConfigureAwait(false);
     }
 
@@ -48,7 +50,8 @@ internal sealed class BoundActors(ActorSystem system) : IDisposable
         }
     }
 
-    private async Task<List<(string Path, Record<byte[]> Record, Exception Why)>> AnsweredAsync(List<(string, Record<byte[]>, Task<object>)> sent)
+    private async Task<List<(string Path, Record<byte[]> Record, Exception Why)>> AnsweredAsync(
+        List<(string, Record<byte[]>, Task<object>)> sent)
     {
         var refused = new List<(string, Record<byte[]>, Exception)>();
         _waiting.CancelAfter(AnswerTimeout);

@@ -26,7 +26,8 @@ internal sealed class CoordinatorCalls : ReceiveActor
     {
         _to = gateways;
         // The only expected failure is a controller that does not allocate producer ids in time.
-        Receive<IRequest>(request => CallAsync(request).PipeTo(Sender, Self, failure: static _ => AnswerOf(ErrorCode.CoordinatorNotAvailable)));
+        Receive<IRequest>(
+            request => CallAsync(request).PipeTo(Sender, Self, failure: static _ => AnswerOf(ErrorCode.CoordinatorNotAvailable)));
     }
 
     private Task<Answer> CallAsync(IRequest request) => request switch
@@ -42,7 +43,8 @@ internal sealed class CoordinatorCalls : ReceiveActor
     {
         await _to.InternalTopics.EnsureAsync(TopicImage.TransactionState).ConfigureAwait(false);
         var newId = await _to.ProducerIds.NextAsync().ConfigureAwait(false);
-        var reply = await _to.Transactions.CallAsync(id, ticket => new TransactionInput.Init(ticket, _to.Timeout, newId, Known: null), default)
+        var reply = await _to.Transactions.CallAsync(
+            id, ticket => new TransactionInput.Init(ticket, _to.Timeout, newId, Known: null), default)
             .ConfigureAwait(false);
         return new(reply.Error, reply.Producer, Offset.None);
     }
@@ -54,7 +56,8 @@ internal sealed class CoordinatorCalls : ReceiveActor
             read.Group,
             group => group?.IsStable(read.Partition) is false
                 ? AnswerOf(ErrorCode.UnstableOffsetCommit)
-                : new Answer(ErrorCode.None, ProducerIdentity.None, group?.Committed.GetValueOrDefault(read.Partition)?.Offset ?? Offset.None),
+                : new Answer(
+                    ErrorCode.None, ProducerIdentity.None, group?.Committed.GetValueOrDefault(read.Partition)?.Offset ?? Offset.None),
             default).ConfigureAwait(false);
         return answer ?? AnswerOf(error);
     }
@@ -63,7 +66,8 @@ internal sealed class CoordinatorCalls : ReceiveActor
     {
         var reply = await _to.Groups.CallAsync(
             add.Group,
-            ticket => new GroupInput.CommitOffsets(ticket, "", null, Generation: -1, Retention: null, [new(add.Partition, add.Position, Epoch.None, null)])
+            ticket => new GroupInput.CommitOffsets(
+                ticket, "", null, Generation: -1, Retention: null, [new(add.Partition, add.Position, Epoch.None, null)])
             {
                 Transaction = new(add.TransactionalId, add.Producer, AddsPartition: true),
             },

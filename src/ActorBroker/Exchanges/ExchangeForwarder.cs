@@ -13,15 +13,16 @@ using static ActorBroker.Exchanges.PositionMessages;
 
 namespace ActorBroker.Exchanges;
 
-/// <summary>Copies the records of one partition of an exchange to the bound targets, while this broker leads it in one leader epoch.</summary>
+/// <summary>Copies the records of one partition of an exchange to the bound targets, while this broker leads it in one leader
+/// epoch.</summary>
 /// <remarks>
 /// <code>
 /// InitProducer → ReadPosition → AddPosition → EndTransaction → read the log → bound actors → bound topics → AddPosition → ...
 /// </code>
 /// The records and the position in the exchange are committed in one transaction, so consumers with read_committed get each record once.
 /// Actors answer before the position advances, so they get each record at least once. After a failure that does not pass within
-/// <see cref="Patience"/> the forwarder stops, and its runner starts another one. That one takes over the transactional id before it reads the
-/// position, so neither this forwarder nor an earlier leader can commit any more.
+/// <see cref="Patience"/> the forwarder stops, and its runner starts another one. That one takes over the transactional id before it reads
+/// the position, so neither this forwarder nor an earlier leader can commit any more.
 /// </remarks>
 internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
 {
@@ -125,7 +126,8 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
             case Tick.Deadline: GiveUp(_problem); break;
             case Tick.Idle: AddPosition(); break;
             case Tick.Watch when _call is var (request, broker) && CoordinatorOf(request) != broker:
-                GiveUp("its coordinator has moved"); // The last one may never answer, and its late answer must not count for another request.
+                // The last one may never answer, and its late answer must not count for another request.
+                GiveUp("its coordinator has moved");
                 break;
             case Tick.Retry when _call is var (request, _): Send(request); break;
             case Tick.Retry when _writer.IsDone: _reader.Read(_position, waits: true); break;

@@ -12,7 +12,8 @@ namespace ActorBroker.Exchanges;
 
 /// <summary><c>/user/broker/exchanges</c>: runs an <see cref="ExchangeForwarder"/> for each partition of an exchange that this broker
 /// leads.</summary>
-internal sealed class ExchangeForwarders(ExchangesEnvironment environment) : PartitionRunner(environment.Self, environment.Replicas, environment.Log)
+internal sealed class ExchangeForwarders(ExchangesEnvironment environment)
+    : PartitionRunner(environment.Self, environment.Replicas, environment.Log)
 {
     public static Props Props(ExchangesEnvironment environment) => Akka.Actor.Props.Create(() => new ExchangeForwarders(environment));
 
@@ -20,11 +21,12 @@ internal sealed class ExchangeForwarders(ExchangesEnvironment environment) : Par
 
     protected override bool Selects(TopicImage topic) => Image.ConfigsOf(ConfigResource.Topic(topic.Name)).ContainsKey(Exchange.TypeKey);
 
-    protected override IActorRef Begin(RunKey key, Leadership leadership) => Context.ActorOf(ExchangeForwarder.Props(leadership, environment));
+    protected override IActorRef Begin(RunKey key, Leadership leadership) =>
+        Context.ActorOf(ExchangeForwarder.Props(leadership, environment));
 }
 
 /// <summary>What all forwarders of a broker share.</summary>
 /// <param name="CallsAt">The <see cref="CoordinatorCalls"/> of a broker; null: its node is not known.</param>
 internal sealed record ExchangesEnvironment(
-    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, Func<BrokerId, ICanTell?> CallsAt, ExchangeCounts Counts,
-    TimeProvider Time, ILogger Log);
+    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, Func<BrokerId, ICanTell?> CallsAt,
+    ExchangeCounts Counts, TimeProvider Time, ILogger Log);

@@ -14,7 +14,8 @@ namespace ActorBroker.Exchanges;
 /// <param name="turn">Selects the partition for records without a key. It differs from one transaction to the next.</param>
 /// <param name="unreadable">Gets the first offset of a batch that an earlier version has stored unread, and that is malformed.</param>
 internal sealed class ExchangeRound(
-    TopicPartition source, MetadataImage image, RecordRoutes routes, KnownRules rules, RecordWriter writer, uint turn, Action<Offset, string> unreadable)
+    TopicPartition source, MetadataImage image, RecordRoutes routes, KnownRules rules, RecordWriter writer, uint turn,
+    Action<Offset, string> unreadable)
 {
     /// <summary>A transaction with so many bytes gets no further records, because it must end within its timeouts.</summary>
     private const int MaxBytes = 4 << 20;
@@ -82,7 +83,8 @@ internal sealed class ExchangeRound(
         if (codec != _codec) (_bytes, _codec) = (_bytes + CodecChangeBytes, codec);
     }
 
-    /// <summary>A key selects the same partition as with Kafka's Java producer. Other records prefer a partition that has a leader.</summary>
+    /// <summary>A key selects the same partition as with Kafka's Java producer. Other records prefer a partition that has a
+    /// leader.</summary>
     private TopicPartition PartitionOf(in RecordView record, TopicImage topic)
     {
         var count = topic.Partitions.Length;

@@ -17,8 +17,8 @@ internal static class PositionMessages
     public sealed record ReadPosition(string Group, TopicPartition Partition) : IRequest;
 
     /// <summary>Adds the group's new offset to the producer's transaction.</summary>
-    public sealed record AddPosition(string TransactionalId, ProducerIdentity Producer, string Group, TopicPartition Partition, Offset Position)
-        : IRequest;
+    public sealed record AddPosition(
+        string TransactionalId, ProducerIdentity Producer, string Group, TopicPartition Partition, Offset Position) : IRequest;
 
     /// <summary>The answer has the producer of the next transaction.</summary>
     public sealed record EndTransaction(string TransactionalId, ProducerIdentity Producer, bool Commits) : IRequest;

@@ -38,7 +38,8 @@ internal sealed class RecordRoutes(string exchange)
     {
         var headers = new RecordHeader[record.HeaderCount];
         var count = 0;
-        foreach (var header in record.Headers) headers[count++] = new(Encoding.UTF8.GetString(header.Key), header.HasValue ? header.Value.ToArray() : null);
+        foreach (var header in record.Headers)
+            headers[count++] = new(Encoding.UTF8.GetString(header.Key), header.HasValue ? header.Value.ToArray() : null);
         return headers;
     }
 }

@@ -107,10 +107,12 @@ internal sealed class GroupActor : ReceiveActor, IWithTimers
             var (key, value) = OffsetsRecordCodec.Write(record);
             builder.Append(nowMs, key, value);
         }
-        if (builder.UncompressedBytes > _partition.Log.Rules.MaxBatchBytes) builder.Options = builder.Options with { Codec = CompressionCodec.Zstd };
+        if (builder.UncompressedBytes > _partition.Log.Rules.MaxBatchBytes)
+            builder.Options = builder.Options with { Codec = CompressionCodec.Zstd };
         _environment.Appender.Append(
             new CoordinatorAppend(
-                _partition, builder.Build(), _environment.CommitTimeout, error => self.Tell(new GroupInput.Appended(effect.Id, error), ActorRefs.NoSender))
+                _partition, builder.Build(), _environment.CommitTimeout,
+                error => self.Tell(new GroupInput.Appended(effect.Id, error), ActorRefs.NoSender))
             {
                 TransactionalId = effect.Transaction?.TransactionalId,
                 AddsPartition = effect.Transaction is { AddsPartition: true },

@@ -219,7 +219,8 @@ internal sealed class BrokerGuardian : ReceiveActor
     private static Props GroupsOf(BrokerParts parts) => GroupCoordinators.Props(
         parts.Options.Id,
         GroupsEnvironment.From(
-            parts.Options, parts.Metadata, parts.Appender, parts.Environment.Time, parts.Environment.Logging.CreateLogger<GroupCoordinators>()),
+            parts.Options, parts.Metadata, parts.Appender, parts.Environment.Time,
+            parts.Environment.Logging.CreateLogger<GroupCoordinators>()),
         parts.Replicas, parts.Coordinators);
 }
 
@@ -256,7 +257,8 @@ internal sealed record BrokerParts(
 
     /// <summary>The one way into the logs.</summary>
     public LogAppender Appender { get; } = new(
-        Options.Id, Replicas, new(Options.Settings.Int("scheduled.records.max")), Environment.Time, Environment.Logging.CreateLogger<LogAppender>());
+        Options.Id, Replicas, new(Options.Settings.Int("scheduled.records.max")), Environment.Time,
+        Environment.Logging.CreateLogger<LogAppender>());
 
     public WaitingRecords Waiting => Appender.Waiting;
 

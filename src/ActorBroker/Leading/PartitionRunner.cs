@@ -10,9 +10,9 @@ namespace ActorBroker.Leading;
 internal sealed record Leadership(Epoch Epoch, LocalReplica Log);
 
 /// <summary>
-/// The one way to run an actor for each partition that this broker leads. A run lasts for one leader epoch and one actor of the replica. The
-/// runner ends it when either changes, and begins another one if the broker still leads the partition. It does the same, after a pause, when
-/// the run's actor stops or fails. The runner must subscribe to the metadata.
+/// The one way to run an actor for each partition that this broker leads. A run lasts for one leader epoch and one actor of the replica.
+/// The runner ends it when either changes, and begins another one if the broker still leads the partition. It does the same, after a pause,
+/// when the run's actor stops or fails. The runner must subscribe to the metadata.
 /// </summary>
 internal abstract class PartitionRunner : ReceiveActor, IWithTimers
 {
@@ -53,7 +53,8 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     /// <summary>The time from the end of a run whose actor has stopped to the next run.</summary>
     protected virtual TimeSpan Pause => TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Whether the topic's partitions have runs at all times. Runs that begin only by <see cref="TryRun"/> need no such topic.</summary>
+    /// <summary>Whether the topic's partitions have runs at all times. Runs that begin only by <see cref="TryRun"/> need no such
+    /// topic.</summary>
     protected abstract bool Selects(TopicImage topic);
 
     /// <summary>Begins a run, usually by starting a child.</summary>

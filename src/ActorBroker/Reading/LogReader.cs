@@ -9,14 +9,14 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Reading;
 
 /// <summary>
-/// The one way out of a log for the broker's own actors. It returns only batches with a right CRC and plausible offsets, and only while this
-/// broker leads the partition in the given epoch. The owning actor calls <see cref="Read"/>, passes each <see cref="Request"/> that it
+/// The one way out of a log for the broker's own actors. It returns only batches with a right CRC and plausible offsets, and only while
+/// this broker leads the partition in the given epoch. The owning actor calls <see cref="Read"/>, passes each <see cref="Request"/> that it
 /// receives to <see cref="IsReady"/>, and then enumerates <see cref="Batches"/>. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// The reader continues at the log's start if retention has deleted its position. If it finds damage while another replica is in sync, it takes
-/// this replica offline, so that a good copy leads. Without such a copy it logs the lost offsets and skips them, so the rest is served.
-/// Fetch does not use it: the broker sends file ranges unread, and consumers and followers check the CRCs.
+/// The reader continues at the log's start if retention has deleted its position. If it finds damage while another replica is in sync, it
+/// takes this replica offline, so that a good copy leads. Without such a copy it logs the lost offsets and skips them, so the rest is
+/// served. Fetch does not use it: the broker sends file ranges unread, and consumers and followers check the CRCs.
 /// </remarks>
 internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger log) : IDisposable
 {
@@ -35,7 +35,8 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
     /// <summary>The reader also returns the records above the high watermark.</summary>
     public bool ToLogEnd { get; init; }
 
-    /// <summary>The isolation level is read_committed: a read ends at the last stable offset, and leaves out aborted transactions.</summary>
+    /// <summary>The isolation level is read_committed: a read ends at the last stable offset, and leaves out aborted
+    /// transactions.</summary>
     public bool OnlyCommitted { get; set; }
 
     /// <summary>The offset after all that the reader has returned or skipped.</summary>
@@ -47,7 +48,8 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
     /// <summary>The replica's answer, with the error and the offsets of the log. It is valid after <see cref="IsReady"/>.</summary>
     public ReadRequest Answer => _request!;
 
-    /// <summary>The log has nothing more to read now. A read without batches is not at the end if the broker is short of file handles.</summary>
+    /// <summary>The log has nothing more to read now. A read without batches is not at the end if the broker is short of file
+    /// handles.</summary>
     public bool IsAtEnd => Answer.Error is ErrorCode.None && Position >= (OnlyCommitted ? Answer.LastStable : Answer.SeenUpTo);
 
     /// <summary>The batches of the last read. Enumerating them may wait for the disk, and moves <see cref="Position"/>.</summary>
@@ -61,7 +63,8 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
         (Position, _waits) = (from, waits);
         _request = new Request(owner)
         {
-            From = from, MaxBytes = MaxBytes, MinOneBatch = true, ToLogEnd = ToLogEnd, OnlyCommitted = OnlyCommitted, KnownEpoch = partition.Epoch,
+            From = from, MaxBytes = MaxBytes, MinOneBatch = true, ToLogEnd = ToLogEnd, OnlyCommitted = OnlyCommitted,
+            KnownEpoch = partition.Epoch,
             SkipsDamage = from == _damagedAt,
         };
         partition.Log.Actor.Tell(_request, ActorRefs.NoSender);

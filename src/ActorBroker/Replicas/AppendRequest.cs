@@ -9,8 +9,8 @@ namespace ActorBroker.Replicas;
 /// A request to a replica to append one batch, and its answer. The replica answers exactly once. Until then it owns the batch's
 /// bytes, and writes offset and leader epoch into them.
 /// </summary>
-/// <remarks>Only <see cref="LogAppender"/> sends it to a replica, after it has checked the batch's format, its CRC and the topic's rules. The
-/// replica checks role, leader epoch, acks and sequence.</remarks>
+/// <remarks>Only <see cref="LogAppender"/> sends it to a replica, after it has checked the batch's format, its CRC and the topic's rules.
+/// The replica checks role, leader epoch, acks and sequence.</remarks>
 internal abstract class AppendRequest(AppendOrigin origin)
 {
     public AppendOrigin Origin => origin;

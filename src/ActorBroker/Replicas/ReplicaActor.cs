@@ -133,7 +133,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 break;
             case Replica.DescribeProducers:
                 var error = _state?.CheckRead(Epoch.None) ?? ErrorCode.KafkaStorageError;
-                _asker.Tell(new Replica.ProducersDescribed(error, error == ErrorCode.None ? _disk!.PartitionLog!.Producers.Describe() : []));
+                _asker.Tell(
+                    new Replica.ProducersDescribed(error, error == ErrorCode.None ? _disk!.PartitionLog!.Producers.Describe() : []));
                 break;
             case Replica.DeleteRecords delete: DeleteRecords(delete); break;
             case Replica.Maintain: Maintain(); break;
@@ -430,7 +431,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (_state is not LeaderState { IsrCount: > 1 } leader || leader.LeaderEpoch != damage.LeaderEpoch) return;
         _disk!.GoOffline(new LogStorageException(
             LogStorageFailure.Inaccessible, $"{_replica!.Partition}",
-            $"The batch at offset {damage.At} is damaged. Delete the partition's folder while this broker is stopped, and it copies the log again."));
+            $"The batch at offset {damage.At} is damaged. "
+            + "Delete the partition's folder while this broker is stopped, and the broker copies the log again."));
     }
 
     /// <summary>The log has failed: requests get an error, and the controller elects another leader.</summary>

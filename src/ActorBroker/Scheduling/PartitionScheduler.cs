@@ -287,8 +287,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
             case Step.Attempt: AppendHere(step, _last); break;
             case Step.End: AppendHere(step, _last = _last.Next(NowMs, [], [])); break;
             case Step.Deliver:
-                _environment.Appender.Send(
-                    new OwnAppend(AppendOrigin.Delayed, Self, step) { Batch = _round!.ToBatch(_codec), Acks = -1, Timeout = AppendTimeout }, _target);
+                _environment.Appender.Send(new OwnAppend(AppendOrigin.Delayed, Self, step, _round!.ToBatch(_codec)), _target);
                 break;
         }
     }
@@ -298,8 +297,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
     {
         using var builder = new RecordBatchBuilder();
         builder.Append(-1, OptionalBytes.Null, attempt is null ? OptionalBytes.Null : attempt.ToBytes()); // A client's batch has a time here.
-        _environment.Appender.Append(
-            new OwnAppend(AppendOrigin.Control, Self, step) { Batch = builder.Build(), Acks = -1, Timeout = AppendTimeout, KnownEpoch = _epoch }, _log);
+        _environment.Appender.Append(new OwnAppend(AppendOrigin.Control, Self, step, builder.Build()) { KnownEpoch = _epoch }, _log);
     }
 
     private void Appended(OwnAppend append)
@@ -364,10 +362,15 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
         return at;
     }
 
-    private sealed class OwnAppend(AppendOrigin origin, IActorRef scheduler, Step step) : AppendRequest(origin)
+    private sealed class OwnAppend : AppendRequest
     {
-        public Step Step => step;
+        private readonly IActorRef _scheduler;
 
-        protected override void Answered() => scheduler.Tell(this, ActorRefs.NoSender);
+        public OwnAppend(AppendOrigin origin, IActorRef scheduler, Step step, byte[] batch)
+            : base(origin) => (_scheduler, Step, Batch, Acks, Timeout) = (scheduler, step, batch, -1, AppendTimeout);
+
+        public Step Step { get; }
+
+        protected override void Answered() => _scheduler.Tell(this, ActorRefs.NoSender);
     }
 }

@@ -10,9 +10,10 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Scheduling;
 
-/// <summary><c>/user/broker/scheduled</c>: runs a <see cref="PartitionScheduler"/> for each partition of a <see cref="ScheduledTopic"/> that this
-/// broker leads.</summary>
-internal sealed class ScheduledRecords(SchedulingEnvironment environment) : PartitionRunner(environment.Self, environment.Replicas, environment.Log)
+/// <summary><c>/user/broker/scheduled</c>: runs a <see cref="PartitionScheduler"/> for each partition of a <see cref="ScheduledTopic"/>
+/// that this broker leads.</summary>
+internal sealed class ScheduledRecords(SchedulingEnvironment environment)
+    : PartitionRunner(environment.Self, environment.Replicas, environment.Log)
 {
     public static Props Props(SchedulingEnvironment environment) => Akka.Actor.Props.Create(() => new ScheduledRecords(environment));
 
@@ -26,4 +27,5 @@ internal sealed class ScheduledRecords(SchedulingEnvironment environment) : Part
 
 /// <summary>What all schedulers of a broker share.</summary>
 internal sealed record SchedulingEnvironment(
-    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, WaitingRecords Waiting, TimeProvider Time, ILogger Log);
+    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, WaitingRecords Waiting, TimeProvider Time,
+    ILogger Log);

@@ -11,8 +11,8 @@ namespace ActorBroker.Scheduling;
 /// The batch goes there whole, also with records that are due at once, so the producer's sequences have no gaps, and the log recognizes a
 /// repeated batch.
 /// </summary>
-/// <remarks>The header's timestamps get another meaning there: the first one is when the broker received the batch, the maximum is when records
-/// without a header are due.</remarks>
+/// <remarks>The header's timestamps get another meaning there: the first one is when the broker received the batch, the maximum is when
+/// records without a header are due.</remarks>
 internal sealed class WaitingAppend(AppendRequest producer) : AppendRequest(AppendOrigin.Delayed)
 {
     /// <summary>Limits a batch, and a record without compression, because the scheduler keeps the next records in memory.</summary>
@@ -47,9 +47,11 @@ internal sealed class WaitingAppend(AppendRequest producer) : AppendRequest(Appe
     private static BatchError Check(AppendRequest request, long nowMs, long dueMs)
     {
         if (request.Header.Attributes.IsTransactional)
-            return new(ErrorCode.InvalidRecord, "A topic with delivery.delay.ms accepts no transactions: a record that waits can't belong to one.");
+            return new(ErrorCode.InvalidRecord,
+                "A topic with delivery.delay.ms accepts no transactions: a record that waits can't belong to one.");
         if (request.Batch.Length > MaxBytes || request.Header.RecordCount > MaxRecords)
-            return new(ErrorCode.MessageTooLarge, $"A batch for a topic with delivery.delay.ms has at most {MaxBytes} bytes and {MaxRecords} records.");
+            return new(ErrorCode.MessageTooLarge,
+                $"A batch for a topic with delivery.delay.ms has at most {MaxBytes} bytes and {MaxRecords} records.");
         using var records = RecordBatchReader.Open(request.Batch.Span, maxDecompressedBytes: int.MaxValue);
         foreach (var record in records)
         {

@@ -44,6 +44,7 @@ internal sealed class WaitingRecords(int max)
         if (all < max) return default;
         var (own, topics) = (_topics.GetValueOrDefault(topic).Records, _topics.Count);
         return own * topics < max && all < 2L * max ? default : new(
-            ErrorCode.PolicyViolation, $"{all} records wait on this broker, {own} of them for this topic, and scheduled.records.max is {max}.");
+            ErrorCode.PolicyViolation,
+            $"{all} records wait on this broker, {own} of them for this topic, and scheduled.records.max is {max}.");
     }
 }

@@ -58,7 +58,8 @@ internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
         (_key, _source, _letters, _configs, _environment) = (key, source.Log.Partition, letters, configs, environment);
         (_patience, _lastProgress, _next) = (isPatient ? LongestAttempt : TimeSpan.Zero, Now, letters.First);
         _reader = new(source, Self, environment.Log) { MaxBytes = RoundBytes };
-        _writer = new(environment.Appender, Self, environment.Time, environment.WriteTimeout, (_, record, why) => LogMissing(record.Offset, why));
+        _writer = new(
+            environment.Appender, Self, environment.Time, environment.WriteTimeout, (_, record, why) => LogMissing(record.Offset, why));
         _rules = new(environment.Self, environment.Metadata, environment.Settings);
         Receive<Retry>(_ => Continue());
         Receive<LogReader.Request>(request =>
@@ -131,7 +132,8 @@ internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
                     bytes += letter.MaxBytes;
                     // The new headers may make a record too large. Then compression can save the letter, and each client reads gzip.
                     var codec = batch.Header.Attributes.Codec;
-                    var mayBeTooLarge = codec is CompressionCodec.None && letter.MaxBytes + RecordBatchHeader.SizeBytes > rules.MaxBatchBytes;
+                    var mayBeTooLarge = codec is CompressionCodec.None
+                        && letter.MaxBytes + RecordBatchHeader.SizeBytes > rules.MaxBatchBytes;
                     _writer.Add(target, rules, letter, mayBeTooLarge ? CompressionCodec.Gzip : codec);
                 }
             }

@@ -28,7 +28,8 @@ internal static class ShareBatches
             {
                 timeToLive.Check(batch, cursor, time.GetUtcNow());
                 var taken = partition.Acquire(
-                    acquire.Member, Offset.Max(header.BaseOffset, cursor), header.NextOffset, now, acquired, acquire.Size, acquire.RangeSize);
+                    acquire.Member, Offset.Max(header.BaseOffset, cursor), header.NextOffset, now, acquired, acquire.Size,
+                    acquire.RangeSize);
                 if (taken > 0) batches.Write(batch.Bytes);
                 count += taken;
             }

@@ -46,8 +46,8 @@ internal sealed class ShareCoordinators : CoordinatorRunner
 /// <summary>What the actors of share groups on a broker share.</summary>
 /// <param name="BrokerAt">The <see cref="ShareCoordinators"/> of a broker; null: its node is not known.</param>
 internal sealed record SharesEnvironment(
-    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, MetadataCache Metadata, LogAppender Appender, Func<BrokerId, ICanTell?> BrokerAt,
-    TimeProvider Time, ILogger Log)
+    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, MetadataCache Metadata, LogAppender Appender,
+    Func<BrokerId, ICanTell?> BrokerAt, TimeProvider Time, ILogger Log)
 {
     public int LoadBufferBytes { get; } = Settings.Int("share.coordinator.load.buffer.size");
 

@@ -305,7 +305,8 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
             Read(acquire, next);
         else
         {
-            _replica.Traffic.Consumed(found.Records.Sum(static records => records.LastOffset - records.FirstOffset + 1), found.Batches.Length);
+            _replica.Traffic.Consumed(
+                found.Records.Sum(static records => records.LastOffset - records.FirstOffset + 1), found.Batches.Length);
             acquire.Complete(found);
         }
         Continue();
@@ -317,7 +318,8 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 
     private void Grown()
     {
-        if (_watcher.Answer.Error is ErrorCode.OffsetOutOfRange && _watched > _replica.HighWatermark) _partition.LogEndsAt(_replica.HighWatermark);
+        if (_watcher.Answer.Error is ErrorCode.OffsetOutOfRange && _watched > _replica.HighWatermark)
+            _partition.LogEndsAt(_replica.HighWatermark);
         _watcher.Dispose();
         _watched = Offset.None;
         EndFirstWait();
@@ -328,7 +330,8 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         if (_writingVersion is not null || _partition.Version == _storedVersion) return;
         _writingVersion = _partition.Version;
-        _coordinators.Tell(new WriteState(_key, _partition.Version, new(_stateEpoch, _leadership.Epoch, _partition.Snapshot(Now)), IsNew: false));
+        _coordinators.Tell(
+            new WriteState(_key, _partition.Version, new(_stateEpoch, _leadership.Epoch, _partition.Snapshot(Now)), IsNew: false));
         Timers.StartSingleTimer(Retry.Instance, Retry.Instance, 2 * _environment.WriteTimeout); // The other broker may have crashed.
     }
 

@@ -39,7 +39,8 @@ internal sealed class SharePartitions : PartitionRunner
 
     protected override IActorRef Begin(RunKey key, Leadership leadership)
     {
-        var actor = Context.ActorOf(SharePartitionActor.Props(new(key.Group, key.Topic, key.Partition), leadership, _environment, _coordinators));
+        var actor = Context.ActorOf(
+            SharePartitionActor.Props(new(key.Group, key.Topic, key.Partition), leadership, _environment, _coordinators));
         _requests.Add(actor, 0);
         return actor;
     }

@@ -79,7 +79,8 @@ internal sealed class TransactionCoordinator(int partition, TransactionsEnvironm
         Receive<TransactionsQuery>(query => query.Read(_producers));
         Receive<VerifyPartition>(Verify);
         Receive<Stored>(
-            stored => Step(stored.TransactionalId, new TransactionInput.Appended(stored.Error)), stored => ReferenceEquals(stored.By, Leadership));
+            stored => Step(stored.TransactionalId, new TransactionInput.Appended(stored.Error)),
+            stored => ReferenceEquals(stored.By, Leadership));
         Receive<MarkersWritten>(
             written => Step(
                 written.Request.TransactionalId, new TransactionInput.MarkersWritten(
@@ -167,11 +168,13 @@ internal sealed class TransactionCoordinator(int partition, TransactionsEnvironm
     {
         using var builder = new RecordBatchBuilder();
         builder.Append(
-            Now.ToUnixTimeMilliseconds(), TransactionCodec.WriteKey(id), state is null ? OptionalBytes.Null : TransactionCodec.WriteValue(state));
+            Now.ToUnixTimeMilliseconds(), TransactionCodec.WriteKey(id),
+            state is null ? OptionalBytes.Null : TransactionCodec.WriteValue(state));
         var (self, leadership) = (Self, Leadership!);
         environment.Appender.Append(
             new CoordinatorAppend(
-                leadership, builder.Build(), environment.AppendTimeout, error => self.Tell(new Stored(id, leadership, error), ActorRefs.NoSender)),
+                leadership, builder.Build(), environment.AppendTimeout,
+                error => self.Tell(new Stored(id, leadership, error), ActorRefs.NoSender)),
             leadership.Log);
     }
 

@@ -54,14 +54,16 @@ public class GroupActorTests() : TestKit(
     [Fact]
     public async Task A_group_appends_only_in_the_leader_epoch_in_which_it_was_loaded()
     {
-        var group = CreateTestProbe().ChildActorOf(GroupActor.Props(new Group("g", Environment.Settings), [], new(new(7), Replica), Environment));
+        var group = CreateTestProbe()
+            .ChildActorOf(GroupActor.Props(new Group("g", Environment.Settings), [], new(new(7), Replica), Environment));
         var commit = new GroupCall(
             "g", ticket => new GroupInput.CommitOffsets(ticket, "", null, -1, null, [new(new("t", 0), new(1), Epoch.None, null)]));
         group.Tell(commit);
         var append = await ExpectMsgAsync<AppendRequest>(Patience);
         Assert.Equal(new Epoch(7), append.KnownEpoch);
         append.Refused(ErrorCode.FencedLeaderEpoch);
-        Assert.Equal([ErrorCode.NotCoordinator], Assert.IsType<GroupReply.Committed>(await commit.Reply.WaitAsync(Patience)).Results.ToArray());
+        Assert.Equal(
+            [ErrorCode.NotCoordinator], Assert.IsType<GroupReply.Committed>(await commit.Reply.WaitAsync(Patience)).Results.ToArray());
     }
 
     /// <summary>The later request is in the coordinator's mailbox when the load ends.</summary>

@@ -67,7 +67,8 @@ public sealed class PartitionRunnerTests : TestKit
         Open();
         Lead(Self, epoch: 0);
         var run = ExpectRun(epoch: 0);
-        _runner.Tell(MetadataImage.Empty.Apply(new MetadataEvent.TopicCreated(new TopicImage("t", new TopicId(9), [PartitionImage.New(0, [Other])]))));
+        _runner.Tell(MetadataImage.Empty.Apply(
+            new MetadataEvent.TopicCreated(new TopicImage("t", new TopicId(9), [PartitionImage.New(0, [Other])]))));
         ExpectEnd(run);
     }
 
@@ -90,7 +91,8 @@ public sealed class PartitionRunnerTests : TestKit
 
     private void ExpectEnd(IActorRef actor) => ExpectTerminated(Watch(actor));
 
-    private sealed class Runner(LocalReplicas replicas, IActorRef test) : PartitionRunner(PartitionRunnerTests.Self, replicas, NullLogger.Instance)
+    private sealed class Runner(LocalReplicas replicas, IActorRef test)
+        : PartitionRunner(PartitionRunnerTests.Self, replicas, NullLogger.Instance)
     {
         protected override bool Selects(TopicImage topic) => true;
 

@@ -154,7 +154,8 @@ public class ConfigRulesTests
     {
         // These are for one topic at a time: throttles, the permission to use a topic for dead letters, a delay, what a queue deletes,
         // and the bindings of an exchange. Keys that are only accepted from Kafka have a fixed default.
-        foreach (var key in TopicConfigs.All.Where(k => k.Default is null && !k.Name.EndsWith(".throttled.replicas", StringComparison.Ordinal)
+        foreach (var key in TopicConfigs.All.Where(
+            k => k.Default is null && !k.Name.EndsWith(".throttled.replicas", StringComparison.Ordinal)
             && k.Name is not (TopicConfigs.AcceptsDeadLetters or TopicConfigs.DeliveryDelay or TopicConfigs.RetentionConsumed)
             && !k.Name.StartsWith("exchange.", StringComparison.Ordinal)))
         {

@@ -37,7 +37,8 @@ public class ScheduledTopicRulesTests
         cluster.Configure(
             ConfigResource.Topic("t"), replace: false, new ConfigEdit("flush.messages", ConfigOperation.Delete, null),
             new ConfigEdit("flush.ms", ConfigOperation.Set, "9"));
-        Assert.Equal((false, "9"), (cluster.Image.ConfigsOf(waiting).ContainsKey("flush.messages"), cluster.Image.ConfigsOf(waiting)["flush.ms"]));
+        Assert.Equal(
+            (false, "9"), (cluster.Image.ConfigsOf(waiting).ContainsKey("flush.messages"), cluster.Image.ConfigsOf(waiting)["flush.ms"]));
     }
 
     [Fact]

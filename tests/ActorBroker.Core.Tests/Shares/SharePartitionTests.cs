@@ -165,7 +165,8 @@ public sealed class SharePartitionTests
                 deaths++;
                 continue;
             }
-            foreach (var range in acquired) Acknowledge("a", (int)range.FirstOffset.Value, (int)range.LastOffset.Value, AcknowledgeType.Accept);
+            foreach (var range in acquired)
+                Acknowledge("a", (int)range.FirstOffset.Value, (int)range.LastOffset.Value, AcknowledgeType.Accept);
             accepted += records;
         }
         Assert.Equal((count - 1, maxDeliveries), (accepted, deaths));
@@ -175,7 +176,8 @@ public sealed class SharePartitionTests
     public void A_last_delivery_shares_its_response_with_no_record_of_another_partition()
     {
         var other = SharePartition.Restore(new(Offset.Zero, []), Settings, Start);
-        var last = SharePartition.Restore(new(Offset.Zero, [new(new(0), new(9), DeliveryState.Available, 4, default, default)]), Settings, Start);
+        var last = SharePartition.Restore(
+            new(Offset.Zero, [new(new(0), new(9), DeliveryState.Available, 4, default, default)]), Settings, Start);
         DeliverySize first = new(), second = new();
         Assert.Equal(5, other.Acquire("a", new(0), new(5), Start, [], first));
         Assert.Equal(0, last.Acquire("a", new(0), new(10), Start, [], first));

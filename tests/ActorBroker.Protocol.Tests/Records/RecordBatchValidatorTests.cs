@@ -102,7 +102,8 @@ public sealed class RecordBatchValidatorTests
     [Fact]
     public void A_producer_can_not_pass_for_the_scheduler_of_delayed_records() => Assert.Equal(
         ErrorCode.InvalidRecord,
-        Check(Batch.Of(new RecordBatchOptions { ProducerId = RecordBatchHeader.DelayedProducerId, ProducerEpoch = 0, BaseSequence = 0 }, "a")));
+        Check(Batch.Of(
+            new RecordBatchOptions { ProducerId = RecordBatchHeader.DelayedProducerId, ProducerEpoch = 0, BaseSequence = 0 }, "a")));
 
     [Fact]
     public void An_unknown_codec_is_refused()

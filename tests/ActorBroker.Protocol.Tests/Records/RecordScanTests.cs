@@ -17,7 +17,8 @@ public sealed class RecordScanTests
         using var builder = new RecordBatchBuilder(new() { Codec = codec });
         for (var i = 0; i < 30_000; i++)
             builder.Append(
-                1000 - random.Next(900), i % 3 == 0 ? null : "key".Utf8(), i % 5 == 0 ? null : new byte[i % 9999 == 1 ? 200_000 : random.Next(20)],
+                1000 - random.Next(900), i % 3 == 0 ? null : "key".Utf8(),
+                i % 5 == 0 ? null : new byte[i % 9999 == 1 ? 200_000 : random.Next(20)],
                 i % 2 == 0 ? [] : [new("a", null), new("b", new byte[random.Next(200)])]);
         Assert.Equal(default, Check(builder.Build()));
     }
@@ -37,7 +38,7 @@ public sealed class RecordScanTests
     {
         var batch = Batch.Of(new RecordBatchOptions { Codec = codec }, "a", "b");
         for (var length = RecordBatchHeader.SizeBytes; length < batch.Length; length++)
-            Assert.False(Check(batch[..length].With(h => h with { LengthAfterPrefix = length - RecordBatchHeader.PrefixBytes })).IsNone, $"{length}");
+            Assert.False(Check(batch[..length].With(h => h with { LengthAfterPrefix = length - RecordBatchHeader.PrefixBytes })).IsNone);
     }
 
     /// <summary>The scan and the check of uncompressed batches are two parsers of one format.</summary>
@@ -46,7 +47,8 @@ public sealed class RecordScanTests
     {
         var random = new Random(5);
         using var builder = new RecordBatchBuilder();
-        for (var i = 0; i < 3; i++) builder.Append(1000, "k".Utf8(), i == 1 ? null : "v".Utf8(), i == 2 ? [] : [new("h", [1]), new("", null)]);
+        for (var i = 0; i < 3; i++)
+            builder.Append(1000, "k".Utf8(), i == 1 ? null : "v".Utf8(), i == 2 ? [] : [new("h", [1]), new("", null)]);
         var valid = builder.Build();
         for (var i = 0; i < 20_000; i++)
         {
@@ -76,7 +78,10 @@ public sealed class RecordScanTests
     private static BatchError Check(byte[] batch, int maxDecompressedBytes = 128 << 20) =>
         RecordBatchValidator.CheckProduce(batch, out var header) is { IsNone: false } error ? error : RecordBatchValidator.CheckTopic(
             batch, header,
-            TopicRecordRules.Default with { MaxMessageBytes = int.MaxValue, TimestampAfterMaxMs = long.MaxValue, MaxDecompressedBytes = maxDecompressedBytes },
+            TopicRecordRules.Default with
+            {
+                MaxMessageBytes = int.MaxValue, TimestampAfterMaxMs = long.MaxValue, MaxDecompressedBytes = maxDecompressedBytes,
+            },
             nowMs: 1000);
 
     /// <summary>Finds the most bytes that a decompressor needs at a time.</summary>

@@ -16,7 +16,8 @@ public sealed class DashboardQueuesTests(WebFixture web) : IClassFixture<WebFixt
         (string, long, long)[] expected = [("q-later", 3, 0), ("q-of-group", 0, 2), ("q-of-program", 0, 1)];
 
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(90));
-        using var events = new StreamReader(await web.Http.GetStreamAsync("/api/dashboard/live/topics?filter=q-&sort=name", patience.Token));
+        using var events = new StreamReader(
+            await web.Http.GetStreamAsync("/api/dashboard/live/topics?filter=q-&sort=name", patience.Token));
         while (!RowsOf(await events.ReadLineAsync(patience.Token)).SequenceEqual(expected))
         {
             // The page is sent again after each reading of the cluster.
@@ -30,8 +31,8 @@ public sealed class DashboardQueuesTests(WebFixture web) : IClassFixture<WebFixt
         using var page = JsonDocument.Parse(line["data:".Length..]);
         return page.RootElement.GetProperty("data") is not { ValueKind: JsonValueKind.Object } data ? [] :
         [
-            .. data.GetProperty("rows").EnumerateArray().Select(
-                row => (row.GetProperty("name").GetString()!, row.GetProperty("waiting").GetInt64(), row.GetProperty("deadLetters").GetInt64())),
+            .. data.GetProperty("rows").EnumerateArray().Select(row => (
+                row.GetProperty("name").GetString()!, row.GetProperty("waiting").GetInt64(), row.GetProperty("deadLetters").GetInt64())),
         ];
     }
 }

@@ -87,7 +87,8 @@ public sealed class DashboardRulesTests
         history.Partition(new("behind", 0))!.Times.Add(0, -38 * 60_000);
         for (; nowMs <= 80_000; nowMs += 1000)
         {
-            history.AddEnds(nowMs, [new(new("done", 0), new() { Offset = new(1) }), new(new("behind", 0), new() { Offset = new(5000 + (nowMs / 200)) })]);
+            history.AddEnds(nowMs,
+                [new(new("done", 0), new() { Offset = new(1) }), new(new("behind", 0), new() { Offset = new(5000 + (nowMs / 200)) })]);
             history.AddOffsets(nowMs, [new("g", new() { [new("done", 0)] = 1, [new("behind", 0)] = 0 })]);
         }
         var (rows, group) = (new RowBuilder(history, nowMs), history.Groups["g"]);

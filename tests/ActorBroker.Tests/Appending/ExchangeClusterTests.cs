@@ -16,7 +16,8 @@ public sealed class ExchangeClusterTests
         await using var cluster = await BrokerCluster.StartAsync(
             3, ("message.max.bytes", "20000000"), ("offsets.topic.num.partitions", "3"), ("transaction.state.log.num.partitions", "3"));
         await cluster.UntilAsync(image => ThreeBrokers.Ids.All(id => image.IsServing(new(id))));
-        using TestKafkaClient first = await TestKafkaClient.ConnectAsync(cluster[1]), second = await TestKafkaClient.ConnectAsync(cluster[2]);
+        using var first = await TestKafkaClient.ConnectAsync(cluster[1]);
+        using var second = await TestKafkaClient.ConnectAsync(cluster[2]);
         await CreateAsync(second, "t", on: 2);
         await CreateAsync(first, "x", on: 1, new("exchange.type", "fanout"), new("exchange.bindings", "t"));
 
@@ -27,14 +28,16 @@ public sealed class ExchangeClusterTests
         Assert.True(sent.SequenceEqual(received));
     }
 
-    private static async Task CreateAsync(TestKafkaClient client, string name, int on, params CreateTopicsRequest.Config[] configs) => Assert.Equal(
+    private static async Task CreateAsync(TestKafkaClient client, string name, int on, params CreateTopicsRequest.Config[] configs) =>
+        Assert.Equal(
         ErrorCode.None,
         (await client.TryCreateAsync(new() { Name = name, Assignments = [new(0, [new BrokerId(on)])], Configs = configs })).ErrorCode);
 
     /// <summary>A busy machine can make an attempt time out, so the records of aborted transactions are left out.</summary>
     private static async Task<List<string>> CommittedAsync(TestKafkaClient client)
     {
-        var fetch = TestKafkaClient.ToFetch("t", new() { PartitionMaxBytes = 50 << 20 }) with { IsolationLevel = IsolationLevel.ReadCommitted };
+        var fetch = TestKafkaClient.ToFetch(
+            "t", new() { PartitionMaxBytes = 50 << 20 }) with { IsolationLevel = IsolationLevel.ReadCommitted };
         var records = (await client.AskAsync(fetch, 12)).Responses[0].Partitions[0].Records;
         List<string> committed = [], open = [];
         foreach (var batch in new RecordBatches(records.Span))

@@ -42,7 +42,8 @@ public sealed class OneWayInTests : AcceptanceTest
     [InlineData("producer", CompressionCodec.Snappy, CompressionCodec.Snappy)]
     [InlineData("uncompressed", CompressionCodec.Snappy, CompressionCodec.None)]
     [InlineData("gzip", CompressionCodec.None, CompressionCodec.Gzip)]
-    public async Task A_dead_letter_has_the_codec_of_its_topic_or_of_its_producer(string setting, CompressionCodec sent, CompressionCodec stored)
+    public async Task A_dead_letter_has_the_codec_of_its_topic_or_of_its_producer(
+        string setting, CompressionCodec sent, CompressionCodec stored)
     {
         await Client.CreateAsync("dead", 1, AcceptsLetters, ("compression.type", setting));
         await RejectAsync(TestBatch.Of(new RecordBatchOptions { Codec = sent }, "job"));
@@ -93,7 +94,8 @@ public sealed class OneWayInTests : AcceptanceTest
     {
         await Client.CreateAsync("t", 1);
         Assert.Equal(
-            ErrorCode.CorruptMessage, await Client.ErrorOfProduceAsync("t", 0, TestBatch.With(TestBatch.Of("a"), h => h with { Attributes = new(1) })));
+            ErrorCode.CorruptMessage,
+            await Client.ErrorOfProduceAsync("t", 0, TestBatch.With(TestBatch.Of("a"), h => h with { Attributes = new(1) })));
     }
 
     [Fact]
@@ -103,7 +105,8 @@ public sealed class OneWayInTests : AcceptanceTest
         foreach (var minutes in new[] { -59, 59 })
             Assert.Equal(
                 ErrorCode.InvalidTimestamp,
-                await Client.ErrorOfProduceAsync("t", 0, TestBatch.At(DateTimeOffset.UtcNow.AddMinutes(minutes).ToUnixTimeMilliseconds(), "a")));
+                await Client.ErrorOfProduceAsync(
+                    "t", 0, TestBatch.At(DateTimeOffset.UtcNow.AddMinutes(minutes).ToUnixTimeMilliseconds(), "a")));
     }
 
     [Theory]

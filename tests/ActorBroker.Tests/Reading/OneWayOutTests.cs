@@ -61,7 +61,8 @@ public sealed class OneWayOutTests : AcceptanceTest
     public async Task A_leader_with_a_damaged_batch_gives_way_to_a_replica_that_has_the_record()
     {
         await using var cluster = await BrokerCluster.StartAsync(
-            3, ("group.share.auto.offset.reset", "earliest"), ("offsets.topic.num.partitions", "1"), ("transaction.state.log.num.partitions", "1"));
+            3, ("group.share.auto.offset.reset", "earliest"), ("offsets.topic.num.partitions", "1"),
+            ("transaction.state.log.num.partitions", "1"));
         await cluster.UntilAsync(image => ThreeBrokers.Ids.All(id => image.IsServing(new(id))));
         using var any = await TestKafkaClient.ConnectAsync(cluster[1]);
         await any.TryCreateAsync(new() { Name = "t", NumPartitions = 1, ReplicationFactor = 3 });

@@ -15,5 +15,6 @@ internal static class OwnLibrdkafka
             : IntPtr.Zero);
 
     private static string PortablePath => Path.Combine(
-        AppContext.BaseDirectory, "runtimes", $"linux-{RuntimeInformation.ProcessArchitecture}".ToLowerInvariant(), "native", "centos8-librdkafka.so");
+        AppContext.BaseDirectory, "runtimes", $"linux-{RuntimeInformation.ProcessArchitecture}".ToLowerInvariant(), "native",
+        "centos8-librdkafka.so");
 }

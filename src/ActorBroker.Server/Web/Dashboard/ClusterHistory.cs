@@ -97,10 +97,12 @@ internal sealed class ClusterHistory
             group.Commit(nowMs, committed);
             AddLag(nowMs, group.Lag, group.Offsets);
             var topics = group.Offsets.ToLookup(o => o.Key.Topic);
-            foreach (var gone in group.Lags.Keys.Where(topic => topics.Count < 2 || !topics.Contains(topic)).ToList()) group.Lags.Remove(gone);
+            foreach (var gone in group.Lags.Keys.Where(topic => topics.Count < 2 || !topics.Contains(topic)).ToList())
+                group.Lags.Remove(gone);
             foreach (var topic in topics)
             {
-                if (topics.Count > 1) AddLag(nowMs, CollectionsMarshal.GetValueRefOrAddDefault(group.Lags, topic.Key, out _) ??= new(), topic);
+                if (topics.Count > 1)
+                    AddLag(nowMs, CollectionsMarshal.GetValueRefOrAddDefault(group.Lags, topic.Key, out _) ??= new(), topic);
                 if (Topics.TryGetValue(topic.Key, out var read)) read.Readers.Add(group);
             }
         }
@@ -118,7 +120,9 @@ internal sealed class ClusterHistory
     {
         var sentBack = Groups.GetValueOrDefault(DlqRedrive.Group)?.Offsets;
         foreach (var (name, topic) in Topics)
-            topic.DeadLetters = !deadLetterTopics.Contains(name) ? 0 : topic.Partitions.Sum(p => Left(new(name, p.Metadata.Index), p.Start ?? 0));
+            topic.DeadLetters = !deadLetterTopics.Contains(name)
+                ? 0
+                : topic.Partitions.Sum(p => Left(new(name, p.Metadata.Index), p.Start ?? 0));
 
         long Left(TopicPartition id, long start) => LagOf(id, Math.Max(start, sentBack?.GetValueOrDefault(id).Offset ?? 0)) ?? 0;
     }

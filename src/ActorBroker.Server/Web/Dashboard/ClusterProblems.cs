@@ -3,7 +3,8 @@ using ActorBroker.Server.Commands;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
-/// <summary>What the dashboard's first lines say: the problems of brokers and partitions, then those of the programs that use them.</summary>
+/// <summary>What the dashboard's first lines say: the problems of brokers and partitions, then those of the programs that use
+/// them.</summary>
 internal static class ClusterProblems
 {
     /// <summary>A rebalance or a restart makes a shorter lag, which passes by itself.</summary>
@@ -25,7 +26,7 @@ internal static class ClusterProblems
             .. history.Health!.Problems,
             .. Some(behind, "groups are behind", g => string.Create(
                 CultureInfo.InvariantCulture,
-                $"group {g.Listed.GroupId} is {g.Lag.Seconds.Last / 60:N0} minutes behind, at {g.Lag.Records.Last:N0} records: its page says what helps")),
+                $"group {g.Listed.GroupId} is {g.Lag.Seconds.Last / 60:N0} minutes behind: its page says what helps")),
             .. Some(dead, "topics have dead letters", t => string.Create(
                 CultureInfo.InvariantCulture,
                 $"topic {t.Metadata.Name} has {t.DeadLetters:N0} dead letters: `actorbroker dlq show {t.Metadata.Name}` says why")),

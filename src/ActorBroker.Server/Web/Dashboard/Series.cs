@@ -31,7 +31,8 @@ internal sealed class Series(int stepMs = 5_000)
     /// <param name="over">Only values that are not older.</param>
     public double PerSecond(TimeSpan over) => Fit(over).PerSecond;
 
-    /// <summary>As <see cref="PerSecond"/>, but zero if the values only go up and down. A group's lag does so between its commits.</summary>
+    /// <summary>As <see cref="PerSecond"/>, but zero if the values only go up and down. A group's lag does so between its
+    /// commits.</summary>
     /// <param name="least">A smaller change within that time is no trend.</param>
     public double Trend(TimeSpan over, double least) =>
         Fit(over) is var (perSecond, seconds, noise) && Math.Abs(perSecond) * seconds >= Math.Max(least, 2 * noise) ? perSecond : 0;

@@ -46,7 +46,8 @@ internal static class ConsumeEndpoints
                 int waitMs = 1000) =>
             members.ReadAsync(
                 new(group, member), topic, CheckMax(max), Wait(waitMs),
-                records => context.Response.WriteAsJsonAsync(new RecordPage(records, null), RestJson.Default.RecordPage, null, context.RequestAborted),
+                records => context.Response.WriteAsJsonAsync(
+                    new RecordPage(records, null), RestJson.Default.RecordPage, null, context.RequestAborted),
                 context.RequestAborted))
             .WithSummary("Reads the next records as a member of a group, which changes the group: so it is no GET. Programs that read at the same time have different values of member.")
             .Produces<RecordPage>();
@@ -54,7 +55,9 @@ internal static class ConsumeEndpoints
         {
             await members.CommitAsync(new(group, member), cancellation);
             return Results.NoContent();
-        }).WithSummary("Commits all records that the member has read. Others are read again after it has left, so leave after a poll whose answer was lost.");
+        }).WithSummary(
+            "Commits all records that the member has read. Others are read again after it has left, "
+            + "so leave after a poll whose answer was lost.");
         api.MapDelete("/groups/{group}/members/{member}", async (string group, string member, RestMembers members) =>
         {
             await members.RemoveAsync(new(group, member));

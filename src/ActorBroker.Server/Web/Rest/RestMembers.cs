@@ -31,7 +31,8 @@ internal sealed class RestMembers : IAsyncDisposable
         _timer = client.Options.Time.CreateTimer(_ => RemoveIdle(), null, IdleTimeout, IdleTimeout / 4);
     }
 
-    /// <summary>Reads the member's next records. If they can't be sent, the member leaves its group, so that no commit skips them.</summary>
+    /// <summary>Reads the member's next records. If they can't be sent, the member leaves its group, so that no commit skips
+    /// them.</summary>
     /// <param name="answer">Sends the records to the program.</param>
     /// <exception cref="BadHttpRequestException">There are too many members, or the member reads another topic.</exception>
     /// <exception cref="KafkaException">There is no such topic.</exception>

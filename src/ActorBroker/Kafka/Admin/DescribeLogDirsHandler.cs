@@ -17,14 +17,16 @@ internal sealed class DescribeLogDirsHandler(DataDirectories directories, Waitin
     protected override ValueTask<DescribeLogDirsResponse> HandleAsync(DescribeLogDirsRequest request, RequestContext context)
     {
         var requested = request.Topics?.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p))).ToHashSet();
-        return new(new DescribeLogDirsResponse([.. directories.Describe().Select(d => Describe(d, requested))]) { Waiting = [.. Waiting()] });
+        return new(
+            new DescribeLogDirsResponse([.. directories.Describe().Select(d => Describe(d, requested))]) { Waiting = [.. Waiting()] });
     }
 
     private IEnumerable<DescribeLogDirsResponse.WaitingTopic> Waiting()
     {
         var image = metadata.Current;
         foreach (var (id, records) in waiting.ByTopic)
-            if (image.Topic(id) is { } scheduled && ScheduledTopic.TryParse(scheduled.Name, out var target) && image.Topic(target) is { } topic)
+            if (image.Topic(id) is { } scheduled && ScheduledTopic.TryParse(scheduled.Name, out var target)
+                && image.Topic(target) is { } topic)
                 yield return new(topic.Name, records);
     }
 

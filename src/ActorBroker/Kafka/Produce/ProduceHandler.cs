@@ -52,7 +52,8 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
         }
     }
 
-    private void Append(PartitionAppend part, PendingProduce request, in ProduceRequestReader produce, LocalReplica replica, ClientRights? rights)
+    private void Append(
+        PartitionAppend part, PendingProduce request, in ProduceRequestReader produce, LocalReplica replica, ClientRights? rights)
     {
         var batch = produce.Records is { } range ? request.Frame.Memory.Slice(range.Start, range.Length) : default;
         (part.Batch, part.Acks, part.Timeout) = (batch, request.Acks, request.Timeout);
