@@ -40,9 +40,14 @@ public sealed record TopicSettings(
     /// <summary>What each batch for the topic must obey.</summary>
     public TopicRecordRules RecordRules => new(
         MaxMessageBytes, SegmentBytes, RequiresKeys: Compact, LogAppendTime ? TimestampType.LogAppendTime : TimestampType.CreateTime,
-        TimestampBeforeMaxMs, TimestampAfterMaxMs,
-        IsExchange ? Exchange.MaxDecompressedBytes : TopicRecordRules.Default.MaxDecompressedBytes,
-        Compression, DeliveryDelayMs, AllowsDeletion: Delete);
+        TimestampBeforeMaxMs, TimestampAfterMaxMs, MaxDecompressedBytes, Compression, DeliveryDelayMs, AllowsDeletion: Delete);
+
+    /// <summary>To change a batch's codec or to delay it, the broker holds all its records in memory, as an exchange does. Such topics get
+    /// the lower limit of exchanges, unless they accept larger batches anyway.</summary>
+    private int MaxDecompressedBytes =>
+        IsExchange ? Exchange.MaxDecompressedBytes
+        : Compression is null && DeliveryDelayMs < 0 ? TopicRecordRules.Default.MaxDecompressedBytes
+        : Math.Clamp(MaxMessageBytes, Exchange.MaxDecompressedBytes, TopicRecordRules.Default.MaxDecompressedBytes);
 
     public static TopicSettings Of(string topic, MetadataImage image, BrokerId broker, BrokerSettings settings)
     {

@@ -48,8 +48,14 @@ public static class RecordBatchValidator
 
     /// <summary>Checks a batch that passed <see cref="CheckProduce"/> against its topic's rules.</summary>
     /// <param name="nowMs">The leader's clock, milliseconds since 1970.</param>
-    public static BatchError CheckTopic(ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs)
+    public static BatchError CheckTopic(ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs) =>
+        CheckTopic(batch, header, rules, nowMs, out _);
+
+    /// <summary>Checks a batch against its topic's rules, and says how many bytes without compression it has read for that.</summary>
+    public static BatchError CheckTopic(
+        ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs, out int scannedBytes)
     {
+        scannedBytes = 0;
         if (rules.CheckSize(batch.Length) is { IsNone: false } tooLarge) return tooLarge;
         var createTime = rules.TimestampType == TimestampType.CreateTime;
         if (createTime && header.Attributes.TimestampType == TimestampType.LogAppendTime)
@@ -58,7 +64,7 @@ public static class RecordBatchValidator
         // The header has neither the minimum timestamp nor the keys, so these rules need the records.
         var checkAge = createTime && rules.TimestampBeforeMaxMs != long.MaxValue;
         var isUnread = header.Attributes.Codec != CompressionCodec.None;
-        return isUnread || checkAge || rules.RequiresKeys ? RecordScan.Check(batch, header, rules, nowMs) : Ok;
+        return isUnread || checkAge || rules.RequiresKeys ? RecordScan.Check(batch, header, rules, nowMs, out scannedBytes) : Ok;
     }
 
     /// <summary>

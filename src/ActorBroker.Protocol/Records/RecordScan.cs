@@ -17,6 +17,14 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
 
     private const int PieceBytes = 64 << 10;
 
+    /// <summary>A batch of 1 MiB without compression has at most so many headers. Empty headers compress to nothing, but each one costs
+    /// time here and an object in each reader. So a record has at most so many, and a batch only <see cref="HeadersPerByte"/> more for each
+    /// of its bytes.</summary>
+    private const int MaxHeaders = 1 << 19;
+
+    private const int HeadersPerByte = 8;
+
+    private long _headersAllowed = MaxHeaders + (HeadersPerByte * header.TotalBytes);
     private byte[] _piece = [];
     private ImmutableArray<RecordError> _errors = [];
     private ErrorCode _code;
@@ -28,6 +36,9 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
     /// <summary>The bits of that number that earlier bytes had, and their count.</summary>
     private ulong _raw;
     private int _shift;
+
+    /// <summary>The decompressor has made these bytes, even if the first of them is malformed.</summary>
+    private int _lastPieceBytes;
 
     private int _index;
     private long _recordEnd;
@@ -51,8 +62,15 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
 
     public int Length { get; private set; }
 
-    public static BatchError Check(ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs) =>
-        new RecordScan(header, rules, nowMs).Check(batch[RecordBatchHeader.SizeBytes..]);
+    /// <param name="scannedBytes">The scan has read so many bytes without compression, also if it refuses the batch.</param>
+    public static BatchError Check(
+        ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs, out int scannedBytes)
+    {
+        var scan = new RecordScan(header, rules, nowMs);
+        var error = scan.Check(batch[RecordBatchHeader.SizeBytes..]);
+        scannedBytes = Math.Max(scan.Length, scan._lastPieceBytes);
+        return error;
+    }
 
     public Span<byte> GetSpan(int sizeHint = 0)
     {
@@ -69,6 +87,7 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
 
     public void Write(ReadOnlySpan<byte> bytes)
     {
+        _lastPieceBytes = bytes.Length;
         if (bytes.Length > MaxBytes - Length) throw this.TooLarge();
         for (var at = 0; at < bytes.Length;)
         {
@@ -92,6 +111,7 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
         try
         {
             var codec = header.Attributes.Codec;
+            if (codec == CompressionCodec.Lz4) Lz4FrameReader.CheckPortable(stored);
             if (codec == CompressionCodec.None) Write(stored);
             else Compressors.For(codec).Decompress(stored, this);
             if (_index < header.RecordCount || _skip > 0 || _shift > 0) throw Malformed();
@@ -125,6 +145,8 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
                 throw new RecordFormatException(ErrorCode.InvalidRecord, $"Record {_index} has offset delta {number}");
             case Field.OffsetDelta: break;
             case Field.HeaderCount or Field.HeaderKeyLength when number < 0: throw Malformed();
+            case Field.HeaderCount when number > MaxHeaders || (_headersAllowed -= number) < 0:
+                throw new RecordFormatException(ErrorCode.MessageTooLarge, $"The batch has too many headers at record {_index}");
             case Field.HeaderCount: _headersLeft = (int)number; break;
             default: _skip = (int)Math.Max(number, 0); break;
         }

@@ -70,7 +70,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
         try
         {
             var error = request.Origin is AppendOrigin.Producer ? CheckProducer(request, replica, rules, rights) : ReadHeader(request);
-            if (!error.IsNone || request.Origin is AppendOrigin.Control) return error;
+            if (!error.IsNone || request.Origin is AppendOrigin.Control || request.Refusal != ErrorCode.None) return error;
             if (rules.Stored is { } stored && stored.Codec != request.Header.Attributes.Codec)
             {
                 request.Batch = stored.Apply(request.Batch.Span, rules.MaxDecompressedBytes);
@@ -103,8 +103,11 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
             return new(ErrorCode.TransactionalIdAuthorizationFailed, "A transactional batch needs a transactional id in its request.");
         else if (rights?.Check(WriteTransaction.Right, request.TransactionalId) is false)
             return new(WriteTransaction.Error, WriteTransaction.Message);
+        if (request.Refusal != ErrorCode.None) return default; // The replica only remembers the refusal, so the records stay unread.
         if (!replicas.Lease.IsHeld) request.Refusal = ErrorCode.NotLeaderOrFollower;
-        return RecordBatchValidator.CheckTopic(request.Batch.Span, header, rules, NowMs);
+        error = RecordBatchValidator.CheckTopic(request.Batch.Span, header, rules, NowMs, out var scannedBytes);
+        request.ScannedBytes = scannedBytes;
+        return error;
     }
 
     /// <summary>A broker has built or checked this batch, so only its header is read.</summary>

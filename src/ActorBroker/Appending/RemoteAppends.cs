@@ -43,6 +43,10 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
     public sealed record AppendBatch(
         long Ticket, TopicPartition Partition, short Acks, TimeSpan Timeout, byte[] Batch, AppendOrigin Origin, string? TransactionalId);
 
+    /// <summary>An older broker must not get this append. It would not add the partition to the transaction, so no marker would ever end
+    /// it there, and it would store the last part of a large batch as a whole batch.</summary>
+    public sealed record GuardedAppend(AppendBatch Append);
+
     /// <summary>The bytes have left the connection between the brokers.</summary>
     public sealed record Received(long Ticket, int Bytes);
 
@@ -78,6 +82,7 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
         Receive<Forward>(Enqueue);
         Receive<BatchPart>(Collect);
         Receive<AppendBatch>(Append);
+        Receive<GuardedAppend>(guarded => Append(guarded.Append));
         Receive<Received>(received =>
         {
             if (!_unanswered.TryGetValue(received.Ticket, out var outgoing)) return;
@@ -144,9 +149,10 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
             return;
         }
         link.Unsent.Dequeue();
-        leader.Tell(
-            new AppendBatch(outgoing.Ticket, partition, request.Acks, request.Timeout, bytes, request.Origin, request.TransactionalId),
-            Self);
+        var append = new AppendBatch(
+            outgoing.Ticket, partition, request.Acks, request.Timeout, bytes, request.Origin, request.TransactionalId);
+        var isForAnyVersion = request.TransactionalId is null && bytes.Length == request.Batch.Length;
+        leader.Tell(isForAnyVersion ? append : new GuardedAppend(append), Self);
     }
 
     private void Confirm(Outgoing outgoing, int bytes)

@@ -21,6 +21,9 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary><see cref="LogAppender"/> sets it.</summary>
     public RecordBatchHeader Header { get; set; }
 
+    /// <summary><see cref="LogAppender"/> has read so many bytes without compression to check the batch.</summary>
+    public int ScannedBytes { get; set; }
+
     /// <summary>0 or 1: answered when the leader has the records; -1: when the whole ISR has them.</summary>
     public short Acks { get; set; }
 
@@ -83,7 +86,7 @@ internal abstract class AppendRequest(AppendOrigin origin)
     protected void Reset()
     {
         IsAnswered = false;
-        (Refusal, RecordErrors) = (ErrorCode.None, default);
+        (Refusal, RecordErrors, ScannedBytes) = (ErrorCode.None, default, 0);
         (TransactionalId, AddsPartition) = (null, false);
         LogAppendTimeMs = -1;
     }

@@ -46,6 +46,23 @@ public sealed class RemoteAppendsTests() : TestKit("akka.test.single-expect-defa
     }
 
     [Fact]
+    public async Task An_older_broker_can_read_neither_a_transactional_append_nor_the_end_of_a_large_one()
+    {
+        var leader = TestActor;
+        var sender = Sys.ActorOf(RemoteAppends.Props(TestAppender.Of(), _ => leader, TimeProvider.System));
+        var transactional = TestAppend.Of(1);
+        transactional.TransactionalId = "id";
+        sender.Tell(new Forward(transactional, Partition, new(2)));
+        sender.Tell(new Forward(TestAppend.Of(3, valueBytes: 1 << 19), Partition, new(2)));
+
+        var serializer = new GuardedAppendSerializer((ExtendedActorSystem)Sys);
+        var bytes = serializer.ToBinary(await ExpectMsgAsync<GuardedAppend>());
+        Assert.Equal("id", Assert.IsType<GuardedAppend>(serializer.FromBinary(bytes, "append")).Append.TransactionalId);
+        await ExpectMsgAsync<BatchPart>();
+        await ExpectMsgAsync<GuardedAppend>();
+    }
+
+    [Fact]
     public void An_append_of_an_older_broker_has_no_origin_and_is_not_refused()
     {
         var serializer = new RemoteAppendSerializer((ExtendedActorSystem)Sys);

@@ -75,6 +75,32 @@ public sealed class RecordScanTests
         Assert.Equal(ErrorCode.MessageTooLarge, Check(batch, maxDecompressedBytes: 1 << 20).Code);
     }
 
+    [Fact]
+    public void An_lz4_batch_that_Javas_consumer_cannot_read_is_refused()
+    {
+        var batch = Batch.Of(new RecordBatchOptions { Codec = CompressionCodec.Lz4 }, "a");
+        byte[] twoFrames = [.. batch, .. batch.AsSpan(RecordBatchHeader.SizeBytes, 7), 0, 0, 0, 0];
+        twoFrames = twoFrames.With(h => h with { LengthAfterPrefix = twoFrames.Length - RecordBatchHeader.PrefixBytes });
+        Assert.Equal(ErrorCode.CorruptMessage, Check(twoFrames).Code);
+
+        (batch[RecordBatchHeader.SizeBytes + 4], batch[RecordBatchHeader.SizeBytes + 6]) = (0x40, 0xC0); // The blocks are linked.
+        var error = Check(batch.With(h => h));
+        Assert.Equal(ErrorCode.CorruptMessage, error.Code);
+        Assert.Contains("independent blocks", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1, 500_000, ErrorCode.None)]
+    [InlineData(1, 600_000, ErrorCode.MessageTooLarge)]
+    [InlineData(3, 300_000, ErrorCode.MessageTooLarge)]
+    public void A_small_batch_does_not_expand_to_millions_of_headers(int records, int headers, ErrorCode error)
+    {
+        using var builder = new RecordBatchBuilder(new() { Codec = CompressionCodec.Zstd });
+        var empty = Enumerable.Repeat(new RecordHeader("", null), headers).ToArray();
+        for (var i = 0; i < records; i++) builder.Append(1000, OptionalBytes.Null, OptionalBytes.Null, empty);
+        Assert.Equal(error, Check(builder.Build()).Code);
+    }
+
     private static BatchError Check(byte[] batch, int maxDecompressedBytes = 128 << 20) =>
         RecordBatchValidator.CheckProduce(batch, out var header) is { IsNone: false } error ? error : RecordBatchValidator.CheckTopic(
             batch, header,

@@ -98,6 +98,32 @@ public sealed class OneWayInTests : AcceptanceTest
             await Client.ErrorOfProduceAsync("t", 0, TestBatch.With(TestBatch.Of("a"), h => h with { Attributes = new(1) })));
     }
 
+    [Theory]
+    [InlineData("compression.type", "producer", ErrorCode.None)]
+    [InlineData("compression.type", "gzip", ErrorCode.MessageTooLarge)]
+    [InlineData("delivery.delay.ms", "0", ErrorCode.MessageTooLarge)]
+    public async Task A_batch_that_the_broker_must_hold_in_memory_expands_to_at_most_32_MiB(string key, string value, ErrorCode error)
+    {
+        await Client.CreateAsync("t", 1, (key, value));
+        Assert.Equal(error, await Client.ErrorOfProduceAsync("t", 0, Zeros(mebibytes: 34)));
+    }
+
+    [Fact]
+    public async Task A_small_request_cannot_expand_for_long_and_its_producer_repeats_the_other_batches()
+    {
+        await Client.CreateAsync("t", 3);
+        var batch = Zeros(mebibytes: 20);
+        var request = new ProduceRequest
+        {
+            Acks = -1, TimeoutMs = LongMs, TopicData = [new("t", default, [new(0, batch), new(1, batch), new(2, batch)])],
+        };
+        var answer = await Client.AskAsync(request, version: 9);
+        Assert.Equal(
+            [ErrorCode.None, ErrorCode.None, ErrorCode.RequestTimedOut],
+            answer.Responses[0].PartitionResponses.Select(each => each.ErrorCode));
+        Assert.Equal(ErrorCode.None, await Client.ErrorOfProduceAsync("t", 2, batch));
+    }
+
     [Fact]
     public async Task The_timestamp_limit_of_Kafka_3_applies_in_both_directions()
     {
@@ -118,6 +144,14 @@ public sealed class OneWayInTests : AcceptanceTest
         await Client.ProduceAsync("t", 0, TestBatch.Keyed("k", "v"));
         var answer = await Client.AskAsync(new DeleteRecordsRequest([new("t", [new(0, new(1))])], TimeoutMs: LongMs));
         Assert.Equal((error, start), (answer.Topics[0].Partitions[0].ErrorCode, (await Client.BoundsAsync("t", 0)).Start));
+    }
+
+    private static byte[] Zeros(int mebibytes)
+    {
+        using var builder = new RecordBatchBuilder(new() { Codec = CompressionCodec.Zstd });
+        var value = new byte[1 << 19];
+        for (var i = 0; i < 2 * mebibytes; i++) builder.Append(TestBatch.TimestampMs, OptionalBytes.Null, value);
+        return builder.Build();
     }
 
     private async Task RejectAsync(byte[] batch)

@@ -56,6 +56,23 @@ internal static class Lz4FrameReader
         return compressed;
     }
 
+    /// <summary>Checks that the bytes are one frame with independent blocks. Java's consumer reads nothing else, so Kafka refuses other
+    /// frames. <see cref="ReadFrame"/> accepts them, because earlier versions have stored them.</summary>
+    /// <exception cref="RecordFormatException">Not each consumer could read the bytes.</exception>
+    public static void CheckPortable(ReadOnlySpan<byte> compressed)
+    {
+        if (TakeUInt32(ref compressed) != Magic) throw Corrupt();
+        var descriptor = Descriptor.Take(ref compressed);
+        while (TakeUInt32(ref compressed) is var size and not 0)
+        {
+            if (Take(ref compressed, size & ~StoredBlock).Length > descriptor.MaxBlockBytes) throw Corrupt();
+            if (descriptor.HasBlockChecksums) TakeUInt32(ref compressed);
+        }
+        if (descriptor.HasContentChecksum) TakeUInt32(ref compressed);
+        if (!descriptor.HasIndependentBlocks || !compressed.IsEmpty)
+            throw new RecordFormatException(ErrorCode.CorruptMessage, "The records are not one lz4 frame with independent blocks");
+    }
+
     private static ReadOnlySpan<byte> Decode(ReadOnlySpan<byte> block, Span<byte> target, ReadOnlySpan<byte> before)
     {
         target[..(int)Math.Min(target.Length, (long)MaxRatio * block.Length)].Clear();

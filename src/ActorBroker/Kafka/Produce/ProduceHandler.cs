@@ -31,11 +31,18 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
 
     private const short FirstVersionWithTopicIds = 13;
 
+    /// <summary>One kilobyte of zstd can have 32 MiB of records. When a request's batches have expanded to so many bytes, and
+    /// <see cref="ScanRatio"/> more for each byte of the request, its other batches get an error after which clients repeat them.</summary>
+    private const long ScanBytes = 32 << 20;
+
+    private const long ScanRatio = 64;
+
     public void Start(PendingProduce request, WireReader body, ClientRights? rights)
     {
         var produce = new ProduceRequestReader(body, request.Version);
         var partitions = produce.CountPartitions(); // Throws if the request is malformed, before a replica gets a batch.
         request.Expect(partitions, produce.Acks, TimeSpan.FromMilliseconds(Math.Max(produce.TimeoutMs, 0)));
+        var scanBytesLeft = ScanBytes + (ScanRatio * request.Frame.Length);
         while (produce.NextTopic())
         {
             request.AddTopic(produce.TopicName, produce.TopicId, produce.PartitionCount);
@@ -46,8 +53,10 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
                 var isHere = request.Version >= FirstVersionWithTopicIds
                     ? replicas.TryFind(produce.TopicId, produce.PartitionIndex, out var replica)
                     : replicas.TryFind(produce.TopicNameUtf8, produce.PartitionIndex, out replica);
+                if (scanBytesLeft < 0) part.Refusal = ErrorCode.RequestTimedOut;
                 if (isHere) Append(part, request, produce, replica!, rights);
                 else part.Refused(WhyMissing(name ??= NameOf(produce, request.Version), produce.PartitionIndex, rights));
+                scanBytesLeft -= part.ScannedBytes;
             }
         }
     }
