@@ -49,6 +49,9 @@ internal sealed class RecordWriter(
     public IEnumerable<RecordCopy> Unfinished =>
         _partitions.Values.SelectMany(each => each.Records.Skip(each.Next), (_, next) => next.Record);
 
+    /// <summary>The partitions for which the writer has got records since <see cref="Begin"/>.</summary>
+    public IEnumerable<TopicPartition> Partitions => _partitions.Keys;
+
     /// <summary>Forgets the earlier records.</summary>
     /// <param name="transaction">The next records belong to it. Each transaction has its own producer epoch (KIP-890). Null: the records
     /// belong to none, and a retry may store them twice.</param>

@@ -130,6 +130,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
                 GiveUp("its coordinator has moved");
                 break;
             case Tick.Retry when _call is var (request, _): Send(request); break;
+            case Tick.Retry when _round is { } round && !_isInTransaction: Deliver(round); break;
             case Tick.Retry when _writer.IsDone: _reader.Read(_position, waits: true); break;
             case Tick.Retry: _writer.Retry(); break;
         }
@@ -235,6 +236,21 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         }
         _round = round;
         Timers.CancelAll();
+        Deliver(round);
+    }
+
+    /// <summary>No target gets the records while one of their partitions has no leader. Each failed attempt would repeat them for actors
+    /// and for readers of uncommitted records, and its transaction would hold up the other readers of the healthy topics.</summary>
+    private void Deliver(ExchangeRound round)
+    {
+        foreach (var partition in _writer.Partitions)
+        {
+            if (Image.Partition(partition)?.Leader.IsNone is not true) continue;
+            if (!Timers.IsTimerActive(Tick.Deadline)) Await(_problem);
+            RetryLater($"{partition} has no leader");
+            return;
+        }
+        Timers.Cancel(Tick.Deadline);
         // The actors come first, so that no transaction is open while the exchange waits for them.
         if (round.ForActors.Count == 0) Write();
         else _actors.DeliverAsync(round.ForActors).PipeTo(Self, success: static refused => new ActorsAnswered(refused));
