@@ -33,6 +33,7 @@ internal sealed partial class RecordProducer
                     _ = Task.Run(MaintainAsync);
                     return;
                 }
+                if (expired is not null) _failing.Add(expired);
             }
             if (expired is not null) Fail(expired, NotInTime(expired));
             else _ = SendToAsync(broker!, isCaller);
@@ -107,7 +108,7 @@ internal sealed partial class RecordProducer
     private void FailAll(Exception error)
     {
         List<ProducerBatch> batches;
-        lock (_lock) batches = _accumulator.Drop();
+        lock (_lock) _failing.UnionWith(batches = _accumulator.Drop());
         foreach (var batch in batches) Fail(batch, error);
     }
 

@@ -27,6 +27,8 @@ internal sealed partial class RecordProducer : IAsyncDisposable
     private readonly Accumulator _accumulator;
     private readonly Dictionary<string, Queue<WaitingRecord>> _waiting = [];
     private readonly List<ProduceCall> _calls = [];
+    private readonly HashSet<ProducerBatch> _failing = []; // These batches have left the accumulator, and a flush waits for their errors.
+    private long _failedRecords;
     private TaskCompletionSource? _room; // completed when there is room in the buffer
     private TimeSpan _timerAt = TimeSpan.MaxValue;
     private TimeSpan _refreshedAt;
@@ -53,7 +55,13 @@ internal sealed partial class RecordProducer : IAsyncDisposable
     public Interceptors Interceptors { get; }
 
     /// <summary>Read it after <see cref="FlushAsync"/>.</summary>
-    public long FailedRecords { get; private set; }
+    public long FailedRecords
+    {
+        get
+        {
+            lock (_lock) return _failedRecords;
+        }
+    }
 
     /// <summary>Why the first record was not delivered; null: none has failed. Read it after <see cref="FlushAsync"/>.</summary>
     public Exception? Failure => _failure;
@@ -102,7 +110,7 @@ internal sealed partial class RecordProducer : IAsyncDisposable
         await Task.WhenAll(waiting).WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
         List<ProducerBatch> batches;
-        lock (_lock) batches = _accumulator.Flush(Now);
+        lock (_lock) batches = [.. _accumulator.Flush(Now), .. _accumulator.Expired, .. _failing];
         Act(isCaller: true);
         for (var i = 0; i < batches.Count; i++)
         {
@@ -172,6 +180,7 @@ internal sealed partial class RecordProducer : IAsyncDisposable
                 }
                 batch.LastError = new KafkaException(answer.ErrorCode, answer.ErrorMessage is { } message ? $"{batch.Partition}: {message}" : null);
                 verdicts[i] = _accumulator.Refused(batch, answer.ErrorCode, ErrorTexts.IsRetriable(answer.ErrorCode), now);
+                if (verdicts[i] == Verdict.Failed) _failing.Add(batch);
             }
             Ended(call);
         }
@@ -196,6 +205,7 @@ internal sealed partial class RecordProducer : IAsyncDisposable
                 call.Batches[i].LastError = error;
                 verdicts[i] = _accumulator.Refused(
                     call.Batches[i], call.Connection is null ? ErrorCode.NetworkException : null, Retry.IsRetriable(error), now);
+                if (verdicts[i] == Verdict.Failed) _failing.Add(call.Batches[i]);
             }
             Ended(call);
         }
@@ -251,9 +261,13 @@ internal sealed partial class RecordProducer : IAsyncDisposable
 
     private void Fail(ProducerBatch batch, Exception error)
     {
-        if (!batch.Answer.IsCompleted) _failure ??= error; // First, because FlushAsync may return when the batch has its result.
-        if (!batch.Fail(error)) return;
-        lock (_lock) FailedRecords += batch.Records;
+        lock (_lock)
+        {
+            _failing.Remove(batch);
+            if (!batch.Answer.IsCompleted) _failure ??= error; // First, because FlushAsync may return when the batch has its result.
+            if (!batch.Fail(error)) return;
+            _failedRecords += batch.Records;
+        }
         _metrics.Finished(batch, Now, error);
         Interceptors.OnAcknowledged(batch, Offset.None, error);
         Log.NotDelivered(_log, batch.Partition, batch.Records, error.Message);
