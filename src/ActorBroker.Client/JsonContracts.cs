@@ -68,7 +68,8 @@ internal static class JsonContracts
                 ?? contract.Properties.FirstOrDefault(
                     p => p.AttributeProvider is MemberInfo named && Plain(named.Name) == Plain(field.Name));
             if (member is { Get: not null, Set: null } && Accepts(field.FieldType, member.PropertyType)) member.Set = field.SetValue;
-            if (member is null || (member is { Get: not null, Set: null } && !IsParameter(contract.Type, field)))
+            if (member is null or { Get: null, AttributeProvider: PropertyInfo { GetMethod: null or { IsPublic: false } } }
+                || (member is { Get: not null, Set: null } && !IsParameter(contract.Type, field)))
                 lost ??= $"no member of the JSON restores its field {field.Name}. Add a public property of that name and type, "
                     + "mark the field with [JsonInclude] or [JsonIgnore]";
         }
@@ -95,11 +96,19 @@ internal static class JsonContracts
     {
         if (type.IsGenericType && Stacks.Contains(type.GetGenericTypeDefinition()))
             return "a stack reads back in reverse order. Use a list";
+        if (type.IsGenericType && type.GetGenericTypeDefinition() == typeof(IGrouping<,>))
+            return "a grouping would lose its key. Use a dictionary";
         var extra = FieldsOf(type).FirstOrDefault(field =>
             field.DeclaringType!.Namespace?.Split('.')[0] is not ("System" or "Microsoft") && !IsIgnored(field)
-            && (field.IsPublic || field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal)));
+            && (field.IsPublic || field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal) || IsShownBesideItems(field)));
         return extra is null ? null : $"it is a collection with the further member {extra.Name}. Make the collection a member too";
     }
+
+    /// <summary>A collection keeps its items and their count in private fields too, and those read back.</summary>
+    private static bool IsShownBesideItems(FieldInfo field) =>
+        (field.FieldType == typeof(string) || field.FieldType.IsValueType) && Array.Exists(
+            field.DeclaringType!.GetProperties(BindingFlags.Instance | BindingFlags.Public),
+            p => Plain(p.Name) == Plain(field.Name) && p.Name is not ("Count" or "Length" or "Capacity" or "IsReadOnly"));
 
     private static IEnumerable<FieldInfo> FieldsOf(Type? type) =>
         type is null ? [] : type.GetFields(Declared).Concat(FieldsOf(type.BaseType));

@@ -64,6 +64,17 @@ public sealed class JsonSerializerTests
     }
 
     [Fact]
+    public void A_property_without_a_public_getter_is_refused() => Assert.Contains("Pin", Refusal(new Card { Pin = 1 }));
+
+    [Fact]
+    public void A_collection_with_further_data_is_refused()
+    {
+        Assert.Contains("key", Refusal(Enumerable.Range(1, 2).GroupBy(number => number % 2).ToList()));
+        Assert.Contains("number", Refusal(new Chapter(1)));
+        Assert.Equal([1], ReadBack<IEnumerable<int>>(Enumerable.Range(1, 1).GroupBy(number => number % 2).Single()));
+    }
+
+    [Fact]
     public void The_options_of_a_program_get_the_same_checks() => Assert.Throws<NotSupportedException>(
         () => new JsonSerializer<Invoice>(JsonSerializerOptions.Web).Serialize(new(1), new ArrayBufferWriter<byte>()));
 
@@ -149,6 +160,16 @@ public sealed class JsonSerializerTests
     private sealed class Renamed(int amount)
     {
         public int Cents { get; } = amount;
+    }
+
+    private sealed class Card
+    {
+        public int Pin { private get; set; }
+    }
+
+    private sealed class Chapter(int number) : List<int>
+    {
+        public int Number => number;
     }
 
     private sealed class Page : List<int>
