@@ -91,6 +91,11 @@ internal static class ConsumeCommand
             if (sharing is not null
                 && (parsed.GetValue(group) is not null || request is not { Include: null, Partition: null, StartAt: null, Key: null }))
                 throw new UsageException("--share-group can't be combined with --group, --include, --partition, --offset or --key");
+            if (sharing is not null && parsed.GetValue(isolation) is { } wanted)
+                throw new UsageException(
+                    $"A share group decides itself what it reads: groups alter {sharing} --config share.isolation.level={wanted}");
+            if (sharing is null && (parsed.GetValue(release) || parsed.GetValue(reject)))
+                throw new UsageException("--release and --reject need --share-group");
             request.Validate();
             var answer = parsed.GetValue(reject) ? AcknowledgeType.Reject
                 : parsed.GetValue(release) ? AcknowledgeType.Release

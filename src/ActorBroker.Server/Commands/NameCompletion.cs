@@ -42,13 +42,19 @@ internal static class NameCompletion
                 await using var client = connect(context.ParseResult);
                 return await namesOf(client, limit.Token);
             }).WaitAsync(limit.Token).GetAwaiter().GetResult();
-            return names.Where(name => name.StartsWith(context.WordToComplete, StringComparison.Ordinal)).Select(name => new CompletionItem(name));
+            return names.Where(name => name.StartsWith(context.WordToComplete, StringComparison.Ordinal) && IsPlainWord(name))
+                .Select(name => new CompletionItem(name));
         }
         catch (Exception e) when (e is IOException or TimeoutException or OperationCanceledException or KafkaException or UsageException or ClientConfigException)
         {
             return []; // A message would spoil the command line that the user types.
         }
     }
+
+    /// <summary>Clients choose the names of groups. Bash expands the offered words and inserts them without quotes, so a name such as
+    /// <c>$(command)</c> would run on the operator's machine.</summary>
+    private static bool IsPlainWord(string name) =>
+        name is [not ('-' or '@'), ..] && name.All(c => char.IsLetterOrDigit(c) || "._-:/@+=,%".Contains(c, StringComparison.Ordinal));
 
     private static async Task<IEnumerable<string>> TopicsAsync(KafkaClient client, CancellationToken cancellation) =>
         (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics.Select(topic => topic.Name).OfType<string>();

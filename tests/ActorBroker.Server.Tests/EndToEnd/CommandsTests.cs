@@ -335,6 +335,28 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     }
 
     [Fact]
+    public async Task A_shell_gets_no_name_that_it_would_run_as_a_command()
+    {
+        foreach (var group in (string[])["odd-$(id)", "odd-`id`", "odd-;id", "odd-\e[2J", "odd-ü.1"])
+            await broker.RunAsync($"consume known-topic --group {group} --timeout-ms 1");
+        var line = $"groups describe -b {broker.Servers} odd-";
+        string[] offered = [];
+        await UntilAsync(async () =>
+            (offered = [.. (await TestIo.RunAsync("", $"[suggest:{line.Length}]", line)).Io.Lines]).Contains("odd-ü.1"));
+        Assert.Equal(["odd-ü.1"], offered);
+    }
+
+    [Theory]
+    [InlineData("--group careful --release")]
+    [InlineData("--group careful --reject")]
+    [InlineData("--share-group careless --isolation-level read_committed")]
+    public async Task A_flag_of_the_other_kind_of_group_is_refused_and_not_ignored(string flags)
+    {
+        var (exit, _) = await TestIo.RunAsync("", $"consume known-topic -b {broker.Servers} --timeout-ms 1 {flags}".Split(' '));
+        Assert.Equal(2, exit);
+    }
+
+    [Fact]
     public async Task Headers_and_null_values_are_produced_and_consumed()
     {
         await broker.RunAsync(
