@@ -71,6 +71,8 @@ public static class AclRules
     {
         _ when acl.Host != AclMatching.Any && !IsAddress(acl.Host) =>
             $"the host is one IP address or {AclMatching.Any}, not a name or a range",
+        _ when IPAddress.TryParse(acl.Host, out var host) && (host.Equals(IPAddress.Any) || host.Equals(IPAddress.IPv6Any)) =>
+            $"no client has the address {acl.Host}. Use {AclMatching.Any} for all hosts",
         _ when acl.Principal.Split(':', 2) is var parts && (parts[0] != KafkaPrincipal.User || parts[1] != parts[1].Trim()) =>
             $"a principal is {KafkaPrincipal.User}:NAME, without blanks around the name",
         { PatternType: AclPatternType.Prefixed, ResourceName: AclMatching.Any } =>

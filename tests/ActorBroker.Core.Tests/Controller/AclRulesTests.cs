@@ -49,7 +49,8 @@ public class AclRulesTests
     [Fact]
     public void An_acl_that_could_never_deny_anything_is_refused()
     {
-        string[] hosts = ["127.0.0.0/8", "localhost", "10.0.*", "10.1", "010.0.0.1", "10.0.0.1:9092", "[::1]:9092", "/10.0.0.1"];
+        string[] hosts =
+            ["127.0.0.0/8", "localhost", "10.0.*", "10.1", "010.0.0.1", "10.0.0.1:9092", "[::1]:9092", "/10.0.0.1", "0.0.0.0", "::"];
         string[] principals = ["user:alice", "Group:admins", "User: alice"];
         Acl[] useless =
         [
