@@ -1,16 +1,17 @@
 using System.Net.Http.Json;
 using System.Text.Json;
+using ActorBroker.Appending;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Replicas;
 using ActorBroker.Server.Web.Metrics;
 
 namespace ActorBroker.Server.Tests.Web.Metrics;
 
 public sealed class GroupMetricsTests(WebFixture web) : IClassFixture<WebFixture>
 {
-    /// <summary>The broker stores compressed batches as they are, so a producer can send one that no consumer can decompress.</summary>
+    /// <summary>Earlier versions stored compressed batches unread, so a log can have one that no consumer can decompress.</summary>
     [Fact]
     public async Task The_lag_at_a_damaged_batch_has_the_time_of_its_header()
     {
@@ -52,9 +53,17 @@ public sealed class GroupMetricsTests(WebFixture web) : IClassFixture<WebFixture
         header = header with { Attributes = header.Attributes.With(CompressionCodec.Gzip) };
         header.Write(batch);
         (header with { Crc = RecordBatchHeader.ComputeCrc(batch) }).Write(batch);
-        var connection = await web.Client.AnyAsync(default);
-        var response = await connection.SendAsync(
-            new ProduceRequest { Acks = -1, TimeoutMs = 60_000, TopicData = [new(topic, TopicId.None, [new(0, batch)])] }, default, maxVersion: 12);
-        Assert.Equal(ErrorCode.None, response.Responses[0].PartitionResponses[0].ErrorCode);
+        Assert.True(web.Broker.Host.Replicas.TryFind(topic, 0, out var replica));
+        var append = new UncheckedAppend { Batch = batch, Header = header, Acks = 1 };
+        replica.Actor.Tell(append, null);
+        await UntilAsync(() => append.IsAnswered);
+    }
+
+    private sealed class UncheckedAppend() : AppendRequest(AppendOrigin.Producer)
+    {
+        protected override void Answered()
+        {
+            // The test waits for IsAnswered.
+        }
     }
 }
