@@ -48,9 +48,10 @@ internal static class RequestRepeats
                 each => each.ConfigurationKeys is [] ? null : each.ConfigurationKeys,
                 (each, keys) => each with { ConfigurationKeys = keys }),
         },
+        // An entry for all topics does not replace one that names partitions, because only that one reports missing offsets and topics.
         OffsetFetchRequest r => r with
         {
-            Groups = Merged(r.Groups, group => group.GroupId, group => group.Topics, (group, topics) => group with
+            Groups = Merged(r.Groups, group => (group.GroupId, group.Topics is null), group => group.Topics, (group, topics) => group with
             {
                 Topics = topics is null
                     ? null
