@@ -53,6 +53,9 @@ public sealed record PartitionImage(
     /// was no such election.</summary>
     public Epoch UncleanEpoch { get; init; } = Epoch.None;
 
+    /// <summary>The partition refuses records with acks=all: it has no leader, or fewer than <c>min.insync.replicas</c>.</summary>
+    public bool IsUnwritable => Leader.IsNone || !Elr.IsEmpty;
+
     public bool IsMoving => !Adding.IsEmpty || !Removing.IsEmpty;
 
     /// <summary>A new partition: all replicas are in sync, as it has no records; the first replica leads.</summary>

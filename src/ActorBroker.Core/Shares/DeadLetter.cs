@@ -10,7 +10,8 @@ namespace ActorBroker.Core.Shares;
 /// <param name="source">The partition from which the group reads.</param>
 /// <param name="topic">The dead-letter topic.</param>
 /// <param name="copies">The letter has key, value and headers of the record, not only the reason.</param>
-/// <param name="needsKey">The dead-letter topic is compacted. A letter without a key then gets its origin as the key.</param>
+/// <param name="needsKey">The dead-letter topic is compacted. A letter without a key then gets its origin as the key. One without a
+/// copy also gets it as the value, because compaction would remove a letter without a value.</param>
 public sealed class DeadLetter(string group, TopicPartition source, string topic, bool copies, bool needsKey)
 {
     /// <summary>The header with the dead-letter topics through which the record has passed, separated by commas.</summary>
@@ -47,7 +48,7 @@ public sealed class DeadLetter(string group, TopicPartition source, string topic
         var key = copies && record.HasKey ? OptionalBytes.FromSpan(record.Key)
             : needsKey ? OptionalBytes.FromSpan(KeyOf(source.Topic, $"{source.Partition}", $"{record.Offset}"))
             : OptionalBytes.Null;
-        var value = copies && record.HasValue ? OptionalBytes.FromSpan(record.Value) : OptionalBytes.Null;
+        var value = !copies ? key : record.HasValue ? OptionalBytes.FromSpan(record.Value) : OptionalBytes.Null;
         return RecordCopy.Of(record.Offset, nowMs, key, value, headers.ToArray());
 
         void Add(string name, IConvertible text) =>

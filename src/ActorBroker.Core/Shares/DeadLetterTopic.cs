@@ -16,4 +16,13 @@ public static class DeadLetterTopic
                 ? $"the topic does not have the config {TopicConfigs.AcceptsDeadLetters}=true"
             : null;
     }
+
+    /// <summary>The letters of a source partition stay together in one partition, unless that one takes no records now.</summary>
+    public static int PartitionFor(TopicImage topic, int source)
+    {
+        ArgumentNullException.ThrowIfNull(topic);
+        var count = topic.Partitions.Length;
+        var usual = source % count;
+        return Enumerable.Range(usual, count).Select(i => i % count).FirstOrDefault(i => !topic.Partitions[i].IsUnwritable, usual);
+    }
 }

@@ -129,8 +129,10 @@ internal static class DlqRedrive
         if (hasRecords) await GroupOffsets.CommitAsync(new(range.Client, Group), Committer.NoMember, range.Ends, cancellation);
     }
 
-    /// <summary>With <c>errors.deadletterqueue.copy.record.enable=false</c> a dead letter has only headers.</summary>
-    private static bool HasCopy(ConsumedRecord record) => record.Value is not null || KeyOf(record) is not null;
+    /// <summary>With <c>errors.deadletterqueue.copy.record.enable=false</c> a dead letter has only headers. In a compacted topic,
+    /// its key and its value are both its origin.</summary>
+    private static bool HasCopy(ConsumedRecord record) =>
+        KeyOf(record) is not null || (record.Value is { } value && (record.Key is null || !value.SequenceEqual(record.Key)));
 
     /// <summary>In a compacted topic, the broker gives a letter without a key its origin as the key.</summary>
     private static byte[]? KeyOf(ConsumedRecord letter)

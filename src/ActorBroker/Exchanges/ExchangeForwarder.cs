@@ -239,15 +239,15 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         Deliver(round);
     }
 
-    /// <summary>No target gets the records while one of their partitions has no leader. Each failed attempt would repeat them for actors
-    /// and for readers of uncommitted records, and its transaction would hold up the other readers of the healthy topics.</summary>
+    /// <summary>No target gets the records while one of their partitions would refuse them. Each failed attempt would repeat them for
+    /// actors and for readers of uncommitted records, and its transaction would hold up the readers of the healthy topics.</summary>
     private void Deliver(ExchangeRound round)
     {
         foreach (var partition in _writer.Partitions)
         {
-            if (Image.Partition(partition)?.Leader.IsNone is not true) continue;
+            if (Image.Partition(partition) is not { IsUnwritable: true } image) continue;
             if (!Timers.IsTimerActive(Tick.Deadline)) Await(_problem);
-            RetryLater($"{partition} has no leader");
+            RetryLater(image.Leader.IsNone ? $"{partition} has no leader" : $"{partition} has too few replicas in sync");
             return;
         }
         Timers.Cancel(Tick.Deadline);

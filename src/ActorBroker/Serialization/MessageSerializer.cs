@@ -1,15 +1,13 @@
 using System.Collections.Frozen;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
-using Akka.Serialization;
 
 namespace ActorBroker.Serialization;
 
 /// <summary>Serializes messages between brokers. Each ends with tagged fields as in Kafka's protocol (KIP-482), of which a broker skips those that
 /// it does not know. Bound to their types in reference.conf.</summary>
 /// <param name="identifier">Identifies the serializer between brokers, so it never changes.</param>
-internal abstract class MessageSerializer(ExtendedActorSystem system, int identifier, MessageCodec[] codecs)
-    : SerializerWithStringManifest(system)
+internal abstract class MessageSerializer(ExtendedActorSystem system, int identifier, MessageCodec[] codecs) : PeerSerializer(system)
 {
     private const short Version = 0;
 
@@ -30,10 +28,8 @@ internal abstract class MessageSerializer(ExtendedActorSystem system, int identi
         return wire.WrittenSpan.ToArray();
     }
 
-    /// <exception cref="WireException">A newer broker has sent the message. Akka drops it.</exception>
-    public override object FromBinary(byte[] bytes, string manifest)
+    protected override object Read(ref WireReader wire, string manifest)
     {
-        var wire = new WireReader(bytes.AsSpan());
         if (wire.Int16() is not Version and var version)
             throw new WireException($"Version {version} of {manifest} is newer than this broker.");
         if (!_byManifest.TryGetValue(manifest, out var codec)) throw new WireException($"{manifest} is newer than this broker.");

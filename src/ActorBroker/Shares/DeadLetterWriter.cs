@@ -100,7 +100,7 @@ internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
         if (_reader.Answer.LogStart > _next) // Retention has deleted these records.
             LogMissing(_next, Offset.Min(_reader.Answer.LogStart + -1, _letters.Last), "they have been deleted");
         _writer.Begin();
-        _roundEnd = AddLetters(new(topic.Name, _key.Partition % topic.Partitions.Length));
+        _roundEnd = AddLetters(new(topic.Name, DeadLetterTopic.PartitionFor(topic, _key.Partition)));
         _writer.Send();
         if (!_writer.IsDone) return;
         if (_roundEnd > _next) EndRound();

@@ -75,12 +75,15 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
         Assert.Equal(refused, Again<QuorumSerializer>(refused));
     }
 
+    /// <summary>Only after this exception does Akka.Remote keep the association.</summary>
     [Fact]
     public void Messages_of_a_later_version_are_refused()
     {
         var serializer = (SerializerWithStringManifest)Sys.Serialization.FindSerializerForType(typeof(BrokerHeartbeatResponse));
-        Assert.Throws<WireException>(() => serializer.FromBinary([0, 0], "gossip"));
-        Assert.Throws<WireException>(() => serializer.FromBinary([0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0], "heartbeat-response"));
+        Assert.Throws<SerializationException>(() => serializer.FromBinary([0, 0], "gossip"));
+        Assert.Throws<SerializationException>(() => serializer.FromBinary([0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0], "heartbeat-response"));
+        serializer = (SerializerWithStringManifest)Sys.Serialization.FindSerializerForType(typeof(QuorumAnswer.Refused));
+        Assert.Throws<SerializationException>(() => serializer.FromBinary([0, 0], "gossip"));
     }
 
     [Fact]

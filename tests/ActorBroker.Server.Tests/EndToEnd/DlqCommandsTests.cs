@@ -33,7 +33,11 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
     {
         await broker.RunAsync("topics create empty --partitions 1 --config errors.deadletterqueue.group.enable=true");
         await broker.RunAsync("produce empty --property parse.headers=true --property null.marker=NULL", "__dlq.errors.topic:jobs\tNULL\n");
+        await broker.RunAsync(
+            "produce empty --property parse.headers=true --property parse.key=true",
+            "__dlq.errors.topic:jobs,__dlq.errors.partition:0,__dlq.errors.offset:7\tjobs-0@7\tjobs-0@7\n");
         var redriven = (await broker.RunAsync("dlq redrive empty")).Error;
+        Assert.Contains("empty-0@1 has no copy of the record and is skipped", redriven, StringComparison.Ordinal);
         Assert.Contains("empty-0@0 has no copy of the record and is skipped", redriven, StringComparison.Ordinal);
         Assert.Contains("0 records of empty were sent back", redriven, StringComparison.Ordinal);
     }

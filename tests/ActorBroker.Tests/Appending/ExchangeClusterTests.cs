@@ -28,24 +28,32 @@ public sealed class ExchangeClusterTests
         Assert.True(sent.SequenceEqual(received));
     }
 
-    [Fact]
-    public async Task While_a_bound_topic_has_no_leader_the_others_get_no_attempts()
+    [Theory]
+    [InlineData("down-0 has no leader", 3)]
+    [InlineData("down-0 has too few replicas in sync", 1, 3)]
+    public async Task While_a_bound_topic_takes_no_records_the_others_get_no_attempts(string problem, params int[] replicas)
     {
         await using var cluster = await BrokerCluster.StartAsync(
             3, ("offsets.topic.num.partitions", "1"), ("transaction.state.log.num.partitions", "1"));
         await cluster.UntilAsync(image => ThreeBrokers.Ids.All(id => image.IsServing(new(id))));
         using var client = await TestKafkaClient.ConnectAsync(cluster[1]);
         await CreateAsync(client, "t", on: 1);
-        await CreateAsync(client, "down", on: 3);
+        var down = await client.TryCreateAsync(new()
+        {
+            Name = "down",
+            Assignments = [new(0, [.. replicas.Select(id => new BrokerId(id))])],
+            Configs = [new("min.insync.replicas", $"{replicas.Length}")],
+        });
+        Assert.Equal(ErrorCode.None, down.ErrorCode);
         await CreateAsync(client, "x", on: 1, new("exchange.type", "fanout"), new("exchange.bindings", "t,down"));
         await client.ProduceAsync("x", 0, "1");
         await UntilAsync(async () => (await CommittedAsync(client)).Count == 1);
         await cluster.StopAsync(3);
-        await cluster.UntilAsync(image => image.Partition(new("down", 0))!.Leader.IsNone, 1);
+        await cluster.UntilAsync(image => !image.Partition(new("down", 0))!.Isr.Contains(new(3)), 1);
         var before = await client.BoundsAsync("t", 0);
 
         await client.ProduceAsync("x", 0, "2");
-        await cluster.LogOf(1).UntilAsync("down-0 has no leader");
+        await cluster.LogOf(1).UntilAsync(problem);
         Assert.Equal(before, await client.BoundsAsync("t", 0));
         await cluster.StartOneAsync(3);
         await UntilAsync(async () => (await CommittedAsync(client)).Count == 2);

@@ -59,6 +59,16 @@ public sealed class OneWayInTests : AcceptanceTest
     }
 
     [Fact]
+    public async Task A_dead_letter_without_a_copy_is_no_tombstone()
+    {
+        await Client.CreateAsync("dead", 1, AcceptsLetters, ("cleanup.policy", "compact"));
+        await Client.AskAsync(new IncrementalAlterConfigsRequest(
+            [new(ConfigResourceType.Group, "t", [new("errors.deadletterqueue.copy.record.enable", ConfigOperation.Set, "false")])]));
+        await RejectAsync(TestBatch.Of("job"));
+        Assert.Equal("t-0@0", Assert.Single(await Client.ReadAsync("dead", 0)).Value);
+    }
+
+    [Fact]
     public async Task A_dead_letter_enters_a_topic_only_once()
     {
         await Client.CreateAsync("dead", 1, AcceptsLetters);

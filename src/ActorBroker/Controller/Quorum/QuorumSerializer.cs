@@ -1,12 +1,12 @@
 using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Serialization;
 using Akka.Actor;
-using Akka.Serialization;
 
 namespace ActorBroker.Controller.Quorum;
 
 /// <summary>Serializes the messages between candidates and voters. Bound to their types in reference.conf.</summary>
-internal sealed class QuorumSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class QuorumSerializer(ExtendedActorSystem system) : PeerSerializer(system)
 {
     private const string Request = "request:";
     private const string Answer = "answer:";
@@ -32,9 +32,8 @@ internal sealed class QuorumSerializer(ExtendedActorSystem system) : SerializerW
         return wire.WrittenSpan.ToArray();
     }
 
-    public override object FromBinary(byte[] bytes, string manifest)
+    protected override object Read(ref WireReader wire, string manifest)
     {
-        var wire = new WireReader(bytes.AsSpan());
         if (manifest.StartsWith(Request, StringComparison.Ordinal))
             return QuorumCodec.ReadRequest(manifest[Request.Length..], ref wire);
         if (manifest.StartsWith(Answer, StringComparison.Ordinal))
