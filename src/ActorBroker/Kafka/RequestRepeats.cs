@@ -1,3 +1,4 @@
+using System.Buffers;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Kafka;
@@ -10,7 +11,7 @@ namespace ActorBroker.Kafka;
 /// </remarks>
 internal static class RequestRepeats
 {
-    /// <summary>Most fetches have no more partitions, and they allocate nothing here. So few repeats cost little.</summary>
+    /// <summary>Most fetches have no more partitions, and are not searched. So few repeats cost little.</summary>
     private const int FewPartitions = 16;
 
     public static TRequest Without<TRequest>(TRequest request)
@@ -18,7 +19,7 @@ internal static class RequestRepeats
 
     private static object Distinct(object request) => request switch
     {
-        FetchRequest r => HasFewPartitions(r) ? r : r with
+        FetchRequest r => !MayRepeat(r) ? r : r with
         {
             Topics = Once(r.Topics, t => (t.Name, t.TopicId), t => t.Partitions, p => p.Index, (t, p) => t with { Partitions = p }),
         },
@@ -69,11 +70,24 @@ internal static class RequestRepeats
         _ => request,
     };
 
-    private static bool HasFewPartitions(FetchRequest request)
+    /// <summary>A consumer without a fetch session names all its partitions in each fetch, so this search allocates nothing.</summary>
+    private static bool MayRepeat(FetchRequest request)
     {
         var count = 0;
         foreach (var topic in request.Topics) count += topic.Partitions.Length;
-        return count <= FewPartitions;
+        if (count <= FewPartitions) return false;
+        var keys = ArrayPool<long>.Shared.Rent(count);
+        var at = 0;
+        foreach (var topic in request.Topics)
+        {
+            var hash = (long)HashCode.Combine(topic.Name, topic.TopicId) << 32;
+            foreach (var partition in topic.Partitions) keys[at++] = hash | (uint)partition.Index;
+        }
+        Array.Sort(keys, 0, count);
+        at = 1;
+        while (at < count && keys[at] != keys[at - 1]) at++;
+        ArrayPool<long>.Shared.Return(keys);
+        return at < count;
     }
 
     private static TransactionTopic[] Once(TransactionTopic[] topics) =>

@@ -1,3 +1,4 @@
+using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Hosting;
@@ -62,6 +63,15 @@ public sealed class RequestCostTests : IAsyncLifetime
         Assert.Equal(
             [ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.None],
             offsets.Topics[0].Partitions.Select(each => each.ErrorCode));
+    }
+
+    [Fact]
+    public void A_large_fetch_is_copied_only_if_it_repeats_a_partition()
+    {
+        var fetch = new FetchRequest { Topics = [FetchOf([.. Enumerable.Range(250, 250)]), FetchOf([.. Enumerable.Range(0, 250)])] };
+        Assert.Same(fetch, RequestRepeats.Without(fetch));
+        var repeating = fetch with { Topics = [.. fetch.Topics, FetchOf(499)] };
+        Assert.Equal(500, RequestRepeats.Without(repeating).Topics.Sum(topic => topic.Partitions.Length));
     }
 
     [Fact]
