@@ -46,7 +46,8 @@ public sealed class AkkaTlsTests : IDisposable
         await using var broker = await StartAsync(
             listener, ("ssl.client.auth", problem == "required" ? "required" : "none"), ("ssl.truststore.location", _certificates.Issuer));
         var options = OptionsOf(host, ("security.protocol", client), ("ssl.truststore.location", (problem == "other" ? others : _certificates).Issuer))
-            with { ConnectTimeout = TimeSpan.FromMinutes(1) };
+            with
+        { ConnectTimeout = TimeSpan.FromMinutes(1) };
         var failed = await Assert.ThrowsAsync<IOException>(
             () => BrokerConnection.ConnectAsync(new(host, _port), options, CancellationToken.None));
         Assert.Contains(reason, failed.Message, StringComparison.Ordinal);

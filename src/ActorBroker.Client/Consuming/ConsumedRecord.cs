@@ -23,7 +23,8 @@ internal sealed record ConsumedRecord(
         var record = from.Current;
         return new(
             from.Partition, record.Offset, record.TimestampMs, from.TimestampType, record.HasKey ? record.Key.ToArray() : null,
-            record.HasValue ? record.Value.ToArray() : null, HeadersOf(record)) { Codec = from.Codec };
+            record.HasValue ? record.Value.ToArray() : null, HeadersOf(record))
+        { Codec = from.Codec };
     }
 
     public static RecordHeader[] HeadersOf(in RecordView record)

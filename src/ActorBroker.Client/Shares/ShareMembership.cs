@@ -93,7 +93,10 @@ internal sealed class ShareMembership : IAsyncDisposable
         var response = await connection.SendAsync(
             new ShareGroupHeartbeatRequest
             {
-                GroupId = _coordinator.GroupId, MemberId = Id, MemberEpoch = epoch, SubscribedTopicNames = _topics,
+                GroupId = _coordinator.GroupId,
+                MemberId = Id,
+                MemberEpoch = epoch,
+                SubscribedTopicNames = _topics,
             },
             cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);

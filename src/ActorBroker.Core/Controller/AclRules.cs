@@ -93,14 +93,14 @@ public static class AclRules
 
     private static bool Applies(AclOperation operation, AclResourceType type) =>
         operation is AclOperation.All or AclOperation.Describe || type switch
-    {
-        AclResourceType.Topic => operation is not (AclOperation.ClusterAction or AclOperation.IdempotentWrite),
-        AclResourceType.Group =>
-            operation is AclOperation.Read or AclOperation.Delete or AclOperation.DescribeConfigs or AclOperation.AlterConfigs,
-        AclResourceType.Cluster => operation is not (AclOperation.Read or AclOperation.Write or AclOperation.Delete),
-        AclResourceType.TransactionalId => operation is AclOperation.Write,
-        _ => true,
-    };
+        {
+            AclResourceType.Topic => operation is not (AclOperation.ClusterAction or AclOperation.IdempotentWrite),
+            AclResourceType.Group =>
+                operation is AclOperation.Read or AclOperation.Delete or AclOperation.DescribeConfigs or AclOperation.AlterConfigs,
+            AclResourceType.Cluster => operation is not (AclOperation.Read or AclOperation.Write or AclOperation.Delete),
+            AclResourceType.TransactionalId => operation is AclOperation.Write,
+            _ => true,
+        };
 
     private static string? ProblemWith<T>(T value)
         where T : struct, Enum => Enum.IsDefined(value) && !value.Equals(default(T)) ? null : $"{typeof(T).Name} has no value {value:D}.";

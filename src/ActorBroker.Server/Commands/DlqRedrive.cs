@@ -30,7 +30,8 @@ internal static class DlqRedrive
         var dryRun = new Option<bool>("--dry-run") { Description = "Only count the records for each topic" };
         var to = new Option<string[]>("--to")
         {
-            Description = "A topic that may get records; may be repeated. Needed with ACLs", HelpName = "TOPIC",
+            Description = "A topic that may get records; may be repeated. Needed with ACLs",
+            HelpName = "TOPIC",
         };
         var skipOthers = new Option<bool>("--skip-others")
         {

@@ -31,11 +31,13 @@ internal static class TopicsCopy
         };
         var servers = new Option<string?>("--to-bootstrap-server")
         {
-            Description = "The brokers of the target's cluster", HelpName = "HOST:PORT,...",
+            Description = "The brokers of the target's cluster",
+            HelpName = "HOST:PORT,...",
         };
         var config = new Option<string?>("--to-command-config")
         {
-            Description = "A file of client properties for that cluster", HelpName = "FILE",
+            Description = "A file of client properties for that cluster",
+            HelpName = "FILE",
         };
         var command = new Command("copy", "Copy the records of a topic to another topic, also in another cluster")
         {

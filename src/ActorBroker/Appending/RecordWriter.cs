@@ -88,7 +88,11 @@ internal sealed class RecordWriter(
         {
             var append = new Append(owner, outgoing)
             {
-                Batch = NextBatch(outgoing), Acks = -1, Timeout = timeout, TransactionalId = _transaction?.Id, AddsPartition = true,
+                Batch = NextBatch(outgoing),
+                Acks = -1,
+                Timeout = timeout,
+                TransactionalId = _transaction?.Id,
+                AddsPartition = true,
             };
             _unansweredBytes += outgoing.SentBytes = append.Batch.Length;
             appender.Send(append, outgoing.Partition);
@@ -156,7 +160,10 @@ internal sealed class RecordWriter(
         if (_transaction is var (_, producer))
             options = options with
             {
-                ProducerId = producer.Id, ProducerEpoch = producer.Epoch, BaseSequence = outgoing.Sequence, IsTransactional = true,
+                ProducerId = producer.Id,
+                ProducerEpoch = producer.Epoch,
+                BaseSequence = outgoing.Sequence,
+                IsTransactional = true,
             };
         using var builder = new RecordBatchBuilder(options);
         for (var i = 0; i < outgoing.Count; i++) builder.Append(outgoing.Records[outgoing.Next + i].Record.View);

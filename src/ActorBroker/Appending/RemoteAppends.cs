@@ -179,7 +179,11 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
         _appender.Append(
             new FromOther(append.Origin, Sender, append.Ticket)
             {
-                Batch = bytes, Acks = append.Acks, Timeout = append.Timeout, TransactionalId = append.TransactionalId, AddsPartition = true,
+                Batch = bytes,
+                Acks = append.Acks,
+                Timeout = append.Timeout,
+                TransactionalId = append.TransactionalId,
+                AddsPartition = true,
             },
             append.Partition);
     }

@@ -77,7 +77,8 @@ internal sealed record GroupsEnvironment(GroupSettings Settings, TimeSpan Commit
     {
         var options = broker.Groups;
         var consumers = new ConsumerGroupSettings(options.ConsumerMaxSize, options.ConsumerAssignors,
-            options.Migration.HasFlag(GroupMigration.Upgrade), options.Migration.HasFlag(GroupMigration.Downgrade)) { Acls = options.Acls };
+            options.Migration.HasFlag(GroupMigration.Upgrade), options.Migration.HasFlag(GroupMigration.Downgrade))
+        { Acls = options.Acls };
         return new(
             new GroupSettings(options.MinSessionTimeout, options.MaxSessionTimeout, options.MaxSize, options.InitialRebalanceDelay,
                 NewMemberJoinTimeout, options.Defaults, options.OffsetMetadataMaxBytes, options.OffsetsRetention, consumers,

@@ -54,7 +54,10 @@ internal sealed class BrokerGuardian : ReceiveActor
         var transactions = Start(TransactionsOf(parts), TransactionsName);
         var replicas = ReplicasOf(parts) with
         {
-            Fetchers = fetchers, AlterPartition = alterPartition, Offline = offline, Transactions = transactions,
+            Fetchers = fetchers,
+            AlterPartition = alterPartition,
+            Offline = offline,
+            Transactions = transactions,
         };
         Start(UndeliveredRequests.Props(), "undelivered");
         IReplicaRegion region = parts.Options.Cluster.IsClustered

@@ -63,7 +63,11 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
         (Position, _waits) = (from, waits);
         _request = new Request(owner)
         {
-            From = from, MaxBytes = MaxBytes, MinOneBatch = true, ToLogEnd = ToLogEnd, OnlyCommitted = OnlyCommitted,
+            From = from,
+            MaxBytes = MaxBytes,
+            MinOneBatch = true,
+            ToLogEnd = ToLogEnd,
+            OnlyCommitted = OnlyCommitted,
             KnownEpoch = partition.Epoch,
             SkipsDamage = from == _damagedAt,
         };

@@ -25,7 +25,10 @@ internal static class DelayedRecords
             new TopicSpecification { Name = Ordinary, NumPartitions = 4 }]);
         using var producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig
         {
-            BootstrapServers = address, EnableIdempotence = true, LingerMs = 5, QueueBufferingMaxMessages = 200_000
+            BootstrapServers = address,
+            EnableIdempotence = true,
+            LingerMs = 5,
+            QueueBufferingMaxMessages = 200_000
         }).Build();
 
         Produce(Ordinary, OrdinaryRecords, _ => null); // Compiles the code.

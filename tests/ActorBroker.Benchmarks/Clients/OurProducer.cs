@@ -24,7 +24,9 @@ internal sealed class OurProducer : IProducer, IAsyncDisposable
     /// <param name="issuer">PEM file of the issuer of the broker's certificate.</param>
     public static OurProducer OverTls(int port, string issuer) => new("tls", new(new ClientSettings
     {
-        ["bootstrap.servers"] = $"127.0.0.1:{port}", ["security.protocol"] = "SSL", ["ssl.truststore.location"] = issuer,
+        ["bootstrap.servers"] = $"127.0.0.1:{port}",
+        ["security.protocol"] = "SSL",
+        ["ssl.truststore.location"] = issuer,
     }));
 
     public static OurProducer OverAkka(int port) => new("akka", new([new("127.0.0.1", port)]) { Connect = AkkaConnector.ConnectorOf(new()) });

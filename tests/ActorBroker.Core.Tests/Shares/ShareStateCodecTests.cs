@@ -23,7 +23,8 @@ public sealed class ShareStateCodecTests
     public void A_back_off_goes_on_while_no_leader_has_the_partition()
     {
         var stored = new StoredShare(0, Epoch.Zero, new(Offset.Zero,
-            [new(Offset.Zero, Offset.Zero, DeliveryState.Available, 1, TimeSpan.FromSeconds(3), DeadLetterCause.None)])) { StoredMs = 10_000 };
+            [new(Offset.Zero, Offset.Zero, DeliveryState.Available, 1, TimeSpan.FromSeconds(3), DeadLetterCause.None)]))
+        { StoredMs = 10_000 };
         Assert.Equal([3, 2, 0], new[] { 9_000, 11_000, 16_000 }.Select(now => stored.At(now).State.Ranges[0].RetryAfter.TotalSeconds));
         Assert.Equal(1, stored.At(11_000).At(12_000).State.Ranges[0].RetryAfter.TotalSeconds);
     }

@@ -106,7 +106,9 @@ public sealed class RecordScanTests
             batch, header,
             TopicRecordRules.Default with
             {
-                MaxMessageBytes = int.MaxValue, TimestampAfterMaxMs = long.MaxValue, MaxDecompressedBytes = maxDecompressedBytes,
+                MaxMessageBytes = int.MaxValue,
+                TimestampAfterMaxMs = long.MaxValue,
+                MaxDecompressedBytes = maxDecompressedBytes,
             },
             nowMs: 1000);
 

@@ -162,7 +162,8 @@ public sealed class DashboardRulesTests
         var (history, cluster) = (new ClusterHistory(), new DescribeClusterResponse());
         var topics = Array.ConvertAll(names, name => new MetadataResponse.Topic
         {
-            Name = name, Partitions = [new() { LeaderId = new(1), ReplicaNodes = [new(1)], IsrNodes = [new(1)] }],
+            Name = name,
+            Partitions = [new() { LeaderId = new(1), ReplicaNodes = [new(1)], IsrNodes = [new(1)] }],
         });
         history.Add(ClusterHealth.Of(cluster, silent: [], topics, [], [], []), cluster, topics, []);
         history.AddGroups([new("g", "consumer", "Empty", "classic")]);

@@ -110,7 +110,8 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
         const string Partition = """{"index":0,"leader":1,"replicas":[1,2],"inSync":[1,2],"start":0,"end":0,"bytes":0,"perSecond":0}""";
         await page.RouteAsync("**/api/dashboard/live/topic?*", route => route.FulfillAsync(new()
         {
-            ContentType = "text/event-stream", Body = $$$"""data: {"data":{"topic":{{{Topic}}},"configs":{},"partitions":{"matches":1,"rows":[{{{Partition}}}]},"groups":[]}}""" + "\n\n",
+            ContentType = "text/event-stream",
+            Body = $$$"""data: {"data":{"topic":{{{Topic}}},"configs":{},"partitions":{"matches":1,"rows":[{{{Partition}}}]},"groups":[]}}""" + "\n\n",
         }));
         var commands = new List<string[]>();
         await page.RouteAsync("**/api/dashboard/commands", route =>

@@ -68,7 +68,8 @@ public sealed class ExchangeClusterTests
     private static async Task<List<string>> CommittedAsync(TestKafkaClient client)
     {
         var fetch = TestKafkaClient.ToFetch(
-            "t", new() { PartitionMaxBytes = 50 << 20 }) with { IsolationLevel = IsolationLevel.ReadCommitted };
+            "t", new() { PartitionMaxBytes = 50 << 20 }) with
+        { IsolationLevel = IsolationLevel.ReadCommitted };
         var records = (await client.AskAsync(fetch, 12)).Responses[0].Partitions[0].Records;
         List<string> committed = [], open = [];
         foreach (var batch in new RecordBatches(records.Span))

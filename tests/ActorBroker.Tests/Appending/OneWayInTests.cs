@@ -125,7 +125,9 @@ public sealed class OneWayInTests : AcceptanceTest
         var batch = Zeros(mebibytes: 20);
         var request = new ProduceRequest
         {
-            Acks = -1, TimeoutMs = LongMs, TopicData = [new("t", default, [new(0, batch), new(1, batch), new(2, batch)])],
+            Acks = -1,
+            TimeoutMs = LongMs,
+            TopicData = [new("t", default, [new(0, batch), new(1, batch), new(2, batch)])],
         };
         var answer = await Client.AskAsync(request, version: 9);
         Assert.Equal(

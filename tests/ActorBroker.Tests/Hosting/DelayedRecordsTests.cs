@@ -19,7 +19,10 @@ public sealed class DelayedRecordsTests
         {
             var made = await any.TryCreateAsync(new()
             {
-                Name = Topic, NumPartitions = 1, ReplicationFactor = 3, Configs = [new("delivery.delay.ms", "1000"), new("min.insync.replicas", "2")],
+                Name = Topic,
+                NumPartitions = 1,
+                ReplicationFactor = 3,
+                Configs = [new("delivery.delay.ms", "1000"), new("min.insync.replicas", "2")],
             });
             Assert.Equal((ErrorCode.None, null), (made.ErrorCode, made.ErrorMessage));
         }

@@ -51,13 +51,18 @@ public sealed class TransactionApisTests : IAsyncLifetime
         await FindCoordinatorAsync(CoordinatorType.Group);
         var join = new ConsumerGroupHeartbeatRequest
         {
-            GroupId = Id, MemberId = "m", RebalanceTimeoutMs = 60_000, SubscribedTopicNames = ["t"], TopicPartitions = [],
+            GroupId = Id,
+            MemberId = "m",
+            RebalanceTimeoutMs = 60_000,
+            SubscribedTopicNames = ["t"],
+            TopicPartitions = [],
         };
         await Waiting.UntilAsync(async () => (await _client.AskAsync(join)).ErrorCode == ErrorCode.None);
         var committed = await _client.AskAsync(
             new TxnOffsetCommitRequest(Id, Id, _producer.Id, _producer.Epoch, [new("t", [new(0, Offset.Zero, Epoch.None, "")])])
             {
-                MemberId = "m", GenerationId = 99,
+                MemberId = "m",
+                GenerationId = 99,
             });
         Assert.Equal(ErrorCode.IllegalGeneration, committed.Topics[0].Partitions[0].ErrorCode);
     }

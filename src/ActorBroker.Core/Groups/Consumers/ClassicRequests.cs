@@ -117,7 +117,8 @@ internal sealed class ClassicRequests(GroupContext context, ConsumerMembers memb
         ImmutableArray<string> topics = [.. subscription.Topics];
         members.Update(member, new(join.InstanceId, subscription.Rack, join.ClientId, join.ClientHost,
             topics.SequenceEqual(last.Topics) ? last.Topics : topics, TopicRegex: null, join.RebalanceTimeout, Assignor: null,
-            new ClassicMemberMetadata(join.SessionTimeout, join.Protocols)) { Principal = context.ForAcls(join.Principal) }, join.Reason);
+            new ClassicMemberMetadata(join.SessionTimeout, join.Protocols))
+        { Principal = context.ForAcls(join.Principal) }, join.Reason);
         assigner.AssignIfDue();
         members.Owners.Advance(member, subscription.Owned.WithIds(context.Metadata));
         ExpectRejoin(member, mustRejoin: false);

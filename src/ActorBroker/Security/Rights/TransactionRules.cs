@@ -80,10 +80,10 @@ internal static class TransactionRules
 
     private static AddPartitionsToTxnResponse AddRefused(
         AddPartitionsToTxnResponse response, AddPartitionsToTxnRequest.Transaction[] refused, Need need) => response with
-    {
-        Results = [.. response.Results, .. refused.Select(transaction => new AddPartitionsToTxnResponse.Result(
+        {
+            Results = [.. response.Results, .. refused.Select(transaction => new AddPartitionsToTxnResponse.Result(
             transaction.TransactionalId, Array.ConvertAll(transaction.Topics, topic => ResultOf(topic.Name, topic.Partitions, need.Error))))],
-    };
+        };
 
     private static TransactionTopicResult[] ErrorsOf(TxnOffsetCommitRequest.Topic[] topics, Need need) =>
         Array.ConvertAll(topics, topic => ResultOf(topic.Name, topic.Partitions.Select(p => p.Index), need.Error));
