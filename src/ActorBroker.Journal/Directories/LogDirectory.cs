@@ -23,6 +23,7 @@ public sealed class LogDirectory : IDisposable
     private readonly NewerCopies _newer;
     private readonly ConcurrentDictionary<TopicPartition, FoundPartition> _unopened = new();
     private readonly ConcurrentDictionary<TopicPartition, PartitionLog> _logs = new();
+    private volatile bool _isClosed;
 
     private LogDirectory(ILogFileSystem files, string path, DirectoryOwner owner, ILogger logger, IDisposable held)
     {
@@ -160,6 +161,7 @@ public sealed class LogDirectory : IDisposable
         Exception? failure = null;
         foreach (var folder in DeletedFolders())
         {
+            if (_isClosed) return; // The directory may have its next owner, which removes the rest.
             try
             {
                 _files.DeleteDirectory(folder);
@@ -203,6 +205,7 @@ public sealed class LogDirectory : IDisposable
     /// <summary>Closes the files as they are, and releases the lock.</summary>
     public void Dispose()
     {
+        _isClosed = true;
         foreach (var log in _logs.Values) log.Dispose();
         _checkpoints.Close();
         _lock.Dispose();

@@ -248,6 +248,22 @@ public sealed class LogDirectoryTests
         range.Dispose();
     }
 
+    /// <summary>Found by the long load test: the removal went on after the broker had stopped.</summary>
+    [Fact]
+    public void A_closed_directory_leaves_deleted_partitions_to_its_next_owner()
+    {
+        var directory = Open();
+        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+        directory.Delete(Orders, "f00d");
+        directory.Close(clean: true);
+        directory.RemoveDeleted();
+        Assert.True(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+
+        using var again = Open();
+        again.RemoveDeleted();
+        Assert.False(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+    }
+
     [Fact]
     public void Deleting_many_partitions_writes_each_checkpoint_once()
     {
