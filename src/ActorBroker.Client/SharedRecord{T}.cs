@@ -52,7 +52,7 @@ public sealed class SharedRecord<T>
                 Headers = record.Headers,
             };
         }
-        catch (Exception e)
+        catch (Exception e) // The program's serializer may throw any type, and its exception does not name the record.
         {
             throw new InvalidDataException(
                 $"The record of {record.Partition} at offset {record.Offset} can't be deserialized: {e.Message}", e);

@@ -56,7 +56,7 @@ internal sealed class TransactionalWriter<T>(TransactionalProducer producer, ISe
                 batch.Clear();
             }
         }
-        catch (Exception e)
+        catch (Exception e) // Any failure ends this writer, so it releases the waiting records and fails the stream before it rethrows.
         {
             _complete.Writer.TryComplete();
             while (_complete.Reader.TryRead(out var next)) batch.Add(next);

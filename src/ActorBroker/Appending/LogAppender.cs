@@ -83,7 +83,7 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
         {
             return new(e.Code, e.Message);
         }
-        catch (Exception e)
+        catch (Exception e) // A bug in a codec or a check fails only this batch. The log gets the cause, and the writer gets an error.
         {
             Log.BatchFailed(log, e, replica.Partition);
             return new(ErrorCode.UnknownServerError, $"The broker failed to check the batch: {e.Message}");

@@ -10,8 +10,8 @@ public sealed class RequestCostTests : IAsyncLifetime
 {
     private const int Often = 100;
 
-    private EmbeddedBroker _broker = null!;
-    private BrokerClient _client = null!;
+    private EmbeddedBroker _broker = null!; // xUnit calls InitializeAsync, which sets it, before each test.
+    private BrokerClient _client = null!; // xUnit calls InitializeAsync, which sets it, before each test.
 
     public async Task InitializeAsync()
     {

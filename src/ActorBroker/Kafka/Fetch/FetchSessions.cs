@@ -5,8 +5,8 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Kafka.Fetch;
 
 /// <summary>
-/// The fetch sessions of all connections (KIP-227). Thread-safe. If there are too many, a new session replaces one that was not used for long,
-/// or one of a user who has more than its share. Otherwise the client gets none and continues to send full requests.
+/// The fetch sessions of all connections (KIP-227). Thread-safe. When this cache is full, it evicts an idle session, or a session of a user
+/// who exceeds the per-user share. If it can evict neither, it creates no session, and the client continues to send full fetch requests.
 /// </summary>
 /// <param name="maxSessions"><c>max.incremental.fetch.session.cache.slots</c>.</param>
 /// <param name="random">Creates session ids. They are random, so that after a restart no client hits the session of another.</param>
