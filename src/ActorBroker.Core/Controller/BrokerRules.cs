@@ -25,6 +25,8 @@ internal static class BrokerRules
         var before = image.Brokers.GetValueOrDefault(id);
         var isRepeated = before is not null && command.Incarnation != 0 && before.Incarnation == command.Incarnation;
         if (isRepeated) return new Decision([], new ControllerCommand.RegisterBroker.Answer(clusterId, before!.Epoch));
+        if (image.ClusterId.Length > 0 && VersionRules.Admits(image, command.Versions) is { IsOk: false } refusal)
+            return new Decision([], new ControllerCommand.RegisterBroker.Answer(clusterId, -1, refusal));
         if (before is not null && command.RivalIsAlive)
             return new Decision(
                 [],
@@ -33,11 +35,14 @@ internal static class BrokerRules
 
         var sweep = new PartitionSweep(image, policy);
         if (image.ClusterId.Length == 0) sweep.Add(new MetadataEvent.ClusterCreated(clusterId));
+        var level = (MetadataVersion)Math.Min((short)command.Versions.Max, (short)MetadataVersions.Supported.Max);
+        if (image.ClusterId.Length == 0 && !image.Allows(level)) sweep.Add(new MetadataEvent.MetadataVersionRaised(level));
         var epoch = (before?.Epoch ?? 0) + 1;
         sweep.Because(new MetadataEvent.BrokerRegistered(
             new BrokerImage(id, epoch, command.Endpoints, command.Rack)
             {
                 Incarnation = command.Incarnation,
+                Versions = command.Versions,
                 IsFenced = command.IsFenced,
                 // A decommissioned broker without replicas is removed when it stops, so it returns as a new broker.
                 IsDraining = before is { IsDraining: true } && image.HasReplicas(id),

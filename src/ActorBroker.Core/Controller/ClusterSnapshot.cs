@@ -16,6 +16,7 @@ public sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEvent>
     {
         var (image, events) = (state.Image, ImmutableArray.CreateBuilder<MetadataEvent>());
         if (image.ClusterId.Length > 0) events.Add(new MetadataEvent.ClusterCreated(image.ClusterId));
+        if (image.MetadataVersion > MetadataVersion.V1) events.Add(new MetadataEvent.MetadataVersionRaised(image.MetadataVersion));
         foreach (var broker in image.Brokers.Values) events.Add(new MetadataEvent.BrokerRegistered(broker));
         foreach (var topic in image.Topics.Values.OrderBy(t => t.Name, StringComparer.Ordinal))
             events.Add(new MetadataEvent.TopicCreated(topic));

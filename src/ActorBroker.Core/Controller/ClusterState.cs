@@ -52,8 +52,18 @@ public sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoc
         change is MetadataEvent.ProducerIdsAllocated ids ? ids.NextProducerId : NextProducerId,
         change is MetadataEvent.TopicDeleted deleted ? FirstEpochAfter(Image.Topic(deleted.Topic)!) : FirstEpoch);
 
-    public Decision Handle(ControllerCommand command, ControllerPolicy policy) =>
-        ThrottleRules.AfterMoves(Image, ScheduledTopicRules.After(Image, Decide(command, policy), FirstEpoch));
+    public Decision Handle(ControllerCommand command, ControllerPolicy policy)
+    {
+        if (VersionGate.Refusal(Image, command) is { } refusal) return new Decision([], refusal);
+        var decision = ThrottleRules.AfterMoves(Image, ScheduledTopicRules.After(Image, Decide(command, policy), FirstEpoch));
+        var level = Image.MetadataVersion;
+        foreach (var change in decision.Events)
+        {
+            Invariant.Holds(VersionGate.LevelOf(change) <= level);
+            if (change is MetadataEvent.MetadataVersionRaised raised) level = raised.Level;
+        }
+        return decision;
+    }
 
     private Decision Decide(ControllerCommand command, ControllerPolicy policy) => command switch
     {
@@ -61,6 +71,8 @@ public sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoc
         ControllerCommand.ChangeBroker c => BrokerRules.Change(Image, c, policy),
         ControllerCommand.DecommissionBroker c => DecommissionRules.Decommission(Image, c, policy),
         ControllerCommand.UnregisterBroker c => BrokerRules.Unregister(Image, c),
+        ControllerCommand.RaiseMetadataVersion c => VersionRules.Raise(Image, c),
+        ControllerCommand.RecordVersions c => VersionRules.Record(Image, c),
         ControllerCommand.CreateTopics c => TopicRules.Create(Image, c, policy, FirstEpoch),
         ControllerCommand.DeleteTopics c => TopicRules.Delete(Image, c, policy),
         ControllerCommand.CreatePartitions c => PartitionRules.Create(Image, c, FirstEpoch),

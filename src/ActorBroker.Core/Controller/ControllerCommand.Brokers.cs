@@ -20,6 +20,9 @@ public abstract partial record ControllerCommand
         UInt128 Incarnation = default, long PreviousEpoch = -1, bool IsFenced = false, bool RivalIsAlive = false)
         : ControllerCommand
     {
+        /// <summary>The levels that the broker's program supports. A new cluster starts at the highest.</summary>
+        public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
+
         public sealed record Answer(string ClusterId, long BrokerEpoch, Verdict Verdict = default) : ControllerAnswer;
     }
 

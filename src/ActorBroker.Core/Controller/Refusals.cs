@@ -14,6 +14,7 @@ public static class Refusals
         ControllerCommand.ChangeBroker.Answer a => [("change of a broker", a.Verdict)],
         ControllerCommand.DecommissionBroker.Answer a => [("decommission", a.Verdict)],
         ControllerCommand.UnregisterBroker.Answer a => [("removal of a broker", a.Verdict)],
+        ControllerCommand.RaiseMetadataVersion.Answer a => [("metadata.version", a.Verdict)],
         ControllerCommand.CreateTopics.Answer a => a.Topics.Select(t => ($"creation of topic {Named(t)}", t.Verdict)),
         ControllerCommand.DeleteTopics.Answer a => a.Topics.Select(t => ($"deletion of topic {Named(t)}", t.Verdict)),
         ControllerCommand.CreatePartitions.Answer a => a.Topics.Select(t => ($"more partitions of {Named(t)}", t.Verdict)),

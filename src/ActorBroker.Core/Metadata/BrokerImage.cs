@@ -16,6 +16,9 @@ public sealed record BrokerImage(BrokerId Id, long Epoch, ImmutableArray<BrokerE
     /// given.</summary>
     public UInt128 Incarnation { get; init; }
 
+    /// <summary>The levels that the broker's program supports.</summary>
+    public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
+
     /// <summary>Unreachable: it is in no ISR and leads no partition.</summary>
     public bool IsFenced { get; init; }
 

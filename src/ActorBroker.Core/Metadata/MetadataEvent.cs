@@ -11,6 +11,9 @@ public abstract record MetadataEvent
     /// <summary>The first event.</summary>
     public sealed record ClusterCreated(string ClusterId) : MetadataEvent;
 
+    /// <summary>All registered brokers support this level, and no other broker may register from now on.</summary>
+    public sealed record MetadataVersionRaised(MetadataVersion Level) : MetadataEvent;
+
     /// <summary>A process of the broker has started.</summary>
     public sealed record BrokerRegistered(BrokerImage Broker) : MetadataEvent;
 

@@ -20,6 +20,7 @@ public static partial class MetadataEventCodec
     internal const short AclVersion = 3;
 
     private const string ClusterCreated = "cluster-created";
+    private const string MetadataVersionRaised = "metadata-version-raised";
     private const string BrokerRegistered = "broker-registered";
     private const string BrokerChanged = "broker-changed";
     private const string BrokerUnregistered = "broker-unregistered";
@@ -38,6 +39,7 @@ public static partial class MetadataEventCodec
     public static string KindOf(MetadataEvent change) => change switch
     {
         MetadataEvent.ClusterCreated => ClusterCreated,
+        MetadataEvent.MetadataVersionRaised => MetadataVersionRaised,
         MetadataEvent.BrokerRegistered => BrokerRegistered,
         MetadataEvent.BrokerChanged => BrokerChanged,
         MetadataEvent.BrokerUnregistered => BrokerUnregistered,
@@ -63,9 +65,13 @@ public static partial class MetadataEventCodec
             case MetadataEvent.ClusterCreated e:
                 wire.String(e.ClusterId, Flexible);
                 break;
+            case MetadataEvent.MetadataVersionRaised e:
+                wire.Int16((short)e.Level);
+                break;
             case MetadataEvent.BrokerRegistered e:
                 Write(wire, e.Broker);
-                break;
+                e.Broker.Versions.WriteAsTags(wire);
+                return;
             case MetadataEvent.BrokerChanged e:
                 wire.BrokerId(e.Broker);
                 wire.Int64(e.Epoch);
@@ -134,10 +140,12 @@ public static partial class MetadataEventCodec
     {
         if (wire.Int16() is not Version and var version)
             throw new WireException($"Version {version} of the event {kind} is newer than this broker.");
+        if (kind == BrokerRegistered)
+            return new MetadataEvent.BrokerRegistered(ReadBroker(ref wire) with { Versions = MetadataVersions.ReadTags(ref wire) });
         MetadataEvent change = kind switch
         {
             ClusterCreated => new MetadataEvent.ClusterCreated(wire.String(Flexible)),
-            BrokerRegistered => new MetadataEvent.BrokerRegistered(ReadBroker(ref wire)),
+            MetadataVersionRaised => new MetadataEvent.MetadataVersionRaised(ReadLevel(ref wire)),
             BrokerChanged => ReadBrokerChange(ref wire),
             BrokerUnregistered => new MetadataEvent.BrokerUnregistered(wire.BrokerId()),
             TopicCreated => new MetadataEvent.TopicCreated(
@@ -159,6 +167,11 @@ public static partial class MetadataEventCodec
         wire.SkipTags();
         return change;
     }
+
+    private static MetadataVersion ReadLevel(ref WireReader wire) =>
+        (MetadataVersion)wire.Int16() is var level && MetadataVersions.Supported.Contains(level)
+            ? level
+            : throw new WireException($"It has metadata.version {(short)level}, and this release supports {MetadataVersions.Supported}.");
 
     private static void Write(WireWriter wire, MetadataEvent.ConfigChanged change)
     {

@@ -23,6 +23,9 @@ public sealed record MetadataImage
     /// <summary>Empty until the cluster was created.</summary>
     public string ClusterId { get; private init; } = "";
 
+    /// <summary>The level that all brokers support.</summary>
+    public MetadataVersion MetadataVersion { get; private init; } = MetadataVersion.V1;
+
     public ImmutableSortedDictionary<BrokerId, BrokerImage> Brokers { get; private init; } =
         ImmutableSortedDictionary<BrokerId, BrokerImage>.Empty;
 
@@ -45,6 +48,9 @@ public sealed record MetadataImage
     public ImmutableSortedDictionary<(string User, ScramMechanism Mechanism), ScramCredential> Credentials { get; private init; } =
         ImmutableSortedDictionary.Create<(string, ScramMechanism), ScramCredential>(Comparer<(string User, ScramMechanism Mechanism)>.Create(
             static (a, b) => string.CompareOrdinal(a.User, b.User) is not 0 and var order ? order : a.Mechanism.CompareTo(b.Mechanism)));
+
+    /// <summary>All brokers can read the events and messages of that level.</summary>
+    public bool Allows(MetadataVersion level) => level <= MetadataVersion;
 
     public TopicImage? Topic(string name) => Topics.GetValueOrDefault(name);
 
@@ -121,6 +127,7 @@ public sealed record MetadataImage
     private MetadataImage With(MetadataEvent change) => change switch
     {
         MetadataEvent.ClusterCreated e => this with { ClusterId = e.ClusterId },
+        MetadataEvent.MetadataVersionRaised e => this with { MetadataVersion = e.Level },
         MetadataEvent.BrokerRegistered e => this with { Brokers = Brokers.SetItem(e.Broker.Id, e.Broker) },
         MetadataEvent.BrokerChanged e => WithBroker(e),
         MetadataEvent.BrokerUnregistered e => this with { Brokers = Brokers.Remove(e.Broker) },

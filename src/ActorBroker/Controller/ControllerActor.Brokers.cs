@@ -38,6 +38,7 @@ internal sealed partial class ControllerActor
 
     private void Heartbeat(BrokerHeartbeat heartbeat)
     {
+        if (!AcceptVersions(heartbeat)) return;
         if (!_followers.TryGetValue(Sender, out var before))
         {
             before = -1;

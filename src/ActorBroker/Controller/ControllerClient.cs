@@ -47,6 +47,9 @@ internal sealed class ControllerClient(
     public async Task<Response> SendAsync(ControllerCommand command, TimeSpan timeout)
     {
         var started = time.GetTimestamp();
+        // Before the first image, the cluster's level is not known, and only the controller checks it.
+        if (metadata.Current is { ClusterId.Length: > 0 } image && VersionGate.Refusal(image, command) is { } refusal)
+            return new Response(0, refusal, image.Version);
         var request = new Request(incarnation, Interlocked.Increment(ref _numbers), command);
         var reason = "";
         while (true)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using Akka.Actor;
 
@@ -34,6 +35,9 @@ internal static class ControllerMessages
     {
         /// <summary>By the broker's clock.</summary>
         public long SentAt { get; init; }
+
+        /// <summary>The levels that the broker's program supports.</summary>
+        public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
     }
 
     /// <param name="Version">Of the controller's image.</param>

@@ -56,8 +56,13 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system) : Message
                 wire.Int64(m.PublishedVersion);
                 wire.Boolean(m.HasGap);
                 wire.Int64(m.SentAt);
+                m.Versions.WriteAsTags(wire);
             },
-            static (ref wire) => new(wire.BrokerId(), wire.UInt128(), wire.Int64(), wire.Int64(), wire.Boolean()) { SentAt = wire.Int64() }),
+            static (ref wire) => new(wire.BrokerId(), wire.UInt128(), wire.Int64(), wire.Int64(), wire.Boolean())
+            {
+                SentAt = wire.Int64(),
+                Versions = MetadataVersions.ReadTags(ref wire),
+            }) { HasOwnTags = true },
         new MessageCodec<BrokerHeartbeatResponse>(
             "heartbeat-response",
             static (wire, m) =>

@@ -55,7 +55,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
         {
             var command = new ControllerCommand.RegisterBroker(
                 _options.Id, endpoints, _options.Rack, newId, parts.Incarnation, parts.Directories.ClosedInEpoch,
-                IsFenced: _options.Cluster.IsClustered);
+                IsFenced: _options.Cluster.IsClustered) { Versions = MetadataVersions.Supported };
             // Not AskAsync, which also waits until this broker has the metadata: if the registration is refused, it never gets them.
             var response = await UnlessStopped(controller.SendAsync(command, StartTimeout), stopped).ConfigureAwait(false);
             var answer = (ControllerCommand.RegisterBroker.Answer)response.Answer;

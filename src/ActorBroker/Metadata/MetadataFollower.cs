@@ -101,7 +101,11 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
     }
 
     private void SendHeartbeat(bool hasGap) => _parts.Controller.Tell(
-        new BrokerHeartbeat(_parts.Broker, _parts.Incarnation, Image.Version, _publishedVersion, hasGap) { SentAt = Now.Ticks });
+        new BrokerHeartbeat(_parts.Broker, _parts.Incarnation, Image.Version, _publishedVersion, hasGap)
+        {
+            SentAt = Now.Ticks,
+            Versions = MetadataVersions.Supported,
+        });
 
     private void Loaded(bool isComplete)
     {

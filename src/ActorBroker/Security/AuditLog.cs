@@ -73,7 +73,8 @@ internal static partial class AuditLog
         (command, answer) switch
         {
             (ControllerCommand.CreateTopics { ValidateOnly: true } or ControllerCommand.CreatePartitions { ValidateOnly: true }
-                or ControllerCommand.ChangeConfigs { ValidateOnly: true }, _) => [],
+                or ControllerCommand.ChangeConfigs { ValidateOnly: true } or ControllerCommand.RaiseMetadataVersion { ValidateOnly: true },
+                _) => [],
             (ControllerCommand.ChangeConfigs c, ControllerCommand.ChangeConfigs.Answer a) => c.Resources.Zip(a.Resources, (change, result) => (
                 $"change of {string.Join(", ", change.Edits.Select(edit => edit.Key))} of {change.Resource.Type} {change.Resource.Name}",
                 result.Verdict)),

@@ -35,7 +35,7 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
     [Fact]
     public void Heartbeats_and_metadata_are_equal_after_a_round_trip()
     {
-        var heartbeat = new BrokerHeartbeat(new BrokerId(2), 7, 3, 2, HasGap: true) { SentAt = 11 };
+        var heartbeat = new BrokerHeartbeat(new BrokerId(2), 7, 3, 2, HasGap: true) { SentAt = 11, Versions = MetadataVersions.Supported };
         Assert.Equal(heartbeat, Again<ControllerSerializer>(heartbeat));
         Assert.Equal(new ControllerElected(new Epoch(8)), Again<ControllerSerializer>(new ControllerElected(new Epoch(8))));
         var response = new BrokerHeartbeatResponse(8) { SentAt = 11 };

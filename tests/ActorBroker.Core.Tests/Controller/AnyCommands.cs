@@ -48,7 +48,7 @@ internal static class AnyCommands
                     [new ConfigChange(ConfigResource.Group(owner), [new ConfigEdit(key, operation, value)], replace)]);
             var register = from b in Gens.Choose(0, 4)
                            select (ControllerCommand)new ControllerCommand.RegisterBroker(
-                               new BrokerId(b), ImmutableArray<BrokerEndpoint>.Empty, null, "other");
+                               new BrokerId(b), ImmutableArray<BrokerEndpoint>.Empty, null, "other") { Versions = MetadataVersions.Supported };
             var acl = from resource in Gens.Elements("a", "b", "")
                       from pattern in Gens.Elements(Enum.GetValues<AclPatternType>())
                       select new Acl(AclResourceType.Topic, resource, pattern, "User:u", "*", AclOperation.Read, AclPermission.Allow);
@@ -83,7 +83,13 @@ internal static class AnyCommands
         from b in Id
         from epoch in Gens.Choose(-1, 3)
         from fenced in Gens.Elements(false, true)
-        select (ControllerCommand)new ControllerCommand.RegisterBroker(b, [], "r", "c", PreviousEpoch: epoch, IsFenced: fenced),
+        select (ControllerCommand)new ControllerCommand.RegisterBroker(b, [], "r", "c", PreviousEpoch: epoch, IsFenced: fenced)
+        {
+            Versions = MetadataVersions.Supported,
+        },
+        from level in Gens.Choose(0, 3)
+        from validate in Gens.Elements(false, true)
+        select (ControllerCommand)new ControllerCommand.RaiseMetadataVersion((MetadataVersion)level, validate),
         from b in Id
         from forget in Gens.Elements(false, false, true)
         select forget ? new ControllerCommand.UnregisterBroker(b) : (ControllerCommand)new ControllerCommand.DecommissionBroker(b));

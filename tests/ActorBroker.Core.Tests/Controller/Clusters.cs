@@ -54,9 +54,13 @@ internal sealed record Clusters
 
     public MetadataImage Image => State.Image;
 
-    public static Clusters Of(int brokers, Func<int, string?>? rack = null)
+    /// <summary>The levels of the brokers that register, also by <see cref="Do"/>.</summary>
+    public MetadataVersions Versions { get; set; } = MetadataVersions.Supported;
+
+    /// <param name="versions">Of the brokers; by default those of this release.</param>
+    public static Clusters Of(int brokers, Func<int, string?>? rack = null, MetadataVersions? versions = null)
     {
-        var cluster = new Clusters();
+        var cluster = new Clusters { Versions = versions ?? MetadataVersions.Supported };
         for (var id = 0; id < brokers; id++) cluster.Register(id, rack?.Invoke(id));
         return cluster;
     }
@@ -115,6 +119,7 @@ internal sealed record Clusters
 
     public ControllerAnswer Do(ControllerCommand command)
     {
+        if (command is ControllerCommand.RegisterBroker registration) command = registration with { Versions = Versions };
         var decision = State.Handle(command, Policy);
         foreach (var change in decision.Events) State = State.Apply(change);
         Events.AddRange(decision.Events);
@@ -158,12 +163,12 @@ internal sealed record Clusters
         var image = state.Image;
         text.AppendLine(
             CultureInfo.InvariantCulture,
-            $"{image.ClusterId} v{image.Version} ids {state.NextProducerId} epoch {state.FirstEpoch}");
+            $"{image.ClusterId} v{image.Version} {image.MetadataVersion} ids {state.NextProducerId} epoch {state.FirstEpoch}");
         foreach (var b in image.Brokers.Values)
             text.AppendLine(
                 CultureInfo.InvariantCulture,
                 $"{b.Id} {b.Epoch} {b.Rack} {string.Join(",", b.Endpoints)} {b.Incarnation}"
-                + $" {b.IsFenced} {b.IsStopping} {b.IsDraining}");
+                + $" {b.IsFenced} {b.IsStopping} {b.IsDraining} {b.Versions}");
         foreach (var t in image.Topics.Values.OrderBy(t => t.Name, StringComparer.Ordinal))
         {
             Assert.Same(t, image.Topic(t.Id));

@@ -12,6 +12,7 @@ public static class ControllerAnswerCodec
     public static string KindOf(ControllerAnswer answer) => answer switch
     {
         ControllerCommand.RegisterBroker.Answer => "register-broker",
+        ControllerCommand.RaiseMetadataVersion.Answer => "raise-metadata-version",
         ControllerCommand.ChangeBroker.Answer => "change-broker",
         ControllerCommand.DecommissionBroker.Answer => "decommission-broker",
         ControllerCommand.UnregisterBroker.Answer => "unregister-broker",
@@ -40,6 +41,7 @@ public static class ControllerAnswerCodec
                 wire.Int64(a.BrokerEpoch);
                 wire.Verdict(a.Verdict);
                 break;
+            case ControllerCommand.RaiseMetadataVersion.Answer a: wire.Verdict(a.Verdict); break;
             case ControllerCommand.ChangeBroker.Answer a:
                 wire.Verdict(a.Verdict);
                 wire.Int32(a.Leads);
@@ -87,6 +89,7 @@ public static class ControllerAnswerCodec
         ControllerAnswer answer = kind switch
         {
             "register-broker" => new ControllerCommand.RegisterBroker.Answer(wire.Text(), wire.Int64(), wire.Verdict()),
+            "raise-metadata-version" => new ControllerCommand.RaiseMetadataVersion.Answer(wire.Verdict()),
             "change-broker" => new ControllerCommand.ChangeBroker.Answer(wire.Verdict(), wire.Int32()),
             "decommission-broker" => new ControllerCommand.DecommissionBroker.Answer(wire.Verdict(), wire.Int32()),
             "unregister-broker" => new ControllerCommand.UnregisterBroker.Answer(wire.Verdict()),

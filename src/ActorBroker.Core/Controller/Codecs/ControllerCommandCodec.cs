@@ -18,6 +18,7 @@ public static partial class ControllerCommandCodec
         ChangeBroker => "change-broker",
         DecommissionBroker => "decommission-broker",
         UnregisterBroker => "unregister-broker",
+        RaiseMetadataVersion => "raise-metadata-version",
         CreateTopics => "create-topics",
         DeleteTopics => "delete-topics",
         CreatePartitions => "create-partitions",
@@ -38,7 +39,14 @@ public static partial class ControllerCommandCodec
         wire.Int16(Version);
         switch (command)
         {
-            case RegisterBroker c: Write(wire, c); break;
+            case RegisterBroker c:
+                Write(wire, c);
+                c.Versions.WriteAsTags(wire);
+                return;
+            case RaiseMetadataVersion c:
+                wire.Int16((short)c.Level);
+                wire.Boolean(c.ValidateOnly);
+                break;
             case ChangeBroker c:
                 wire.BrokerId(c.Broker);
                 wire.Int64(c.Epoch);
@@ -99,9 +107,10 @@ public static partial class ControllerCommandCodec
     {
         if (wire.Int16() is not Version and var version)
             throw new WireException($"Version {version} of the command {kind} is newer than this broker.");
+        if (kind == "register-broker") return ReadRegistration(ref wire) with { Versions = MetadataVersions.ReadTags(ref wire) };
         ControllerCommand command = kind switch
         {
-            "register-broker" => ReadRegistration(ref wire),
+            "raise-metadata-version" => new RaiseMetadataVersion((MetadataVersion)wire.Int16(), wire.Boolean()),
             "change-broker" => new ChangeBroker(wire.BrokerId(), wire.Int64(), (BrokerChange)wire.Int8()),
             "decommission-broker" => new DecommissionBroker(wire.BrokerId()),
             "unregister-broker" => new UnregisterBroker(wire.BrokerId()),

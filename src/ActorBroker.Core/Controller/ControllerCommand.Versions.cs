@@ -1,0 +1,22 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller;
+
+/// <summary>Commands about the cluster's <see cref="MetadataVersion"/>.</summary>
+public abstract partial record ControllerCommand
+{
+    /// <summary>Finalizes an upgrade. Afterwards no broker of an older release can join.</summary>
+    public sealed record RaiseMetadataVersion(MetadataVersion Level, bool ValidateOnly = false) : ControllerCommand
+    {
+        public sealed record Answer(Verdict Verdict) : ControllerAnswer;
+    }
+
+    /// <summary>Stores the levels of a broker's heartbeat, because an older controller drops them from registrations and snapshots. It is
+    /// never sent between processes.</summary>
+    /// <param name="Epoch">Of the registration to change; a later registration stays as it is.</param>
+    public sealed record RecordVersions(BrokerId Broker, long Epoch, MetadataVersions Versions) : ControllerCommand
+    {
+        public sealed record Answer : ControllerAnswer;
+    }
+}

@@ -1,0 +1,44 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using static ActorBroker.Core.Controller.ControllerCommand;
+using static ActorBroker.Core.Metadata.MetadataEvent;
+
+namespace ActorBroker.Core.Controller;
+
+/// <summary>The <see cref="MetadataVersion"/> that each event and each command needs, so that no broker receives one that it can't read.</summary>
+/// <remarks>A new event or command needs a line here; a test fails without it. A rule that adds new events to an old command, and an actor that
+/// sends a new message, ask <see cref="MetadataImage.Allows"/> first.</remarks>
+public static class VersionGate
+{
+    /// <summary>The level from which on the controller may commit the event.</summary>
+    public static MetadataVersion LevelOf(MetadataEvent change) => change switch
+    {
+        ClusterCreated or BrokerRegistered or BrokerChanged or BrokerUnregistered or TopicCreated or PartitionsAdded or PartitionsChanged
+            or UncleanElection or RecordsLost or TopicDeleted or ConfigChanged or CredentialChanged or AclCreated or AclDeleted
+            or ProducerIdsAllocated => MetadataVersion.V1,
+        MetadataVersionRaised => MetadataVersion.V1, // VersionRules commits it only if all brokers support the new level.
+        _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event without a metadata.version."),
+    };
+
+    /// <summary>The answer to a command that needs a higher level than the cluster has. The sender asks too, because an older controller
+    /// would drop the command without an answer.</summary>
+    /// <returns>Null: the command may be sent and decided.</returns>
+    public static ControllerAnswer? Refusal(MetadataImage image, ControllerCommand command) => command switch
+    {
+        RegisterBroker or ChangeBroker or DecommissionBroker or UnregisterBroker or CreateTopics or DeleteTopics or CreatePartitions
+            or ChangeConfigs or AlterCredentials or CreateAcls or DeleteAcls or AlterPartition or ReportReplicas or ElectLeaders
+            or AlterReassignments or AllocateProducerIds => null,
+        RecordVersions => null, // Only the controller itself issues it.
+        RaiseMetadataVersion c => VersionRules.Check(image, c.Level) is { IsOk: false } no ? new RaiseMetadataVersion.Answer(no) : null,
+        _ => throw new ArgumentOutOfRangeException(nameof(command), command, "A command without a metadata.version."),
+    };
+
+    /// <summary>Refuses a feature until the cluster has its level. A line of <see cref="Refusal"/> puts the verdict into its command's answer.</summary>
+    /// <param name="what">The subject of the error's sentence, for example "A change of the voters".</param>
+    public static Verdict Needs(MetadataImage image, MetadataVersion level, string what) => image.Allows(level)
+        ? Verdict.Ok
+        : new Verdict(
+            ErrorCode.UnsupportedVersion,
+            $"{what} needs metadata.version {(short)level}, and the cluster has {(short)image.MetadataVersion}. "
+            + "Upgrade all brokers, then run: actorbroker cluster upgrade");
+}

@@ -1,0 +1,50 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller;
+
+/// <summary>Raises the cluster's <see cref="MetadataVersion"/>.</summary>
+/// <remarks>Invariants: the level never falls, and each registered broker supports it.</remarks>
+public static class VersionRules
+{
+    /// <summary>Whether a broker with such a program may be in the cluster.</summary>
+    public static Verdict Admits(MetadataImage image, MetadataVersions versions) => versions.Contains(image.MetadataVersion)
+        ? Verdict.Ok
+        : new Verdict(
+            ErrorCode.UnsupportedVersion,
+            $"The cluster has metadata.version {(short)image.MetadataVersion}, and this broker's release supports only {versions}. "
+            + "Start the broker with the release that the other brokers run.");
+
+    internal static Verdict Check(MetadataImage image, MetadataVersion level)
+    {
+        if (level < image.MetadataVersion)
+            return new Verdict(
+                ErrorCode.InvalidUpdateVersion,
+                $"metadata.version is {(short)image.MetadataVersion} and can't be lowered to {(short)level}, because the controller's "
+                + "journal may have events that older releases can't read.");
+        if (level == image.MetadataVersion) return Verdict.Ok;
+        if (!MetadataVersions.Supported.Contains(level))
+            return new Verdict(
+                ErrorCode.InvalidUpdateVersion, $"This release supports metadata.version {MetadataVersions.Supported}, not {(short)level}.");
+        var behind = image.Brokers.Values.Where(b => !b.Versions.Contains(level))
+            .Select(b => $"broker {b.Id}{(b.IsFenced ? " (not running)" : "")} supports {b.Versions}").ToList();
+        return behind.Count == 0
+            ? Verdict.Ok
+            : new Verdict(
+                ErrorCode.InvalidUpdateVersion,
+                $"metadata.version can't be raised to {(short)level}: {string.Join(", ", behind)}. "
+                + "Start each broker with the new release first, or remove it from the cluster.");
+    }
+
+    /// <summary><see cref="VersionGate"/> has checked the command.</summary>
+    internal static Decision Raise(MetadataImage image, ControllerCommand.RaiseMetadataVersion command) => new(
+        command.ValidateOnly || command.Level == image.MetadataVersion ? [] : [new MetadataEvent.MetadataVersionRaised(command.Level)],
+        new ControllerCommand.RaiseMetadataVersion.Answer(Verdict.Ok));
+
+    /// <summary>The event repeats the registration with its epoch, because older brokers can read that.</summary>
+    internal static Decision Record(MetadataImage image, ControllerCommand.RecordVersions command) => new(
+        image.Brokers.TryGetValue(command.Broker, out var broker) && broker.Epoch == command.Epoch
+            ? [new MetadataEvent.BrokerRegistered(broker with { Versions = command.Versions })]
+            : [],
+        new ControllerCommand.RecordVersions.Answer());
+}

@@ -1,0 +1,52 @@
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Core.Metadata;
+
+/// <summary>The cluster-wide version, as Kafka's <c>metadata.version</c>: it says which events and messages all brokers can read. It only rises,
+/// and only when all registered brokers support the new level. <see cref="Controller.VersionGate"/> says what needs which level.</summary>
+public enum MetadataVersion : short
+{
+    /// <summary>Not known. No cluster has this level.</summary>
+    None = 0,
+
+    /// <summary>The releases that had no such version.</summary>
+    V1 = 1,
+
+    /// <summary>Voters that change, balancing, and brokers that join again in their process.</summary>
+    V2 = 2,
+}
+
+/// <summary>The levels at which a broker's program can run.</summary>
+public readonly record struct MetadataVersions(MetadataVersion Min, MetadataVersion Max)
+{
+    /// <summary>Of this program.</summary>
+    public static readonly MetadataVersions Supported = new(MetadataVersion.V1, MetadataVersion.V2);
+
+    /// <summary>Of a broker that reports none.</summary>
+    public static readonly MetadataVersions Unreported = new(MetadataVersion.V1, MetadataVersion.V1);
+
+    private const uint Tag = 0;
+
+    public bool Contains(MetadataVersion level) => Min <= level && level <= Max;
+
+    public override string ToString() => Min == Max ? $"{(short)Min}" : $"{(short)Min} to {(short)Max}";
+
+    /// <summary>Writes the tagged fields that end a message. A broker that knows only <see cref="MetadataVersion.V1"/> skips them.</summary>
+    public void WriteAsTags(WireWriter wire)
+    {
+        wire.TagCount(1);
+        var tag = wire.BeginTag(Tag);
+        wire.Int16((short)Min);
+        wire.Int16((short)Max);
+        wire.EndTag(tag);
+    }
+
+    /// <summary>Reads the tagged fields that end a message.</summary>
+    public static MetadataVersions ReadTags(ref WireReader wire)
+    {
+        var versions = Unreported;
+        for (var tags = wire.Tags(); wire.Next(ref tags);)
+            if (tags.Number == Tag) versions = new((MetadataVersion)wire.Int16(), (MetadataVersion)wire.Int16());
+        return versions;
+    }
+}
