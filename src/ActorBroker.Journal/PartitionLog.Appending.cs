@@ -1,3 +1,4 @@
+using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Journal.Recovery;
@@ -14,6 +15,7 @@ public sealed partial class PartitionLog
 {
     private readonly StagedBatches _staged;
     private bool _tailIsTorn;
+    private LeaderEpochs _epochsBeforeStaged = LeaderEpochs.Empty;
 
     /// <summary>The producers at the log's end, from the last failed write; null: the log has changed since. On a full disk each append
     /// fails, and must not read the log again.</summary>
@@ -106,6 +108,7 @@ public sealed partial class PartitionLog
 
     private void AddStaged(ReadOnlyMemory<byte> bytes, in RecordBatchHeader placed, long nowMs)
     {
+        if (_staged.Count == 0) _epochsBeforeStaged = Epochs;
         _staged.Add(bytes, placed, Active, Producers, Config, nowMs);
         _epochs.Epochs = Epochs.Assign(placed.LeaderEpoch, placed.BaseOffset);
     }
@@ -175,7 +178,9 @@ public sealed partial class PartitionLog
         _staged.Clear(LogEndOffset);
         try
         {
-            _epochs.Epochs = Epochs.TruncatedTo(LogEndOffset);
+            // An epoch that a leader has begun at the log's end stays: the leader needs it to compare its followers' logs.
+            var hasBegun = _epochsBeforeStaged.Entries is [.., var last] && last.StartOffset == LogEndOffset;
+            _epochs.Epochs = hasBegun ? _epochsBeforeStaged : Epochs.TruncatedTo(LogEndOffset);
             if (!haveProducers) return;
             if (_producersAtEnd is { } known) Producers.Load(known, nowMs);
             else

@@ -67,7 +67,7 @@ public sealed partial class PartitionLog
             // After a power cut the checkpointed start must not be above the log's end: see LogRecovery.
             if (offset > RecoveryPoint) Flush(nowMs);
             MoveLogStart(offset);
-            _epochs.Save();
+            UnlessDiskIsFull(_epochs.Save);
             ApplyRetention(nowMs);
             if (LogStartOffset > FirstSegmentOffset) _saveCheckpoints?.Invoke(this);
             else _files.FlushDirectory(Directory); // The first segment's name has the log start.
@@ -84,6 +84,7 @@ public sealed partial class PartitionLog
         ThrowIfUnusable();
         try
         {
+            UnlinkDeleted(nowMs); // The next steps may need the room.
             var (count, reason) = RetentionPolicy.Expired(
                 _segments.All, LogStartOffset, LogEndOffset, HighWatermark, Config, nowMs);
             if (count > 0) DeleteOldest(count, reason, nowMs);
@@ -105,13 +106,20 @@ public sealed partial class PartitionLog
 
     private void DeleteOldest(int count, RetentionReason reason, long nowMs)
     {
-        if (count == _segments.Count) Roll(LogEndOffset, Producers.ToSnapshot(), nowMs);
+        if (count == _segments.Count)
+        {
+            // The closed segments go first, because a full disk has no room for the new segment until then.
+            if (count > 1) DeleteOldest(count - 1, reason, nowMs);
+            UnlinkDeleted(nowMs);
+            Roll(LogEndOffset, Producers.ToSnapshot(), nowMs);
+            count = 1;
+        }
         var segments = _segments;
         MoveLogStart(segments.All[count].BaseOffset);
         Publish(segments.From(count));
         for (var i = 0; i < count; i++) MarkDeleted(segments.All[i], nowMs);
         _snapshots.DeleteBelow(segments.All[count].BaseOffset);
-        _epochs.Save();
+        UnlessDiskIsFull(_epochs.Save);
         Log.Retained(_logger, Directory, count, reason.ToString(), LogStartOffset.Value);
     }
 

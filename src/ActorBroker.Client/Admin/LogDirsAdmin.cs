@@ -7,6 +7,26 @@ namespace ActorBroker.Client.Admin;
 /// <summary>Requests the data directories of each broker.</summary>
 internal sealed class LogDirsAdmin(KafkaClient client)
 {
+    /// <summary>The data directories of these brokers that are full. Brokers that do not answer, or deny the request, are left out.</summary>
+    public async Task<List<(BrokerId Broker, string Directory)>> FullAsync(IEnumerable<BrokerId> brokers, CancellationToken cancellation)
+    {
+        var full = new List<(BrokerId, string)>();
+        foreach (var broker in brokers)
+        {
+            try
+            {
+                var connection = await client.BrokerAsync(broker, Purpose.General, cancellation);
+                var response = await connection.SendAsync(new DescribeLogDirsRequest(Topics: []), cancellation);
+                full.AddRange(response.Results.Where(d => d.UsableBytes == 0 && d.TotalBytes != 0).Select(d => (broker, d.LogDir)));
+            }
+            catch (Exception e) when (e is IOException or KafkaException { Code: ErrorCode.BrokerNotAvailable })
+            {
+                // The broker has just stopped, which the caller's next check of the brokers shows.
+            }
+        }
+        return full;
+    }
+
     /// <param name="brokers">Null: all brokers of the metadata.</param>
     /// <param name="topics">Null: all.</param>
     /// <exception cref="KafkaException"><see cref="ErrorCode.BrokerNotAvailable"/>: one of the brokers does not run.</exception>

@@ -45,8 +45,8 @@ public sealed record PartitionImage(
     /// <summary>The last leader of a partition that has none now; else none.</summary>
     public BrokerId LastLeader { get; init; } = BrokerId.None;
 
-    /// <summary>Replicas whose storage has failed, until their broker reports otherwise or registers again. They are not in sync and can't
-    /// lead.</summary>
+    /// <summary>Replicas whose storage has failed or is full, until their broker reports otherwise or registers again. They are not in
+    /// sync and can't lead.</summary>
     public ImmutableArray<BrokerId> Offline { get; init; } = [];
 
     /// <summary>The leader epoch of the last unclean election: records of earlier epochs that its leader does not have are lost. None: there
@@ -57,6 +57,10 @@ public sealed record PartitionImage(
     public bool IsUnwritable => Leader.IsNone || !Elr.IsEmpty;
 
     public bool IsMoving => !Adding.IsEmpty || !Removing.IsEmpty;
+
+    /// <summary>No other replica is in sync, and this one leads or could be elected.</summary>
+    public bool DependsOn(BrokerId replica) =>
+        Isr.IsEmpty ? Elr.Contains(replica) || (Elr.IsEmpty && LastLeader == replica) : Isr is [var only] && only == replica;
 
     /// <summary>A new partition: all replicas are in sync, as it has no records; the first replica leads.</summary>
     public static PartitionImage New(int index, ImmutableArray<BrokerId> replicas) => New(index, replicas, replicas);

@@ -17,6 +17,9 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
     /// <summary>The leader has proposed it for the ISR. The controller may already have accepted that.</summary>
     public bool IsProposed { get; set; }
 
+    /// <summary>The controller would refuse this follower for the ISR, because its disk has failed or is full.</summary>
+    public bool IsOffline { get; set; }
+
     /// <summary>Broker epoch of the newest fetch; -1: not known.</summary>
     public long BrokerEpoch { get; private set; } = -1;
 

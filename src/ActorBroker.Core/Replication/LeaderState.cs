@@ -133,7 +133,8 @@ public sealed class LeaderState : ReplicaState
         var isOther = false;
         foreach (var follower in _followers)
         {
-            follower.IsProposed = !follower.InSync && follower.HasCaughtUp(HighWatermark, EpochStart) && isActive(follower.Id);
+            follower.IsProposed = follower is { InSync: false, IsOffline: false }
+                && follower.HasCaughtUp(HighWatermark, EpochStart) && isActive(follower.Id);
             isOther |= follower.IsProposed || (follower.InSync && follower.Lags(LogEnd, now, maxLag));
         }
         if (!isOther) return null;
@@ -210,6 +211,7 @@ public sealed class LeaderState : ReplicaState
         foreach (var follower in _followers)
         {
             follower.SetInSync(image.Isr.Contains(follower.Id));
+            follower.IsOffline = image.Offline.Contains(follower.Id);
             if (follower.InSync) IsrCount++;
         }
         (PartitionEpoch, PendingProposal) = (image.PartitionEpoch, null);

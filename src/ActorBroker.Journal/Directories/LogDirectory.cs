@@ -23,6 +23,10 @@ public sealed class LogDirectory : IDisposable
     private readonly NewerCopies _newer;
     private readonly ConcurrentDictionary<TopicPartition, FoundPartition> _unopened = new();
     private readonly ConcurrentDictionary<TopicPartition, PartitionLog> _logs = new();
+
+    // Work in the background holds one of these locks while it changes files, and closing the directory waits for both.
+    private readonly Lock _whileRemoving = new();
+    private readonly Lock _whileChecking = new();
     private volatile bool _isClosed;
 
     private LogDirectory(ILogFileSystem files, string path, DirectoryOwner owner, ILogger logger, IDisposable held)
@@ -33,6 +37,7 @@ public sealed class LogDirectory : IDisposable
         (WasClosedCleanly, ClosedInEpoch) = (mark is not null, mark ?? -1);
         _checkpoints = new(files, path, logger);
         _newer = new(files, path);
+        Reserve = new(files, path);
         var folders = files.List(path).Where(entry => entry.IsDirectory).Select(entry => entry.Name).ToArray();
         foreach (var folder in folders)
         {
@@ -45,11 +50,14 @@ public sealed class LogDirectory : IDisposable
             if (PartitionFolderName.TryParseRemoved(folder, out var partition) && !_unopened.ContainsKey(partition))
                 _checkpoints.Remove(partition);
         Found = [.. _unopened.Values];
+        Reserve.ReleaseIfFull(); // The start of a broker writes to the controller's journal.
     }
 
     public string Path { get; }
 
     public MetaProperties Identity { get; private set; }
+
+    public DiskReserve Reserve { get; }
 
     /// <summary>The last process closed all logs of the directory cleanly.</summary>
     public bool WasClosedCleanly { get; }
@@ -156,22 +164,26 @@ public sealed class LogDirectory : IDisposable
     /// <summary>Removes the files of deleted partitions, also those that an earlier process deleted. May take long.</summary>
     public void RemoveDeleted()
     {
-        // The next start needs the folders to find outdated entries, so the checkpoints are written first.
-        Guarded("Writing the checkpoints of", () => _checkpoints.WriteRemoved());
-        Exception? failure = null;
-        foreach (var folder in DeletedFolders())
+        // The next start needs the folders to find outdated entries, so the checkpoints are written before the folders go. The files in
+        // the folders go first, because a full disk has no room for the checkpoints until then.
+        var folders = DeletedFolders();
+        var failure = ForEachWhileOpen(folders, folder =>
         {
-            if (_isClosed) return; // The directory may have its next owner, which removes the rest.
-            try
-            {
-                _files.DeleteDirectory(folder);
-            }
-            catch (Exception e) when (LogStorageException.IsStorageError(e))
-            {
-                failure = e; // The other folders are still removed.
-            }
-        }
+            foreach (var file in _files.List(folder).Where(DirectoryOwnership.IsOfLog).Where(file => file.LengthBytes > 0))
+                if (!file.Name.StartsWith(PartitionMetadata.FileName, StringComparison.Ordinal)) // It shows that the folder is a log's.
+                    _files.DeleteFile(System.IO.Path.Combine(folder, file.Name));
+        });
+        Guarded("Writing the checkpoints of", () => _checkpoints.WriteRemoved());
+        failure = ForEachWhileOpen(folders, _files.DeleteDirectory) ?? failure;
         if (failure is not null) throw LogStorageException.From(failure, Path, "Removing deleted partitions from");
+    }
+
+    /// <summary>Finds out whether the disk is full, or has room again. The broker does so every second.</summary>
+    /// <exception cref="LogStorageException">The disk has failed.</exception>
+    public void CheckRoom()
+    {
+        lock (_whileChecking)
+            if (!_isClosed) Guarded("Reserving room in", Reserve.Check);
     }
 
     /// <summary>Writes all checkpoints. The broker does so about every minute.</summary>
@@ -206,8 +218,10 @@ public sealed class LogDirectory : IDisposable
     public void Dispose()
     {
         _isClosed = true;
+        // The next owner of the directory must not find this one at work.
+        lock (_whileRemoving)
+            lock (_whileChecking) _checkpoints.Close();
         foreach (var log in _logs.Values) log.Dispose();
-        _checkpoints.Close();
         _lock.Dispose();
     }
 
@@ -217,6 +231,26 @@ public sealed class LogDirectory : IDisposable
 
     private void WriteCheckpoints(PartitionLog log) =>
         _checkpoints.WriteNow(log, one => _logs.TryGetValue(one.Partition, out var current) && current == one);
+
+    /// <summary>Stops when the directory is closed: its next owner removes the rest.</summary>
+    /// <returns>The last failure. A failure does not stop the work on the other folders.</returns>
+    private Exception? ForEachWhileOpen(string[] folders, Action<string> remove)
+    {
+        Exception? failure = null;
+        foreach (var folder in folders)
+        {
+            try
+            {
+                lock (_whileRemoving)
+                    if (!_isClosed) remove(folder);
+            }
+            catch (Exception e) when (LogStorageException.IsStorageError(e))
+            {
+                failure = e;
+            }
+        }
+        return failure;
+    }
 
     private string[] DeletedFolders()
     {

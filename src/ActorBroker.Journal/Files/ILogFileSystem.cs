@@ -66,6 +66,19 @@ public enum LogFileMode
 public readonly record struct DiskSpace(long TotalBytes, long UsableBytes)
 {
     public static readonly DiskSpace Unknown = new(-1, -1);
+
+    /// <summary>The sizes of a folder's disk; unknown if the system can't read them.</summary>
+    public static DiskSpace Of(ILogFileSystem files, string directory)
+    {
+        try
+        {
+            return files.SpaceOf(directory);
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e))
+        {
+            return Unknown;
+        }
+    }
 }
 
 /// <summary>A file or folder.</summary>

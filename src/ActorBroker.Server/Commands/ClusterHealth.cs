@@ -89,6 +89,17 @@ internal sealed record ClusterHealth(
                 + "actorbroker topics describe --under-replicated-partitions";
     }
 
+    /// <summary>Adds these full data directories to the problems.</summary>
+    public ClusterHealth WithFull(IEnumerable<(BrokerId Broker, string Directory)> directories) => this with
+    {
+        Problems =
+        [
+            .. Problems,
+            .. directories.Select(d => $"The disk of broker {d.Broker} is full ({d.Directory}), so its replicas take no records. Delete "
+                + "topics, lower their retention or enlarge the disk: actorbroker log-dirs describe"),
+        ],
+    };
+
     public IEnumerable<string> Lines()
     {
         yield return $"Cluster: {ClusterId}  Controller: {(Controller is null ? "none" : $"{Controller}")}";

@@ -40,6 +40,8 @@ internal static class ClusterStatus
             var described = await admin.DescribeAsync(cancellation);
             var silent = await admin.SilentAsync(described.Brokers, cancellation);
             var health = await ClusterHealth.ReadAsync(admin, described, silent, topics, minimum, cancellation);
+            var serving = described.Brokers.Where(b => !b.IsFenced).Select(b => b.BrokerId).Except(silent);
+            health = health.WithFull(await new LogDirsAdmin(client).FullAsync(serving, cancellation));
             if (output.IsJson) output.Json(health);
             else foreach (var line in health.Lines().Concat(health.Problems)) output.Line(line);
             return health.Problems.Length == 0 ? ExitCode.Ok : ExitCode.Failed;

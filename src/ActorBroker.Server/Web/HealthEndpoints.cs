@@ -19,8 +19,9 @@ internal static class HealthEndpoints
     {
         var health = app.MapGroup("/healthz");
         health.MapMethods("/live", _methods, () => Results.Text("The process runs."));
-        health.MapMethods("/ready", _methods, async (KafkaClient client, CancellationToken cancellation) =>
+        health.MapMethods("/ready", _methods, async (KafkaClient client, EmbeddedBroker broker, CancellationToken cancellation) =>
         {
+            if (broker.Host.HasFullDisk) return NotNow("A disk of the broker is full.");
             var cluster = await new ClusterAdmin(client).DescribeAsync(cancellation);
             return cluster.ControllerId.IsNone ? NotNow("There is no controller.") : Results.Text("The broker serves clients.");
         });

@@ -84,6 +84,8 @@ internal sealed class BrokerHost : IAsyncDisposable
     /// <summary><c>host:port</c> for a Kafka client on this machine.</summary>
     public string BootstrapServers => _listeners.LocalAddress;
 
+    public bool HasFullDisk => _parts.Directories.Healthy.Any(directory => directory.Reserve.IsFull);
+
     /// <summary>Connects clients in this process.</summary>
     public IActorRef Gateway => _listeners.Gateway;
 

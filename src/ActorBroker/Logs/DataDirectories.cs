@@ -216,6 +216,11 @@ internal sealed class DataDirectories : IDataDirectories
         lock (_gate) return _homes.TryGet(partition, out var home) ? home.Path : "";
     }
 
+    public DiskReserve? ReserveOf(TopicPartition partition)
+    {
+        lock (_gate) return _homes.TryGet(partition, out var home) ? home.Reserve : null;
+    }
+
     public bool IsOffline(TopicPartition partition, Exception cause)
     {
         LogDirectory? home;
@@ -246,7 +251,7 @@ internal sealed class DataDirectories : IDataDirectories
             var directory = HasFailed(path) ? null : _directories.First(d => d.Path == path);
             yield return directory is null
                 ? new DirectoryContent(path, HasFailed: true, [], DiskSpace.Unknown)
-                : new DirectoryContent(path, HasFailed: false, [.. directory.Logs], SpaceOf(path));
+                : new DirectoryContent(path, HasFailed: false, [.. directory.Logs], SpaceOf(directory));
         }
     }
 
@@ -255,13 +260,26 @@ internal sealed class DataDirectories : IDataDirectories
         Healthy.SelectMany(d => d.Logs.Select(log => (Path.GetFullPath(d.Path), log)));
 
     /// <summary>The size and the free space of the disks with the working directories.</summary>
-    public IEnumerable<(string Directory, DiskSpace Space)> Spaces() => Healthy.Select(d => (Path.GetFullPath(d.Path), SpaceOf(d.Path)));
+    public IEnumerable<(string Directory, DiskSpace Space)> Spaces() => Healthy.Select(d => (Path.GetFullPath(d.Path), SpaceOf(d)));
 
     /// <summary>Writes the checkpoints of a directory, and logs a failure.</summary>
     public void WriteCheckpoints(LogDirectory directory) => Write(directory, static directory => directory.WriteCheckpoints());
 
     /// <summary>Writes the high watermarks of a directory, and logs a failure.</summary>
     public void WriteHighWatermarks(LogDirectory directory) => Write(directory, static directory => directory.WriteHighWatermarks());
+
+    /// <summary>Finds out whether a directory is full, and logs a failure.</summary>
+    public void CheckRoom(LogDirectory directory)
+    {
+        try
+        {
+            Guarded(directory, static directory => directory.CheckRoom());
+        }
+        catch (LogStorageException e)
+        {
+            Log.ReserveFailed(_logger, e, directory.Path);
+        }
+    }
 
     /// <summary>Removes the files of deleted partitions.</summary>
     public void RemoveDeleted(LogDirectory directory)
@@ -315,7 +333,7 @@ internal sealed class DataDirectories : IDataDirectories
                     _failures.Keys.First(),
                     $"{partition} must be in data directory {string.Join(" or ", _failures.Keys)}, which could not be opened. Repair it, or "
                     + "remove it from log.dirs, so that the partition is replicated again.");
-            home = _directories.Where(d => !_failures.ContainsKey(d.Path)).MinBy(_homes.CountIn)
+            home = _directories.Where(d => !_failures.ContainsKey(d.Path)).MinBy(d => (d.Reserve.IsFull, _homes.CountIn(d)))
                 ?? throw Unusable(_paths[0], "All data directories have failed.");
             if (_failures.Count > 0) home.AddNewerCopy(partition);
             _homes.Set(partition, home);
@@ -364,16 +382,11 @@ internal sealed class DataDirectories : IDataDirectories
         whenFailed(new DirectoryFailed(directory, cause));
     }
 
-    private DiskSpace SpaceOf(string path)
+    /// <summary>Records can't use the room that is left in a full directory.</summary>
+    private DiskSpace SpaceOf(LogDirectory directory)
     {
-        try
-        {
-            return _files.SpaceOf(path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return DiskSpace.Unknown;
-        }
+        var space = DiskSpace.Of(_files, directory.Path);
+        return directory.Reserve.IsFull ? space with { UsableBytes = 0 } : space;
     }
 
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();

@@ -47,4 +47,15 @@ internal static partial class Log
     [LoggerMessage(6009, LogLevel.Warning,
         "{Directory} belongs to no topic and can't be renamed. Move it away, or partitions of a new topic with that name stay offline")]
     public static partial void RenameStrayFailed(ILogger log, Exception cause, string directory);
+
+    [LoggerMessage(6020, LogLevel.Error,
+        "No space left in data directory {Directory}. Replicas on other brokers lead its partitions; those without such a replica refuse "
+        + "producers. Delete topics, lower their retention or enlarge the disk: the broker then recovers by itself")]
+    public static partial void DirectoryIsFull(ILogger log, string directory);
+
+    [LoggerMessage(6021, LogLevel.Information, "Data directory {Directory} has room again")]
+    public static partial void DirectoryHasRoom(ILogger log, string directory);
+
+    [LoggerMessage(6022, LogLevel.Warning, "The file that reserves room in {Directory} could not be changed; the broker will retry")]
+    public static partial void ReserveFailed(ILogger log, Exception cause, string directory);
 }

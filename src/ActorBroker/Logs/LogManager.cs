@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Logs;
 
 /// <summary>
-/// <c>/user/broker/logs</c>: starts the periodic work on logs: maintenance, checkpoints, the removal of deleted partitions, and a
-/// <see cref="LogCleaner"/> for each data directory.
+/// <c>/user/broker/logs</c>: starts the periodic work on logs: maintenance, checkpoints, the removal of deleted partitions, the
+/// check for a full disk, and a <see cref="LogCleaner"/> for each data directory.
 /// When a directory fails, it sends <see cref="Replica.StorageFailed"/> to its replicas; when all have failed, it stops, and with
 /// it the broker. It never waits for a disk itself.
 /// </summary>
@@ -23,7 +23,17 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         Checkpoint,
         HighWatermarks,
         RemoveDeleted,
+        CheckRoom,
+        MaintainFull,
     }
+
+    private static readonly TimeSpan RoomInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>An operator who lowers the retention for a full disk must not wait for the usual maintenance.</summary>
+    private static readonly TimeSpan FullMaintenanceInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>The <see cref="DiskReserve.Changes"/> of each directory that its replicas know.</summary>
+    private readonly Dictionary<LogDirectory, int> _roomChanges = [];
 
     /// <summary>Work that waits for a disk or runs. It is not started again meanwhile.</summary>
     private readonly HashSet<(LogDirectory, Tick)> _running = [];
@@ -45,7 +55,11 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
     {
         (_directories, _disks, _region, _options, _time, _log) = (directories, disks, region, options, time, log);
         Receive<DirectoryFailed>(On);
-        Receive<Done>(done => _running.Remove((done.Directory, done.Tick)));
+        Receive<Done>(done =>
+        {
+            _running.Remove((done.Directory, done.Tick));
+            AnnounceRoom(done.Directory);
+        });
         Receive<Tick>(tick =>
         {
             switch (tick)
@@ -61,6 +75,14 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
                     break;
                 case Tick.RemoveDeleted:
                     OnEachDisk(tick, directories.RemoveDeleted);
+                    break;
+                case Tick.CheckRoom:
+                    foreach (var directory in directories.Healthy) AnnounceRoom(directory); // The check may wait for a busy disk.
+                    OnEachDisk(tick, directories.CheckRoom);
+                    break;
+                case Tick.MaintainFull:
+                    foreach (var directory in directories.Healthy.Where(d => d.Reserve.IsFull))
+                        TellAll(directory, Replica.Maintain.Instance);
                     break;
             }
         });
@@ -79,6 +101,8 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         Timers.StartPeriodicTimer(Tick.Checkpoint, Tick.Checkpoint, checkpoint);
         Timers.StartPeriodicTimer(Tick.HighWatermarks, Tick.HighWatermarks, _options.HighWatermarkInterval);
         Timers.StartPeriodicTimer(Tick.RemoveDeleted, Tick.RemoveDeleted, TimeSpan.FromSeconds(1), _options.DeleteDelay);
+        Timers.StartPeriodicTimer(Tick.CheckRoom, Tick.CheckRoom, TimeSpan.Zero, RoomInterval);
+        Timers.StartPeriodicTimer(Tick.MaintainFull, Tick.MaintainFull, FullMaintenanceInterval);
         if (_options.Cleaner is { } cleaner) StartCleaners(cleaner);
     }
 
@@ -112,6 +136,16 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
                 }
             });
         }
+    }
+
+    private void AnnounceRoom(LogDirectory directory)
+    {
+        var changes = directory.Reserve.Changes;
+        if (changes == _roomChanges.GetValueOrDefault(directory)) return;
+        _roomChanges[directory] = changes;
+        if (directory.Reserve.IsFull) Log.DirectoryIsFull(_log, directory.Path);
+        else Log.DirectoryHasRoom(_log, directory.Path);
+        TellAll(directory, Replica.RoomChanged.Instance);
     }
 
     /// <summary>The order is always the same, so that a simulation can be replayed.</summary>

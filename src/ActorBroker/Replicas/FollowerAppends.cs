@@ -134,6 +134,14 @@ internal sealed class FollowerAppends(
             Appended(fetched);
             return;
         }
+        if (disk.IsFull)
+        {
+            // The leader's high watermark and log start may allow this log to delete segments.
+            follower.Appended(_log.LogEndOffset, fetched.HighWatermark, bytes: 0);
+            Processed(fetched, succeeded: false);
+            AdvanceLogStart(fetched.LogStart);
+            return;
+        }
         // The log start may be within a batch after DeleteRecords. An empty log then starts with the whole batch.
         if (_log.LogEndOffset == _log.LogStartOffset && RecordBatchHeader.TryRead(fetched.Records.Span, out var first)
             && first.BaseOffset < fetched.FetchOffset && first.NextOffset > fetched.FetchOffset)
@@ -188,15 +196,18 @@ internal sealed class FollowerAppends(
         _log.AdvanceRemovedBelow(fetched.Compaction.RemovedBelow);
         follower.Appended(_log.LogEndOffset, fetched.HighWatermark, fetched.Records.Length);
         Processed(fetched, succeeded: true);
-        var start = Offset.Min(fetched.LogStart, follower.HighWatermark);
-        if (start > follower.LogStart) AdvanceLogStart(start);
+        AdvanceLogStart(fetched.LogStart);
     }
 
-    private void AdvanceLogStart(Offset start) =>
-        disk.TryRun("deleting records that the leader deleted", () => _log.AdvanceLogStart(start, environment.NowMs), succeeded =>
-        {
-            if (succeeded) follower.AdvanceLogStart(_log.LogStartOffset);
-        });
+    private void AdvanceLogStart(Offset leaderStart)
+    {
+        var start = Offset.Min(leaderStart, follower.HighWatermark);
+        if (start > follower.LogStart) DeleteBefore(start);
+    }
+
+    private void DeleteBefore(Offset start) => disk.TryRun(
+        "deleting records that the leader deleted", () => _log.AdvanceLogStart(start, environment.NowMs),
+        _ => follower.AdvanceLogStart(_log.LogStartOffset));
 
     private Offset TruncationOffset(FetchedPartition fetched)
     {

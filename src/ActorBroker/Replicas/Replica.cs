@@ -33,6 +33,12 @@ internal static class Replica
         public static readonly Maintain Instance = new();
     }
 
+    /// <summary>The replica's data directory has become full, or has room again.</summary>
+    public sealed record RoomChanged
+    {
+        public static readonly RoomChanged Instance = new();
+    }
+
     /// <summary>A read has failed, maybe because the disk has.</summary>
     public sealed record StorageFailed(Exception Cause);
 

@@ -20,6 +20,8 @@ namespace ActorBroker.Replicas;
 /// </remarks>
 internal sealed class ReplicaActor : UntypedActor, IWithTimers
 {
+    private const string DiskIsFull = "No space left on the disk of the leader. Free space or lower retention.";
+
     private static readonly TimeSpan OpenRetryDelay = TimeSpan.FromSeconds(5);
 
     private readonly ReplicaEnvironment _environment;
@@ -33,6 +35,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private bool _isStopping;
     private bool _hasFailed;
     private bool _isOffline;
+
+    /// <summary>The controller has this replica as offline, or a report that says so is on its way.</summary>
+    private bool _isReportedOffline;
     private TimeSpan _nextExpiry = TimeSpan.MaxValue;
 
     // From the first Assign on.
@@ -125,6 +130,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 break;
             case Replica.Assign assign: Assign(assign); break;
             case Replica.StorageFailed failed: _disk?.TakesOffline(failed.Cause); break;
+            case Replica.RoomChanged: if (_state is not null) ReportStorage(); break;
             case Replica.DamageFound damage: GiveWayToGoodCopy(damage); break;
             case RetryOpen: if (_state is null && _stop is null) Assign(_assigned!); break;
             case Replica.FindOffset find: FindOffset(find); break;
@@ -171,13 +177,15 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             : _stop is not null ? ErrorCode.NotLeaderOrFollower
             : _state.CheckAppend(append.Acks) is not ErrorCode.None and var refusal ? refusal
             : _state.CheckEpoch(append.KnownEpoch);
+        var isFull = error == ErrorCode.None && _disk!.IsFull;
+        if (isFull) error = ErrorCode.KafkaStorageError;
         if (error == ErrorCode.None)
         {
             _leaderAppends!.Add(append);
             return;
         }
         if (error != ErrorCode.InvalidRequiredAcks) _refused.Add(append.Header, error, _environment.Now);
-        append.Refused(error);
+        append.Refused(error, isFull ? DiskIsFull : null);
     }
 
     private void Read(ReadRequest read)
@@ -223,6 +231,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (_assigned is { } before && assign.Image.Leader == _environment.Broker)
             _environment.Replicas.IsrChanges.Add(before.Image, assign.Image);
         _assigned = assign;
+        // An earlier actor of this replica may have reported it offline, and a new registration of the broker ends all reports.
+        _isReportedOffline = assign.Image.Offline.Contains(_environment.Broker);
         if (_replica is null)
         {
             _replica = new LocalReplica(assign.Partition, assign.Topic, Self, assign.Rules);
@@ -243,8 +253,6 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _state = new OfflineState(_environment.Broker, log.LogStartOffset, log.LogEndOffset, log.HighWatermark);
             _reads = new ReplicaReads(_environment, _replica!, _disk);
             _offsets = new OffsetLookup(_environment, _replica!, _disk);
-            // An earlier actor of this replica may have reported it offline.
-            _isOffline |= _assigned.Image.Offline.Contains(_environment.Broker);
             TakeRole(_state);
         }
         else if (!_disk.TakesOffline(failure))
@@ -275,7 +283,11 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         });
     }
 
-    private void AnswerAssign(IActorRef asker) => asker.Tell(new Replica.Assigned(_replica!.Id), Self);
+    private void AnswerAssign(IActorRef asker)
+    {
+        ReportStorage();
+        asker.Tell(new Replica.Assigned(_replica!.Id), Self);
+    }
 
     /// <summary>Does what the newest metadata says, with the log open.</summary>
     private void TakeRole(ReplicaState state)
@@ -382,11 +394,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         var (log, asker) = (_disk!.PartitionLog!, _asker);
         _disk.TryRun("deleting records", () => log.AdvanceLogStart(start, _environment.NowMs), succeeded =>
         {
-            if (succeeded)
-            {
-                _state!.AdvanceLogStart(log.LogStartOffset);
-                Log.RecordsDeleted(_environment.Log, _replica!.Partition, log.LogStartOffset);
-            }
+            _state!.AdvanceLogStart(log.LogStartOffset); // The start may have moved before a failure.
+            if (succeeded) Log.RecordsDeleted(_environment.Log, _replica!.Partition, log.LogStartOffset);
             asker.Tell(
                 new Replica.RecordsDeleted(succeeded ? ErrorCode.None : ErrorCode.KafkaStorageError, log.LogStartOffset), Self);
         });
@@ -449,10 +458,18 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void SetOffline(bool isOffline)
     {
-        if (_isOffline == isOffline) return;
-        _isOffline = isOffline;
-        _replica!.IsOffline = isOffline;
-        _environment.Offline.Tell(new OfflineReplicas.Changed(_replica.Id, isOffline), Self);
+        _isOffline = _replica!.IsOffline = isOffline;
+        ReportStorage();
+    }
+
+    /// <summary>A replica on a full disk counts as offline, so that it leaves the ISR and another replica leads. The last replica with
+    /// all records stays online, because it can still serve consumers.</summary>
+    private void ReportStorage()
+    {
+        var isOffline = _isOffline || (_disk!.IsFull && !_assigned!.Image.DependsOn(_environment.Broker));
+        if (_isReportedOffline == isOffline) return;
+        _isReportedOffline = isOffline;
+        _environment.Offline.Tell(new OfflineReplicas.Changed(_replica!.Id, isOffline), Self);
     }
 
     /// <summary>Does what the state asks for. This must happen before the next message, which may remove a request that an effect

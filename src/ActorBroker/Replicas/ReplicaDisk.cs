@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using Akka.Actor;
 
@@ -33,8 +34,14 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     /// <summary>Where this replica's work waits for its disk.</summary>
     private DiskQueue _queue = environment.Disks.Of(environment.Logs.DirectoryOf(replica.Partition));
 
+    /// <summary>The reserve of the log's data directory; null until the log is open.</summary>
+    private DiskReserve? _reserve;
+
     /// <summary>The log; null until it is open. The work that opens it sets this on its own thread.</summary>
     public PartitionLog? PartitionLog { get; private set; }
+
+    /// <summary>The data directory is full, so the replica must write no records.</summary>
+    public bool IsFull => _reserve is { IsFull: true };
 
     /// <summary>The log is lent.</summary>
     public bool IsBusy { get; private set; }
@@ -49,6 +56,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
         {
             // A new partition has a data directory only now.
             if (failure is null) _queue = environment.Disks.Of(environment.Logs.DirectoryOf(replica.Partition));
+            _reserve = environment.Logs.ReserveOf(replica.Partition);
             completed(failure);
         });
 
@@ -156,6 +164,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     /// <returns>Whether it did.</returns>
     public bool TakesOffline(Exception failure)
     {
+        if (LogStorageException.IsFull(failure)) _reserve?.SetFull();
         var isDirectory = environment.Logs.IsOffline(replica.Partition, failure);
         if (isDirectory || LogStorageException.KindOf(failure) == LogStorageFailure.Inaccessible) PartitionLog?.TakeOffline();
         if (!isDirectory && PartitionLog is not { IsOffline: true }) return false;

@@ -1,5 +1,6 @@
 using ActorBroker.Hosting;
 using ActorBroker.Journal;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using Akka.Actor;
@@ -56,6 +57,9 @@ internal interface IDataDirectories
 
     /// <summary>The data directory of the partition; empty: it has none yet, or there is only one. Does not block.</summary>
     string DirectoryOf(TopicPartition partition) => "";
+
+    /// <summary>Knows whether the data directory of the partition is full; null: the partition has none yet. Does not block.</summary>
+    DiskReserve? ReserveOf(TopicPartition partition) => null;
 
     /// <summary>Returns whether the whole data directory of the partition has failed. No log in it can be used until the broker
     /// restarts.</summary>

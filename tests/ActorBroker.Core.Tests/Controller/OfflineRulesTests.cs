@@ -91,4 +91,22 @@ public sealed class OfflineRulesTests
         Assert.Equal(ErrorCode.StaleBrokerEpoch, answer.Error);
         Assert.Empty(cluster.Partition("t").Offline);
     }
+
+    /// <summary>The disks of all replicas may become full at the same time, and each replica then reports itself.</summary>
+    [Fact]
+    public void A_partition_whose_replicas_are_all_offline_depends_on_the_last_one_in_sync()
+    {
+        var cluster = Clusters.Of(2);
+        cluster.CreateOn("t", 0, 1);
+        Assert.Empty(Needed());
+        foreach (var broker in new[] { 0, 1 })
+        {
+            cluster.Report(broker, "t", isOffline: true);
+            Assert.Equal([1], Needed());
+        }
+        cluster.Report(1, "t", isOffline: false);
+        Assert.Equal(1, cluster.Partition("t").Leader.Value);
+
+        int[] Needed() => [.. cluster.Partition("t").Replicas.Where(cluster.Partition("t").DependsOn).Select(r => r.Value)];
+    }
 }

@@ -265,6 +265,61 @@ public sealed class LogDirectoryTests
     }
 
     [Fact]
+    public void Closing_waits_for_the_removal_of_a_folder()
+    {
+        var directory = Open();
+        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+        directory.Delete(Orders, "f00d");
+        var closing = new Thread(directory.Dispose);
+        var (calls, hasWaited) = (0, false);
+        _files.Fault = path =>
+        {
+            if (!path.EndsWith("-delete", StringComparison.Ordinal) || ++calls < 2) return null; // The first call only checks it.
+            _files.Fault = null;
+            closing.Start();
+            SpinWait.SpinUntil(() => !closing.IsAlive || closing.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
+            hasWaited = closing.IsAlive;
+            return null;
+        };
+        directory.RemoveDeleted();
+        closing.Join();
+        Assert.True(hasWaited);
+    }
+
+    [Fact]
+    public void The_records_of_a_deleted_partition_are_removed_from_a_full_disk()
+    {
+        using var directory = Open();
+        var log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        log.AppendMany(3);
+        log.Close(clean: false);
+        directory.WriteCheckpoints();
+        _files.FreeBytes = 0;
+        directory.Delete(Orders, "f00d");
+        Assert.Throws<LogStorageException>(directory.RemoveDeleted); // The checkpoints still name the partition.
+        Assert.DoesNotContain(_files.List("/data/orders-0.f00d-delete"), file => file.Name.EndsWith(".log", StringComparison.Ordinal));
+        _files.FreeBytes = long.MaxValue;
+        directory.RemoveDeleted();
+        Assert.False(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+    }
+
+    [Fact]
+    public void A_full_directory_deletes_its_reserve_and_stays_full_until_twice_the_reserve_fits()
+    {
+        const string Reserve = $"{Data}/{DiskReserve.FileName}";
+        using var directory = Open();
+        directory.CheckRoom();
+        var bytes = _files.ReadAll(Reserve).Length;
+        directory.Reserve.SetFull();
+        _files.FreeBytes = (2 * bytes) - 1;
+        directory.CheckRoom();
+        Assert.Equal((true, false), (directory.Reserve.IsFull, _files.FileExists(Reserve)));
+        _files.FreeBytes = 2 * bytes;
+        directory.CheckRoom();
+        Assert.Equal((false, bytes), (directory.Reserve.IsFull, _files.ReadAll(Reserve).Length));
+    }
+
+    [Fact]
     public void Deleting_many_partitions_writes_each_checkpoint_once()
     {
         using var directory = Open();

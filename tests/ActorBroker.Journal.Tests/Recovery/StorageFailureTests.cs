@@ -246,4 +246,29 @@ public sealed class StorageFailureTests
 
     private static string EpochsOf(PartitionLog log) =>
         string.Join(", ", log.Epochs.Entries.Select(entry => $"{entry.Epoch}@{entry.StartOffset}"));
+
+    /// <summary>Found by simulation: the leader could no longer compare its followers' logs, and the ISR stayed at one replica.</summary>
+    [Fact]
+    public void A_failed_append_to_a_log_without_records_keeps_the_leader_epoch()
+    {
+        using var log = _disk.Open();
+        log.AppendMany(3);
+        log.HighWatermark = log.LogEndOffset;
+        log.AdvanceLogStart(new Offset(3), TestBatch.Time);
+        _disk.Files.FreeBytes = 0;
+        Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(1)));
+        Assert.Equal(new(Epoch.Zero, new Offset(3)), log.EndOffsetForEpoch(Epoch.Zero));
+    }
+
+    [Fact]
+    public void Retention_removes_the_closed_segments_of_a_full_disk()
+    {
+        using var log = _disk.Open(Small with { RetentionMs = 1, FileDeleteDelayMs = 0 });
+        log.AppendMany(100);
+        log.HighWatermark = log.LogEndOffset;
+        _disk.Files.FreeBytes = 0;
+        Assert.Throws<LogStorageException>(() => log.ApplyRetention(TestBatch.Time + 1_000_000)); // The active segment needs a successor.
+        Assert.Equal(1, log.SegmentCount);
+        Assert.Single(_disk.Files.List(log.Directory), file => file.Name.Contains(".log", StringComparison.Ordinal));
+    }
 }

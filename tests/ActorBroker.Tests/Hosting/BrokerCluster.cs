@@ -25,6 +25,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
     private readonly Dictionary<int, LogLines> _logs = [];
     private readonly Dictionary<int, JumpingTime> _times = [];
     private readonly ConcurrentDictionary<int, string> _failedFolders = [];
+    private readonly ConcurrentDictionary<int, FaultyFileSystem> _files = [];
     private readonly int _count;
     private readonly int _voters;
 
@@ -53,6 +54,9 @@ internal sealed class BrokerCluster : IAsyncDisposable
     public void FailFolder(int id, string folder) => _failedFolders[id] = folder;
 
     public void RepairFolder(int id) => _failedFolders.TryRemove(id, out _);
+
+    /// <summary>Limits the bytes that the running process of this broker can still write.</summary>
+    public void SetFreeBytes(int id, long bytes) => _files[id].FreeBytes = bytes;
 
     public EmbeddedBroker this[int id] => _running[id];
 
@@ -161,7 +165,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
             ["broker.session.timeout.ms"] = "2000",
         };
         foreach (var (key, value) in Configs) keys[key] = value;
-        var files = new FaultyFileSystem(disk)
+        var files = _files[id] = new FaultyFileSystem(disk)
         {
             Fault = path => _failedFolders.TryGetValue(id, out var failed)
                 && (failed.Length == 0 || path == failed || path.StartsWith($"{failed}/", StringComparison.Ordinal))

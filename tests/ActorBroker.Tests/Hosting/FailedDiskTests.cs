@@ -67,6 +67,26 @@ public sealed class FailedDiskTests
     }
 
     [Fact]
+    public async Task A_full_disk_gives_its_partitions_to_other_replicas_until_it_has_room_again()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, ("replica.fetch.backoff.ms", "50"));
+        var self = new BrokerId(1);
+        await CreateAsync(cluster, Topic, 2, leader: self.Value);
+        using var client = await TestKafkaClient.ConnectAsync(cluster[1]);
+        var led = Image(cluster).Topic(Topic)!.Partitions.First(p => p.Leader == self).Index;
+        cluster.SetFreeBytes(1, 0);
+        Assert.Equal(ErrorCode.KafkaStorageError, await client.ErrorOfProduceAsync(Topic, led, TestBatch.Of("refused")));
+        await cluster.UntilAsync(image => image.Topic(Topic)!.Partitions.All(p => p.Isr.Length == 2 && !p.Isr.Contains(self)));
+        for (var i = 0; i < 2; i++) await WriteAsync(cluster, i, "meanwhile");
+        Assert.True(cluster[1].Host.HasFullDisk);
+        Assert.Equal(0, Assert.Single(await DescribeAsync(client)).UsableBytes);
+
+        cluster.SetFreeBytes(1, long.MaxValue);
+        await cluster.UntilAsync(image => image.Topic(Topic)!.Partitions.All(p => p.Isr.Length == 3 && p.Offline.IsEmpty));
+        Assert.False(cluster[1].Host.HasFullDisk);
+    }
+
+    [Fact]
     public async Task A_broker_stops_when_all_its_directories_have_failed()
     {
         await using var cluster = await StartAsync();

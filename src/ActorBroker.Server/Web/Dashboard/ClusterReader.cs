@@ -28,6 +28,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
     private readonly Dictionary<TopicId, bool> _hasLetters = [];
     private Dictionary<string, int> _minInSync = [];
     private BrokerId[] _silent = [];
+    private List<(BrokerId, string)> _full = [];
     private long? _slowAt;
 
     private long NowMs => client.Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -46,7 +47,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         var groups = await listing;
         update(history =>
         {
-            history.Add(health, described, topics, _minInSync);
+            history.Add(health.WithFull(_full), described, topics, _minInSync);
             history.AddGroups(groups);
         });
         published();
@@ -58,6 +59,8 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         if (isSlowTurn)
         {
             _silent = await _cluster.SilentAsync([.. described.Brokers.Where(b => !b.IsFenced)], cancellation);
+            _full = await new LogDirsAdmin(client).FullAsync(
+                described.Brokers.Where(b => !b.IsFenced).Select(b => b.BrokerId).Except(_silent), cancellation);
             var starts = await OffsetsAsync(topics, ListOffsetsRequest.EarliestTimestamp, cancellation);
             var newest = await OffsetsAsync(topics, ListOffsetsRequest.MaxTimestamp, cancellation);
             update(history =>
