@@ -26,7 +26,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
     /// <summary>A timer can't wait for more than 49 days, but a token may be valid for years.</summary>
     private static readonly TimeSpan MaxSession = TimeSpan.FromDays(30);
 
-    private static readonly ApiVersionsRequest VersionsRequest = new("actorbroker", SoftwareVersion());
+    public static readonly ApiVersionsRequest VersionsRequest = new("actorbroker", SoftwareVersion());
 
     private readonly DuplexStream _transport;
     private readonly ClientOptions _options;

@@ -62,6 +62,7 @@ public static class ApiVersionTable
         Of(ApiKey.AlterClientQuotas, 0, 1, flexibleFrom: 1),
         Of(ApiKey.DescribeUserScramCredentials, 0, 0, flexibleFrom: 0),
         Of(ApiKey.AlterUserScramCredentials, 0, 0, flexibleFrom: 0),
+        Of(ApiKey.UpdateFeatures, 0, 2, flexibleFrom: 0),
         Of(ApiKey.DescribeCluster, 0, 2, flexibleFrom: 0),
         Of(ApiKey.DescribeProducers, 0, 0, flexibleFrom: 0),
         Of(ApiKey.DescribeTransactions, 0, 0, flexibleFrom: 0),

@@ -111,6 +111,7 @@ internal static class Cli
         new("cluster", "Show the state of the cluster and its brokers, decommission a broker")
         {
             ClusterStatus.Create(io), ClusterBrokers.Create(io), ClusterIds.Create(io), ClusterDecommission.Create(io),
+            ClusterFeatures.Describe(io), ClusterFeatures.Upgrade(io),
         },
         TopCommand.Create(io),
         LogDirsCommand.Create(io),

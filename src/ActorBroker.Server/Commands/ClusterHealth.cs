@@ -12,6 +12,9 @@ internal sealed record ClusterHealth(
     string ClusterId, int? Controller, int Brokers, int[] UnreachableBrokers, int Topics, int Partitions, int UnavailablePartitions,
     int UnderReplicatedPartitions, int UnderMinIsrPartitions, int AtMinIsrPartitions, int MovingPartitions, string[] Problems)
 {
+    /// <summary>Null: not requested, or the broker's release has none.</summary>
+    public Feature? MetadataVersion { get; init; }
+
     /// <inheritdoc cref="Of"/>
     public static async Task<ClusterHealth> ReadAsync(
         ClusterAdmin admin, DescribeClusterResponse cluster, BrokerId[] silent, MetadataResponse.Topic[] topics, Dictionary<string, int> minimum,
@@ -109,6 +112,7 @@ internal sealed record ClusterHealth(
         yield return $"Without a leader: {UnavailablePartitions}  Under-replicated: {UnderReplicatedPartitions}  "
             + $"Being reassigned: {MovingPartitions}";
         yield return $"Below min.insync.replicas: {UnderMinIsrPartitions}  At min.insync.replicas: {AtMinIsrPartitions}";
+        if (MetadataVersion is { } version) yield return ClusterFeatures.StatusOf(version);
     }
 
     /// <summary>The replicas that must be in sync for writes with <c>acks=all</c>: <c>min.insync.replicas</c>, or all if there are fewer.</summary>

@@ -42,6 +42,7 @@ internal static class ClusterStatus
             var health = await ClusterHealth.ReadAsync(admin, described, silent, topics, minimum, cancellation);
             var serving = described.Brokers.Where(b => !b.IsFenced).Select(b => b.BrokerId).Except(silent);
             health = health.WithFull(await new LogDirsAdmin(client).FullAsync(serving, cancellation));
+            health = health with { MetadataVersion = await new FeatureAdmin(client).MetadataVersionAsync(cancellation) };
             if (output.IsJson) output.Json(health);
             else foreach (var line in health.Lines().Concat(health.Problems)) output.Line(line);
             return health.Problems.Length == 0 ? ExitCode.Ok : ExitCode.Failed;

@@ -77,6 +77,8 @@ internal static class Examples
         ["users delete"] = ["users delete alice"],
         ["cluster status"] = ["cluster status", "cluster status --can-stop 2"],
         ["cluster brokers"] = ["cluster brokers"],
+        ["cluster features"] = ["cluster features"],
+        ["cluster upgrade"] = ["cluster upgrade --dry-run", "cluster upgrade"],
         ["cluster ids"] = ["cluster ids"],
         ["cluster decommission"] = ["cluster decommission 4", "cluster decommission 4 --cancel"],
         ["top"] = ["top", "top --interval 5", "top --json"],

@@ -53,8 +53,8 @@ internal static class KafkaScripts
             args = QuotasOf(args);
         }
         var script = args[0].EndsWith(".sh", StringComparison.Ordinal) ? args[0][..^3] : args[0];
-        if (script == "kafka-server-start")
-            return args is [_, var file, ..] && !file.StartsWith('-') ? ["serve", "--config", .. args[1..]] : ["serve", .. args[1..]];
+        if (script == "kafka-server-start") return ServerStart(args[1..]);
+        if (script == "kafka-features") return Features(args[1..]);
         if (script == "zookeeper-shell" && args is [_, var server, "ls", "/brokers/ids"]) return ["cluster", "ids", "--zookeeper", server];
         if (!Commands.TryGetValue(script, out var command)) return VerbFirst(args);
         if (args is [_, "--version"]) return ["--version"];
@@ -66,6 +66,29 @@ internal static class KafkaScripts
         if (script == "kafka-share-groups" && args is [_, "list" or "delete", ..]) return [.. args[..2], "--share", .. args[2..]];
         if (script == "kafka-consumer-groups" && args is [_, "list", ..]) return [.. args[..2], "--no-share", .. args[2..]];
         return args is ["topics" or "configs", "describe", ..] or ["acls", "list", ..] ? [.. args[..2], "--kafka-lines", .. args[2..]] : args;
+    }
+
+    /// <summary>The script in <c>ops/bin</c> has removed <c>-daemon</c>. Any other word with one dash is taken for the file, as Kafka does;
+    /// <c>serve</c> would read <c>-daemon../server.properties</c> as <c>-d aemon../server.properties</c>, and start without the file.</summary>
+    private static string[] ServerStart(string[] args) =>
+        args is [var file, ..] && !file.StartsWith("--", StringComparison.Ordinal) && file != "-h"
+            ? ["serve", $"--config={file}", .. args[1..]]
+            : ["serve", .. args];
+
+    /// <summary>A downgrade is a request for a lower level, and the broker says why it refuses that.</summary>
+    private static string[] Features(string[] args)
+    {
+        var at = Array.FindIndex(args, arg => arg is "describe" or "upgrade" or "downgrade" or "disable");
+        if (at < 0) return ["cluster", "features", .. args];
+        string[] flags = [.. args[..at], .. args[(at + 1)..].Where(arg => arg != "--unsafe")];
+        return args[at] switch
+        {
+            "describe" => ["cluster", "features", "--kafka-lines", .. flags],
+            "upgrade" => ["cluster", "upgrade", .. flags],
+            _ when !flags.Any(flag => flag.Split('=')[0] is "--feature" or "--metadata") => ["cluster", "upgrade", .. flags, "--metadata", "0"],
+            "disable" => ["cluster", "upgrade", .. flags.Select((flag, i) => i > 0 && flags[i - 1] == "--feature" ? $"{flag}=0" : flag)],
+            _ => ["cluster", "upgrade", .. flags],
+        };
     }
 
     /// <summary>Quotas have a command of their own: <c>configs --entity-type users --entity-name alice</c> is <c>quotas --user alice</c>.</summary>

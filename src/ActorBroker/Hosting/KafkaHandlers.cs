@@ -40,7 +40,8 @@ internal static class KafkaHandlers
         return new ApiHandlers(
             new ProduceHandler(replicas, parts.Appender),
             [
-                new ApiVersionsHandler(),
+                new ApiVersionsHandler(metadata),
+                new UpdateFeaturesHandler(controller),
                 new SaslHandshakeHandler(),
                 new SaslAuthenticateHandler(),
                 new DescribeUserScramCredentialsHandler(metadata),

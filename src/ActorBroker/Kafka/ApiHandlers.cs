@@ -89,14 +89,3 @@ internal abstract class ApiHandler<TRequest, TResponse> : IApiHandler
     /// <param name="request">Its byte strings lie in the connection's buffer, which is reused when the task has ended.</param>
     protected abstract ValueTask<TResponse> HandleAsync(TRequest request, RequestContext context);
 }
-
-/// <summary>ApiVersions: key 18, versions 0-4. The connection itself answers other versions, because it can't decode their
-/// requests.</summary>
-internal sealed class ApiVersionsHandler : ApiHandler<ApiVersionsRequest, ApiVersionsResponse>
-{
-    private static readonly ApiVersionsResponse Advertised = ApiVersionsResponse.Advertised();
-    private static readonly ApiVersionsResponse InvalidSoftware = new() { ErrorCode = ErrorCode.InvalidRequest };
-
-    protected override ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest request, RequestContext context) =>
-        new(request.HasValidSoftware(context.Version) ? Advertised : InvalidSoftware);
-}

@@ -101,6 +101,7 @@ internal static class Codecs
         .. Of<AlterClientQuotasRequest, AlterClientQuotasResponse>(),
         .. Of<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(),
         .. Of<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(),
+        .. Of<UpdateFeaturesRequest, UpdateFeaturesResponse>(),
         .. Of<DescribeClusterRequest, DescribeClusterResponse>(),
         .. Of<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(),
         .. Of<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(),

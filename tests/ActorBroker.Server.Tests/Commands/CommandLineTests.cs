@@ -168,7 +168,13 @@ public sealed class CommandLineTests
     [InlineData("kafka-configs --describe --entity-type topics --entity-name users", "configs describe --kafka-lines --entity-type topics --entity-name users")]
     [InlineData("configs describe group clients", "configs describe group clients")]
     [InlineData("configs --describe --entity-type users --entity-name ips", "quotas describe --user ips")]
-    [InlineData("kafka-server-start s.properties --override a=b", "serve --config s.properties --override a=b")]
+    [InlineData("kafka-server-start s.properties --override a=b", "serve --config=s.properties --override a=b")]
+    [InlineData("kafka-server-start -daemon../s.properties", "serve --config=-daemon../s.properties")]
+    [InlineData("kafka-features.sh --bootstrap-server b:1 describe", "cluster features --kafka-lines --bootstrap-server b:1")]
+    [InlineData("kafka-features.sh -b b:1 upgrade --feature metadata.version=2", "cluster upgrade -b b:1 --feature metadata.version=2")]
+    [InlineData("kafka-features.sh downgrade --unsafe --metadata 1", "cluster upgrade --metadata 1")]
+    [InlineData("kafka-features.sh downgrade", "cluster upgrade --metadata 0")]
+    [InlineData("kafka-features.sh disable --feature share.version", "cluster upgrade --feature share.version=0")]
     [InlineData("zookeeper-shell h:2181 ls /brokers/ids", "cluster ids --zookeeper h:2181")]
     public void A_verb_can_be_a_flag_as_in_Kafkas_scripts(string given, string expected) =>
         Assert.Equal(expected.Split(' '), KafkaScripts.Normalize(given.Split(' ')));

@@ -33,6 +33,21 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     }
 
     [Fact]
+    public async Task A_new_broker_has_the_highest_metadata_version_and_no_feature_can_be_lowered()
+    {
+        Assert.Contains(
+            "Feature: metadata.version\tSupportedMinVersion: 1\tSupportedMaxVersion: 2\tFinalizedVersionLevel: 2\tEpoch: 2",
+            (await broker.RunAsync("kafka-features.sh describe")).Lines);
+        Assert.Equal(["metadata.version was upgraded to 2."], (await broker.RunAsync("cluster upgrade")).Lines);
+        await broker.RunAsync("kafka-features.sh upgrade --feature transaction.version=2 --dry-run");
+        foreach (var (flags, reason) in new[]
+        {
+            ("downgrade --metadata 1", "can't be lowered"), ("upgrade --feature metadata.version=25", "supports metadata.version 1 to 2"),
+            ("disable --feature share.version", "share.version=1"), ("upgrade --metadata 2 --feature metadata.version=2", "twice"),
+        }) Assert.Contains(reason, await broker.FailAsync($"kafka-features.sh {flags}"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_help_does_not_list_the_topics_of_a_broker()
     {
         await broker.RunAsync("topics create --topic unhelpful");

@@ -66,6 +66,7 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new DescribeProducersRequest([new("t", [0])]));
         await EachVersionAsync(new DescribeTransactionsRequest(["x"]));
         await EachVersionAsync(new ListTransactionsRequest([], []));
+        await EachVersionAsync(new UpdateFeaturesRequest([new(ApiVersionsResponse.MetadataVersion, 2)], 60_000));
         await EachVersionAsync(new DescribeAclsRequest(AclFilter.All));
         await EachVersionAsync(new CreateAclsRequest([]));
         await EachVersionAsync(new DeleteAclsRequest([]));

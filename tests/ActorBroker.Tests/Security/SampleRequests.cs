@@ -84,6 +84,7 @@ internal static class SampleRequests
             TypeOf(need), NameOf(need), need == AclResourceType.Topic ? [new("exchange.bindings", ConfigOperation.Append, "t")] : [])])),
         ApiKey.DescribeLogDirs => FirstError(client, new DescribeLogDirsRequest(Topics: null)),
         ApiKey.CreatePartitions => FirstError(client, new CreatePartitionsRequest([new("t", 2, null)], 10_000)),
+        ApiKey.UpdateFeatures => FirstError(client, new UpdateFeaturesRequest([new(ApiVersionsResponse.MetadataVersion, 2)], 10_000)),
         ApiKey.DeleteGroups => FirstError(client, new DeleteGroupsRequest(["g"])),
         ApiKey.ElectLeaders => FirstError(client, new ElectLeadersRequest(ElectLeadersRequest.Preferred, [new("t", [0])], 10_000)),
         ApiKey.AlterPartitionReassignments => FirstError(

@@ -56,6 +56,9 @@ public sealed record ApiVersionsResponse : IWireValue<ApiVersionsResponse>
 
     public bool ZkMigrationReady { get; init; }
 
+    /// <summary>The cluster-wide version. Its levels are ActorBroker's own, not those of Kafka's releases.</summary>
+    public const string MetadataVersion = "metadata.version";
+
     /// <summary>Each transaction has an epoch of its own (KIP-890).</summary>
     private const string TransactionVersion = "transaction.version";
 
