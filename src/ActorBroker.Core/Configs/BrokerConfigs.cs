@@ -23,6 +23,10 @@ public static class BrokerConfigs
     private const string UniformAssignorClass = "org.apache.kafka.coordinator.group.assignor.UniformAssignor";
     private const string RangeAssignorClass = "org.apache.kafka.coordinator.group.assignor.RangeAssignor";
 
+    /// <summary>Kafka checks the signatures of tokens only with this class.</summary>
+    private const string TokenHandlerClass = "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler";
+    private const string OlderTokenHandlerClass = "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler";
+
     public static readonly ImmutableArray<ConfigKey> All =
     [
         // Identity, addresses and directories.
@@ -33,6 +37,7 @@ public static class BrokerConfigs
         new("listener.security.protocol.map", List, Any),
         new("unauthenticated.listeners", List, Any),
         new("controller.listener.names", List, Any),
+        new("process.roles", List, ListOf("broker", "controller")),
         new("log.dir", ConfigType.String, Any),
         new("log.dirs", List, Any),
 
@@ -40,6 +45,7 @@ public static class BrokerConfigs
         new("auto.leader.rebalance.enable", ConfigType.Boolean, Any),
         new("broker.heartbeat.interval.ms", Int, AtLeast(1)),
         new("broker.session.timeout.ms", Int, AtLeast(0)),
+        new("cluster.id", ConfigType.String, Any),
         new("controlled.shutdown.enable", ConfigType.Boolean, Any),
         new("controlled.shutdown.max.retries", Int, AtLeast(0)),
         new("controlled.shutdown.retry.backoff.ms", Long, AtLeast(1)),
@@ -138,6 +144,7 @@ public static class BrokerConfigs
         new("sasl.oauthbearer.jwks.endpoint.refresh.ms", Long, AtLeast(1)),
         new("sasl.oauthbearer.jwks.endpoint.url", ConfigType.String, Any),
         new("sasl.oauthbearer.sub.claim.name", ConfigType.String, Any),
+        new("sasl.server.callback.handler.class", ConfigType.String, OneOf(TokenHandlerClass, OlderTokenHandlerClass)),
         new("sasl.server.max.receive.size", Int, AtLeast(1)),
 
         // TLS.

@@ -11,8 +11,8 @@ public static class ForeignKeys
     private static readonly (string Prefix, string Why)[] Ignored =
     [
         ("zookeeper.", "ActorBroker needs no ZooKeeper"),
-        ("process.roles", "every broker is its own controller"),
-        ("controller.", "every broker is its own controller"),
+        ("controller.", "this setting of the controller has no counterpart"),
+        ("sasl.mechanism.controller.protocol", "brokers log in at the controller by certificates"),
         ("metadata.log.", "the controller's journal has no settings of Kafka's"),
         ("metadata.max.", "the controller's journal has no settings of Kafka's"),
         ("transaction.partition.verification.enable", "leaders always verify transactions"),

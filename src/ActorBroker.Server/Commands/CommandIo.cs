@@ -1,3 +1,5 @@
+using System.Collections;
+using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Security;
@@ -23,12 +25,16 @@ internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error
     /// <summary>How to connect to the broker in this process. Null: commands connect as their flags say.</summary>
     public ClientOptions? Broker { get; init; }
 
+    /// <summary>The environment variables.</summary>
+    public IReadOnlyDictionary<string, string> Variables { get; init; } = ImmutableDictionary<string, string>.Empty;
+
     public bool OutHasColors => OutIsTerminal && !_isPlain;
 
     public static CommandIo OfProcess() => new(
         OpenInput(), OpenOutput(), Console.Error, !Console.IsInputRedirected, !Console.IsErrorRedirected)
     {
         OutIsTerminal = !Console.IsOutputRedirected,
+        Variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().ToDictionary(v => (string)v.Key, v => (string?)v.Value ?? ""),
     };
 
     public void Warn(string message) => WriteError("warning:", "33", message);

@@ -25,7 +25,7 @@ internal static class ServeCommand
     {
         var config = new Option<string?>("--config", "-c")
         {
-            Description = "Configuration file: HOCON, or a Kafka server.properties",
+            Description = "Configuration file: HOCON, or a Kafka server.properties. Variables such as KAFKA_NUM_PARTITIONS override it",
             HelpName = "FILE",
         };
         var data = new Option<string?>("--data", "-d")
@@ -98,7 +98,9 @@ internal static class ServeCommand
         _ = Task.Run(static () => (ConfigurationFactory.Load(), ConfigurationFactory.Default()), CancellationToken.None);
         try
         {
-            await using var broker = await EmbeddedBroker.StartAsync(Load(configFile, keys, listen), logging, stop);
+            var options = Load(configFile, keys, listen, io.Variables);
+            await using var alone = ZooKeeperAddress.Claim(options);
+            await using var broker = await EmbeddedBroker.StartAsync(options, logging, stop);
             io.Out.Write(Encoding.UTF8.GetBytes($"ActorBroker ready: kafka://{broker.BootstrapServers}\n"));
             io.Out.Flush();
 
@@ -120,12 +122,14 @@ internal static class ServeCommand
     }
 
     /// <exception cref="UsageException">Clients would no longer need TLS or a login.</exception>
-    private static BrokerOptions Load(string? file, List<KeyValuePair<string, string?>> keys, HostAndPort? listen)
+    private static BrokerOptions Load(
+        string? file, List<KeyValuePair<string, string?>> keys, HostAndPort? listen, IReadOnlyDictionary<string, string> variables)
     {
-        if (listen is null) return BrokerOptions.Load(file, keys);
-        if (file is not null && BrokerOptions.Load(file, keys).Listeners.Any(listener => listener.Tls is not null || listener.Sasl is not null))
-            throw new UsageException($"--listen would replace the listeners of {file} by one without TLS and login. Change listeners in this file instead.");
-        return BrokerOptions.Load(file, [new("listeners", $"PLAINTEXT://{listen}"), .. keys]);
+        if (listen is null) return BrokerOptions.Load(file, keys, variables);
+        var source = variables.Keys.FirstOrDefault(name => name is "KAFKA_LISTENERS" or "KAFKA_CFG_LISTENERS" or "KAFKA_ADVERTISED_LISTENERS") ?? file;
+        if (source is not null && BrokerOptions.Load(file, keys, variables).Listeners.Any(l => l.Tls is not null || l.Sasl is not null))
+            throw new UsageException($"--listen would replace the listeners of {source} by one without TLS and login. Change listeners there instead.");
+        return BrokerOptions.Load(file, [new("listeners", $"PLAINTEXT://{listen}"), .. keys], variables);
     }
 
     /// <summary>Finds files that are installed with the executable, such as hocon/standalone.conf, from any folder.</summary>

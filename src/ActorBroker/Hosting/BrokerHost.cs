@@ -107,7 +107,7 @@ internal sealed class BrokerHost : IAsyncDisposable
 
         var topicIds = new TopicIds(environment.NewId);
         var foundId = DataDirectories.ClusterIdOf(environment.Files, options.Logs.Directories);
-        var newId = foundId ?? topicIds.Next().ToString();
+        var newId = foundId ?? options.Settings["cluster.id"] ?? topicIds.Next().ToString();
         // New directories get the cluster's id from the controller's journal.
         var directories = DataDirectories.Open(
             environment.Files, options.Logs.Directories, options.Id, foundId,

@@ -200,7 +200,7 @@ public sealed class OptionsTests : IDisposable
     [InlineData("listeners", "A://h:1,A://h:2")]
     [InlineData("listeners", "")]
     [InlineData("listeners", "AKKA://127.0.0.1:9192")]
-    [InlineData("advertised.listeners", "PLAINTEXT://:9092")]
+    [InlineData("advertised.listeners", "PLAINTEXT://0.0.0.0:9092")]
     [InlineData("advertised.listeners", "OTHER://h:9092")]
     [InlineData("log.dirs", "a,a")]
     [InlineData("group.min.session.timeout.ms", "1800001")]

@@ -30,12 +30,15 @@ public sealed record BrokerOptions(
 
     public InterBrokerOptions InterBroker { get; private init; } = new("", null, false, null);
 
-    /// <summary>Loads a configuration. Single keys override the file, and the file overrides the defaults of reference.conf.</summary>
+    /// <summary>Loads a configuration. Single keys override variables, these override the file, and the file overrides the defaults of
+    /// reference.conf.</summary>
     /// <param name="file">HOCON, or a Kafka server.properties; may be null.</param>
     /// <param name="keys">Single keys, as of <c>--set</c>. The value null sets the default.</param>
+    /// <param name="variables">Environment variables, of which those of Kafka's images count, such as <c>KAFKA_NUM_PARTITIONS</c>.</param>
     /// <exception cref="BrokerConfigException">The configuration is invalid.</exception>
-    public static BrokerOptions Load(string? file = null, IEnumerable<KeyValuePair<string, string?>>? keys = null) =>
-        new OptionsLoader().Load(file, keys ?? []);
+    public static BrokerOptions Load(
+        string? file = null, IEnumerable<KeyValuePair<string, string?>>? keys = null, IReadOnlyDictionary<string, string>? variables = null) =>
+        new OptionsLoader().Load(file, keys ?? [], variables ?? ImmutableDictionary<string, string>.Empty);
 
     internal static BrokerOptions From(
         BrokerSettings settings, Config config, ImmutableArray<string> warnings, Action<string, string> problem) => new BrokerOptions(
@@ -55,8 +58,13 @@ public sealed record BrokerOptions(
             Http = ListenerOptions.OfHttp(settings, problem),
         }.WithInterBroker(problem).WithCheckedPorts(problem);
 
-    private BrokerOptions WithInterBroker(Action<string, string> problem) =>
-        this with { InterBroker = InterBrokerOptions.From(Listeners, Settings, Cluster.IsClustered, problem) };
+    /// <summary>Kafka's file for a single broker names that broker as the only voter, and needs no login at others.</summary>
+    private BrokerOptions WithInterBroker(Action<string, string> problem) => this with
+    {
+        InterBroker = InterBrokerOptions.From(
+            Listeners, Settings, Cluster.IsClustered && !(Settings["process.roles"] is not null && Cluster.Voters is [var only] && only.Id == Id),
+            problem),
+    };
 
     private BrokerOptions WithCheckedPorts(Action<string, string> problem) =>
         this with { Warnings = [.. Warnings, .. OpenPorts.Check(this, problem)] };

@@ -38,8 +38,7 @@ public sealed record ClusterOptions(
 
     internal static ClusterOptions From(BrokerSettings settings, Config config, Action<string, string> problem)
     {
-        var isClustered = config.GetString("akka.actor.provider", "local") is var provider
-            && (provider == "cluster" || provider.Contains("ClusterActorRefProvider", StringComparison.Ordinal));
+        var isClustered = HasClusterProvider(config);
         var voters = isClustered ? VotersOf(settings[VotersKey] ?? "", problem) : [];
         var limits = new QuorumLimits(settings.Int(EntriesKey), settings.Int(SnapshotsKey));
         if (isClustered && config.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size") is { } frame)
@@ -78,6 +77,9 @@ public sealed record ClusterOptions(
         }
         return seeds.DrainToImmutable();
     }
+
+    internal static bool HasClusterProvider(Config config) => config.GetString("akka.actor.provider", "local") is var provider
+        && (provider == "cluster" || provider.Contains("ClusterActorRefProvider", StringComparison.Ordinal));
 
     private static TimeSpan LeaseTimeoutOf(Config config, TimeSpan heartbeatInterval)
     {

@@ -22,10 +22,7 @@ public sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, bool 
     {
         var (name, protocol) = (settings["inter.broker.listener.name"], settings[ProtocolKey]);
         if (name is not null && protocol is not null) problem(ProtocolKey, "set either this or inter.broker.listener.name.");
-        var listener = listeners.FirstOrDefault(l => protocol is null
-            ? name is null || l.Name.Equals(name, StringComparison.OrdinalIgnoreCase)
-            : !l.IsAkka && protocol.Contains("SSL", StringComparison.Ordinal) == l.Tls is not null
-                && protocol.StartsWith("SASL", StringComparison.Ordinal) == l.Sasl is not null);
+        var listener = ListenerOf(listeners, settings);
         if (listener is null && protocol is not null) problem(ProtocolKey, "there is no listener with this protocol.");
         if (listener is null) return new(name ?? "", null, false, null);
         var own = settings.OfListener(listener.Name);
@@ -34,6 +31,12 @@ public sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, bool 
             problem(UserKey, $"brokers must log in at the listener {listener.Name}: name a user of sasl.users, which all brokers have.");
         return new(listener.Name, listener.Tls?.Settings, (own["ssl.endpoint.identification.algorithm"] ?? "").Length > 0, user);
     }
+
+    internal static ListenerOptions? ListenerOf(IEnumerable<ListenerOptions> listeners, BrokerSettings settings) =>
+        listeners.FirstOrDefault(l => settings[ProtocolKey] is { } protocol
+            ? !l.IsAkka && protocol.Contains("SSL", StringComparison.Ordinal) == l.Tls is not null
+                && protocol.StartsWith("SASL", StringComparison.Ordinal) == l.Sasl is not null
+            : settings["inter.broker.listener.name"] is not { } name || l.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     private static SaslUser? UserOf(BrokerSettings settings, SaslOptions sasl)
     {

@@ -7,7 +7,7 @@ namespace ActorBroker.Hosting.Options;
 /// <summary>One entry of <c>listeners</c>.</summary>
 /// <param name="Host">Name or address; empty: all interfaces.</param>
 /// <param name="Port">0: any free port.</param>
-/// <param name="Advertised">Its entry in <c>advertised.listeners</c>; may be null.</param>
+/// <param name="Advertised">Its entry in <c>advertised.listeners</c>; may be null. With an empty host, only the port is given.</param>
 public sealed record ListenerOptions(string Name, string Host, int Port, (string Host, int Port)? Advertised)
 {
     private const string HttpName = "HTTP";
@@ -49,7 +49,7 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
             if (listeners.Any(l => l.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
                 problem("listeners", $"'{name}' is there twice. Each listener needs its own name.");
             (string, int)? address = advertised.Remove(name, out var a) ? (a.Host, a.Port) : null;
-            if (address is ("" or "0.0.0.0" or "::", _))
+            if (address is ("0.0.0.0" or "::", _))
                 problem("advertised.listeners", $"'{name}' needs a host to which clients can connect.");
             listeners.Add(new ListenerOptions(name, host, port, address)
             {
@@ -64,6 +64,17 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
         if (listeners.All(l => l.IsAkka))
             problem("listeners", "at least one listener for Kafka clients is needed, such as PLAINTEXT://127.0.0.1:9092.");
         return [.. listeners.OrderBy(l => l.IsAkka)]; // Brokers use the first one.
+    }
+
+    /// <summary>The first of <c>controller.listener.names</c>. A broker that is no controller has only its name and protocol.</summary>
+    internal static (ListenerOptions? Listener, string Name, string Protocol) OfController(BrokerSettings settings)
+    {
+        var name = ConfigRule.Elements(settings["controller.listener.names"] ?? "").FirstOrDefault(ClusterTls.Name);
+        (string Host, int Port)? Find(string key) => Parse(key, settings, static (_, _) => { }, minPort: 0)
+            .Where(l => l.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Select(l => ((string, int)?)(l.Host, l.Port)).FirstOrDefault();
+        var protocol = Protocols(settings, static (_, _) => { })
+            .GetValueOrDefault(name, Allowed.Contains(name.ToUpperInvariant()) ? name : "PLAINTEXT").ToUpperInvariant();
+        return (Find("listeners") is var (host, port) ? new(name, host, port, Find("advertised.listeners")) : null, name, protocol);
     }
 
     /// <summary>The HTTP server has a security protocol as a listener with the name HTTP, but no entry in <c>listeners</c>.</summary>

@@ -8,7 +8,7 @@ namespace ActorBroker.Hosting.Options;
 /// <remarks>HTTP is never such a port: without its own login it then serves only metrics and health checks.</remarks>
 internal static class OpenPorts
 {
-    private const string Key = "unauthenticated.listeners";
+    public const string Key = "unauthenticated.listeners";
     private const string Tcp = "akka.remote.dot-netty.tcp";
 
     /// <summary>Reports a problem for each such port that other machines can reach, unless <see cref="Key"/> names it.</summary>
@@ -17,8 +17,7 @@ internal static class OpenPorts
     {
         List<string> warnings = [];
         var guarded = options.Listeners.Append(options.Http).FirstOrDefault(listener => listener.NeedsLogin);
-        var meant = ConfigRule.Elements(options.Settings[Key] ?? "");
-        foreach (var (name, host, remedy) in Of(options).Where(port => !meant.Contains(port.Name, StringComparer.OrdinalIgnoreCase)))
+        foreach (var (name, host, remedy) in Of(options).Where(port => !IsMeant(options.Settings, port.Name)))
         {
             var advice = $"{remedy}, or add {name} to {Key} if this is meant and the network protects the port.";
             if (guarded is not null && IsLoopback(host))
@@ -30,6 +29,11 @@ internal static class OpenPorts
         }
         return warnings;
     }
+
+    /// <summary>The port may be open. The brokers' port also has the name of Kafka's controller listener.</summary>
+    public static bool IsMeant(BrokerSettings settings, string port) => ConfigRule.Elements(settings[Key] ?? "").Any(name =>
+        name.Equals(port, StringComparison.OrdinalIgnoreCase)
+        || (port == ClusterTls.Name && name.Equals(ListenerOptions.OfController(settings).Name, StringComparison.OrdinalIgnoreCase)));
 
     private static IEnumerable<(string Name, string Host, string Remedy)> Of(BrokerOptions options)
     {
@@ -50,7 +54,7 @@ internal static class OpenPorts
             || (config.GetBoolean($"{Tcp}.ssl.require-mutual-authentication", true)
                 && !config.GetBoolean($"{Tcp}.ssl.suppress-validation")));
 
-    private static bool IsLoopback(string host) =>
+    public static bool IsLoopback(string host) =>
         host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
         || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 }

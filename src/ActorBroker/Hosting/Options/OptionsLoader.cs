@@ -14,21 +14,17 @@ internal sealed class OptionsLoader
     private readonly List<string> _warnings = [];
     private Config _akka = Config.Empty;
 
-    public BrokerOptions Load(string? file, IEnumerable<KeyValuePair<string, string?>> keys)
+    public BrokerOptions Load(string? file, IEnumerable<KeyValuePair<string, string?>> keys, IReadOnlyDictionary<string, string> variables)
     {
         if (file is not null) Take(ConfigDocument.Read(file));
-        foreach (var (key, value) in keys)
-        {
-            var given = new GivenValue(key, value, CommandLine);
-            if (ConfigDocument.IsOfAkka(key)) _akka = ConfigDocument.WithAkka(_akka, given, _problems);
-            else Take(given);
-        }
+        Take(new KafkaVariables(variables, _warnings, _problems).Read());
+        Take([.. keys.Select(key => new GivenValue(key.Key, key.Value, CommandLine))]);
         ThrowIfInvalid(); // Before the values are parsed.
 
         var valid = _given.Values.Where(v => v.Value is not null)
             .ToImmutableDictionary(v => v.Key, v => v.Value!, StringComparer.Ordinal);
-        var settings = Reference.Settings with { Given = valid };
-        var options = BrokerOptions.From(settings, _akka.WithFallback(Reference.Document.Akka), [.. _warnings], Problem);
+        var (settings, akka) = new KafkaCluster(Reference.Settings with { Given = valid }, _warnings, Problem).Translate(_akka);
+        var options = BrokerOptions.From(settings, akka.WithFallback(Reference.Document.Akka), [.. _warnings], Problem);
         ThrowIfInvalid();
         return options;
     }
@@ -37,7 +33,20 @@ internal sealed class OptionsLoader
     {
         _problems.AddRange(document.Problems);
         _akka = document.Akka;
-        foreach (var value in document.Values) Take(value);
+        Take(document.Values);
+    }
+
+    /// <summary>Takes the keys of one source, which override those of earlier sources.</summary>
+    private void Take(IReadOnlyList<GivenValue> source)
+    {
+        var (node, broker) = (source.LastOrDefault(v => v.Key == "node.id"), source.LastOrDefault(v => v.Key == "broker.id"));
+        if (node.Value is not null && broker.Value is not null && node.Value.Trim() != broker.Value.Trim())
+            _problems.Add($"{node.Where}: node.id = {node.Value} and broker.id = {broker.Value} mean the same. Remove one of them.");
+        foreach (var given in source)
+        {
+            if (ConfigDocument.IsOfAkka(given.Key)) _akka = ConfigDocument.WithAkka(_akka, given, _problems);
+            else Take(given);
+        }
     }
 
     private void Take(GivenValue given)

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
+using Akka.Configuration;
 
 namespace ActorBroker.Hosting.Options;
 
@@ -9,16 +10,10 @@ internal static class Reference
 {
     private static readonly Lazy<ConfigDocument> Parsed = new(() => ConfigDocument.Hocon(Text, "reference.conf"));
 
-    public static string Text
-    {
-        get
-        {
-            using var stream = typeof(Reference).Assembly.GetManifestResourceStream("reference.conf")
-                ?? throw new InvalidOperationException("The assembly lacks its reference.conf.");
-            using var reader = new StreamReader(stream);
-            return reader.ReadToEnd();
-        }
-    }
+    public static string Text => Resource("reference.conf");
+
+    /// <summary>The settings of the actor system in hocon/cluster.conf, for a cluster that Kafka's keys ask for.</summary>
+    public static Config Cluster => ConfigDocument.Hocon(Resource("cluster.conf"), "cluster.conf").Akka;
 
     public static ConfigDocument Document => Parsed.Value;
 
@@ -26,6 +21,14 @@ internal static class Reference
         ImmutableDictionary<string, string>.Empty,
         Document.Values.Where(v => v.Value is not null).ToImmutableDictionary(v => v.Key, v => v.Value!, StringComparer.Ordinal),
         ReferenceDocs.Of);
+
+    private static string Resource(string name)
+    {
+        using var stream = typeof(Reference).Assembly.GetManifestResourceStream(name)
+            ?? throw new InvalidOperationException($"The assembly lacks its {name}.");
+        using var reader = new StreamReader(stream);
+        return reader.ReadToEnd();
+    }
 }
 
 /// <summary>The comments of reference.conf by key. They are the documentation in DescribeConfigs.</summary>

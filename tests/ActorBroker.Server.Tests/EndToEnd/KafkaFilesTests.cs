@@ -1,0 +1,75 @@
+using ActorBroker.Hosting.Options;
+using ActorBroker.Server.Serving;
+using ActorBroker.Server.Tests.Support;
+
+namespace ActorBroker.Server.Tests.EndToEnd;
+
+/// <summary>Brokers with the variables and keys by which Kafka forms a cluster.</summary>
+public sealed class KafkaFilesTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("kraft").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    [Trait("Category", "Process")] // It starts no process, but four brokers take long.
+    public async Task Three_voters_and_a_broker_without_a_controller_listener_are_one_cluster()
+    {
+        int[] ports = [Ports.Free(), Ports.Free(), Ports.Free()];
+        var brokers = await Task.WhenAll(Enumerable.Range(0, 4).Select(id => EmbeddedBroker.StartAsync(BrokerOptions.Load(
+            variables: new Dictionary<string, string>
+            {
+                ["CLUSTER_ID"] = "4L6g3nShT-eMCtK--X86sw",
+                ["KAFKA_NODE_ID"] = $"{id}",
+                ["KAFKA_PROCESS_ROLES"] = id < 3 ? "broker,controller" : "broker",
+                ["KAFKA_CONTROLLER_QUORUM_VOTERS"] = string.Join(',', ports.Select((port, voter) => $"{voter}@localhost:{port}")),
+                ["KAFKA_CONTROLLER_LISTENER_NAMES"] = "CONTROLLER",
+                ["KAFKA_LISTENERS"] = "PLAINTEXT://:0" + (id < 3 ? $",CONTROLLER://:{ports[id]}" : ""),
+                ["KAFKA_LOG_DIRS"] = Path.Combine(_folder, $"{id}"),
+            })))).WaitAsync(TimeSpan.FromSeconds(120));
+        try
+        {
+            await RunAsync("topics", "create", "t", "--replication-factor", "4", "-b", brokers[3].BootstrapServers);
+            foreach (var broker in brokers)
+            {
+                var status = (await TestIo.RunAsync("", "cluster", "status", "--json", "-b", broker.BootstrapServers)).Io.Json;
+                Assert.Equal(("4L6g3nShT-eMCtK--X86sw", 4), (status.GetProperty("clusterId").GetString(), status.GetProperty("brokers").GetInt32()));
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(brokers.Select(broker => broker.DisposeAsync().AsTask()));
+        }
+    }
+
+    [Fact]
+    public void A_second_broker_with_one_zookeeper_address_is_refused_with_the_line_that_makes_a_cluster()
+    {
+        var address = $"localhost:2181/{Path.GetFileName(_folder)}";
+        using (ZooKeeperAddress.Claim(Options(2, address)))
+        {
+            var line = Assert.Throws<BrokerConfigException>(() => ZooKeeperAddress.Claim(Options(1, address))).Problems[2].Trim().Split('=');
+            var mended = Options(1, address, new KeyValuePair<string, string?>(line[0], line[1]));
+            Assert.Equal([0, 1, 2], mended.Cluster.Voters.Select(voter => voter.Id.Value));
+            Assert.Null(ZooKeeperAddress.Claim(mended));
+        }
+        using var next = ZooKeeperAddress.Claim(Options(1, address));
+        File.Delete(next!.Name);
+    }
+
+    [Theory]
+    [InlineData(2, "1")]
+    [InlineData(1, "3")]
+    public void With_zookeeper_on_another_machine_a_broker_that_looks_like_one_of_several_is_refused(int id, string replicas) =>
+        Assert.Throws<BrokerConfigException>(() => ZooKeeperAddress.Claim(
+            Options(id, "zookeeper:2181", new KeyValuePair<string, string?>("offsets.topic.replication.factor", replicas))));
+
+    private static BrokerOptions Options(int id, string zookeeper, params KeyValuePair<string, string?>[] more) =>
+        BrokerOptions.Load(null, [new("broker.id", $"{id}"), new("zookeeper.connect", zookeeper), .. more]);
+
+    private static async Task RunAsync(params string[] args)
+    {
+        var (exit, io) = await TestIo.RunAsync("", args);
+        Assert.True(exit == 0, io.Error);
+    }
+}
