@@ -16,6 +16,8 @@ internal sealed class ClusterAdmin(KafkaClient client)
 
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
+    public QuorumAdmin Quorum => new(client);
+
     private int TimeoutMs => (int)client.Options.RequestTimeout.TotalMilliseconds;
 
     /// <summary>All brokers, also fenced ones if the asked broker supports that.</summary>
@@ -122,7 +124,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
         return response.Moving;
     }
 
-    private Task<TResponse> RequestAsync<TRequest, TResponse>(TRequest request, CancellationToken cancellation)
+    public Task<TResponse> RequestAsync<TRequest, TResponse>(TRequest request, CancellationToken cancellation)
         where TRequest : IRequest<TRequest, TResponse>
         where TResponse : IWireValue<TResponse> =>
         Retry.RunAsync(client.Options, async token =>

@@ -49,6 +49,7 @@ public static class BrokerConfigs
         new("controlled.shutdown.enable", ConfigType.Boolean, Any),
         new("controlled.shutdown.max.retries", Int, AtLeast(0)),
         new("controlled.shutdown.retry.backoff.ms", Long, AtLeast(1)),
+        new("controller.quorum.bootstrap.servers", List, Any),
         new("controller.quorum.election.timeout.ms", Int, AtLeast(1)),
         new("controller.quorum.fetch.max.bytes", Int, AtLeast(1)),
         new("controller.quorum.fetch.snapshot.max.bytes", Int, AtLeast(1)),

@@ -18,6 +18,7 @@ public sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEvent>
         if (image.ClusterId.Length > 0) events.Add(new MetadataEvent.ClusterCreated(image.ClusterId));
         if (image.MetadataVersion > MetadataVersion.V1) events.Add(new MetadataEvent.MetadataVersionRaised(image.MetadataVersion));
         foreach (var broker in image.Brokers.Values) events.Add(new MetadataEvent.BrokerRegistered(broker));
+        if (!image.Voters.Voters.IsEmpty) events.Add(new MetadataEvent.VotersRecorded(image.Voters));
         foreach (var topic in image.Topics.Values.OrderBy(t => t.Name, StringComparer.Ordinal))
             events.Add(new MetadataEvent.TopicCreated(topic));
         foreach (var (resource, configs) in image.Configs.OrderBy(c => (c.Key.Type, c.Key.Name)))

@@ -19,7 +19,7 @@ public sealed record ControllerPolicy(
     /// <summary>For how long a new controller waits for a broker that it has not seen, before it fences the broker.</summary>
     public TimeSpan BrokerSessionTimeout { get; init; }
 
-    /// <summary><c>controller.quorum.voters</c>; empty without a cluster.</summary>
+    /// <summary><c>controller.quorum.voters</c>, until the controller has read those of the journal; empty without a cluster.</summary>
     public ImmutableArray<BrokerId> Voters { get; init; } = [];
 
     public static ControllerPolicy From(BrokerSettings settings) => new(
@@ -73,6 +73,7 @@ public sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoc
         ControllerCommand.UnregisterBroker c => BrokerRules.Unregister(Image, c),
         ControllerCommand.RaiseMetadataVersion c => VersionRules.Raise(Image, c),
         ControllerCommand.RecordVersions c => VersionRules.Record(Image, c),
+        ControllerCommand.RecordVoters c => new([new MetadataEvent.VotersRecorded(c.Voters)], new ControllerCommand.RecordVoters.Answer()),
         ControllerCommand.CreateTopics c => TopicRules.Create(Image, c, policy, FirstEpoch),
         ControllerCommand.DeleteTopics c => TopicRules.Delete(Image, c, policy),
         ControllerCommand.CreatePartitions c => PartitionRules.Create(Image, c, FirstEpoch),

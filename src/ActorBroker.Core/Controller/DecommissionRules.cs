@@ -41,8 +41,8 @@ public static class DecommissionRules
             return new Decision([], new ControllerCommand.DecommissionBroker.Answer(
                 new Verdict(
                     ErrorCode.InvalidRequest,
-                    $"Broker {command.Broker} keeps the controller's journal (controller.quorum.voters), and the voters can't "
-                    + "change: it has to stay. Its partitions can be moved away by reassignment."),
+                    $"Broker {command.Broker} is a voter, which keeps the controller's journal. Remove it from the voters first: "
+                    + $"actorbroker cluster remove-voter {command.Broker}"),
                 0));
         var moves = Plan(image, command.Broker, out var stuck);
         if (stuck > 0)

@@ -15,6 +15,8 @@ public static class Refusals
         ControllerCommand.DecommissionBroker.Answer a => [("decommission", a.Verdict)],
         ControllerCommand.UnregisterBroker.Answer a => [("removal of a broker", a.Verdict)],
         ControllerCommand.RaiseMetadataVersion.Answer a => [("metadata.version", a.Verdict)],
+        ControllerCommand.AddVoter.Answer { Outcome.IsPending: false } a => [("addition of a voter", a.Outcome.Verdict)],
+        ControllerCommand.RemoveVoter.Answer { Outcome.IsPending: false } a => [("removal of a voter", a.Outcome.Verdict)],
         ControllerCommand.CreateTopics.Answer a => a.Topics.Select(t => ($"creation of topic {Named(t)}", t.Verdict)),
         ControllerCommand.DeleteTopics.Answer a => a.Topics.Select(t => ($"deletion of topic {Named(t)}", t.Verdict)),
         ControllerCommand.CreatePartitions.Answer a => a.Topics.Select(t => ($"more partitions of {Named(t)}", t.Verdict)),

@@ -17,6 +17,7 @@ public static class VersionGate
             or UncleanElection or RecordsLost or TopicDeleted or ConfigChanged or CredentialChanged or AclCreated or AclDeleted
             or ProducerIdsAllocated => MetadataVersion.V1,
         MetadataVersionRaised => MetadataVersion.V1, // VersionRules commits it only if all brokers support the new level.
+        VotersRecorded => MetadataVersion.V2,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event without a metadata.version."),
     };
 
@@ -30,6 +31,11 @@ public static class VersionGate
             or AlterReassignments or AllocateProducerIds => null,
         RecordVersions => null, // Only the controller itself issues it.
         RaiseMetadataVersion c => VersionRules.Check(image, c.Level) is { IsOk: false } no ? new RaiseMetadataVersion.Answer(no) : null,
+        RecordVoters => null, // Only the controller itself issues it.
+        DescribeQuorum => Needs(image, MetadataVersion.V2, "DescribeQuorum") is { IsOk: false } no ? new DescribeQuorum.Answer(no, null) : null,
+        AddVoter => Needs(image, MetadataVersion.V2, "A new voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,
+        RemoveVoter =>
+            Needs(image, MetadataVersion.V2, "The removal of a voter") is { IsOk: false } no ? new RemoveVoter.Answer(new(no, false)) : null,
         _ => throw new ArgumentOutOfRangeException(nameof(command), command, "A command without a metadata.version."),
     };
 

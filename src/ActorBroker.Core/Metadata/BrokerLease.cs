@@ -22,13 +22,14 @@ namespace ActorBroker.Core.Metadata;
 /// only together with answers of other brokers, none of which may have a newer image. Time is time since some start.
 /// </remarks>
 /// <param name="limit">For how long an answer counts.</param>
-/// <param name="voters">Without half of them there is no other controller.</param>
+/// <param name="voters">Without half of them there is no other controller. Those of an image replace them; empty: not known.</param>
 public sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
 {
     private readonly Dictionary<BrokerId, (TimeSpan Asked, long Version)> _answers = [];
     private readonly List<TimeSpan> _asked = [];
     private HashSet<BrokerId> _others = [];
     private (TimeSpan Asked, long Version, bool IsHere) _controller = (TimeSpan.MinValue, long.MaxValue, false);
+    private ImmutableArray<BrokerId> _voters = voters;
     private bool _isVoter;
     private long _published = -1;
     private long _received = -1;
@@ -51,7 +52,8 @@ public sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
         _published = image.Version;
         Received(_published);
         _others = [.. image.Brokers.Keys.Where(id => id != self)];
-        _isVoter = voters.Contains(self);
+        if (!image.Voters.Voters.IsEmpty) _voters = [.. image.Voters.Voters.Select(voter => voter.Id)];
+        _isVoter = _voters.Contains(self);
         if (!image.Brokers.ContainsKey(self)) return; // Not registered yet, so it leads nothing.
         if (image.Brokers.Count == 1) HeldUntil = TimeSpan.MaxValue;
         else if (HeldUntil == TimeSpan.MaxValue) HeldUntil = now + limit;
@@ -98,7 +100,7 @@ public sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
     private TimeSpan OthersAsked(TimeSpan now)
     {
         var asked = Asked(_others.Contains, Half(_others.Count + 1) - 1);
-        var voted = Asked(voters.Contains, Half(voters.Length) - (_isVoter ? 1 : 0));
+        var voted = _voters.IsEmpty ? TimeSpan.MinValue : Asked(_voters.Contains, Half(_voters.Length) - (_isVoter ? 1 : 0));
         return asked > voted ? asked : voted;
 
         TimeSpan Asked(Predicate<BrokerId> counts, int needed)

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Quorum;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -23,6 +24,9 @@ public abstract record MetadataEvent
 
     /// <summary>The broker's id is free.</summary>
     public sealed record BrokerUnregistered(BrokerId Broker) : MetadataEvent;
+
+    /// <summary>The voters that the journal has committed, for the brokers that do not store it.</summary>
+    public sealed record VotersRecorded(RecordedVoters Voters) : MetadataEvent;
 
     public sealed record TopicCreated(TopicImage Topic) : MetadataEvent;
 

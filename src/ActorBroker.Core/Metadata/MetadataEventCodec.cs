@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Codecs;
+using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -24,6 +25,7 @@ public static partial class MetadataEventCodec
     private const string BrokerRegistered = "broker-registered";
     private const string BrokerChanged = "broker-changed";
     private const string BrokerUnregistered = "broker-unregistered";
+    private const string VotersRecorded = "voters-recorded";
     private const string TopicCreated = "topic-created";
     private const string PartitionsAdded = "partitions-added";
     private const string PartitionsChanged = "partitions-changed";
@@ -43,6 +45,7 @@ public static partial class MetadataEventCodec
         MetadataEvent.BrokerRegistered => BrokerRegistered,
         MetadataEvent.BrokerChanged => BrokerChanged,
         MetadataEvent.BrokerUnregistered => BrokerUnregistered,
+        MetadataEvent.VotersRecorded => VotersRecorded,
         MetadataEvent.TopicCreated => TopicCreated,
         MetadataEvent.PartitionsAdded => PartitionsAdded,
         MetadataEvent.PartitionsChanged => PartitionsChanged,
@@ -79,6 +82,9 @@ public static partial class MetadataEventCodec
                 break;
             case MetadataEvent.BrokerUnregistered e:
                 wire.BrokerId(e.Broker);
+                break;
+            case MetadataEvent.VotersRecorded e:
+                QuorumCodec.Write(wire, e.Voters);
                 break;
             case MetadataEvent.TopicCreated e:
                 wire.String(e.Topic.Name, Flexible);
@@ -148,6 +154,7 @@ public static partial class MetadataEventCodec
             MetadataVersionRaised => new MetadataEvent.MetadataVersionRaised(ReadLevel(ref wire)),
             BrokerChanged => ReadBrokerChange(ref wire),
             BrokerUnregistered => new MetadataEvent.BrokerUnregistered(wire.BrokerId()),
+            VotersRecorded => new MetadataEvent.VotersRecorded(QuorumCodec.ReadRecorded(ref wire)),
             TopicCreated => new MetadataEvent.TopicCreated(
                 new TopicImage(wire.String(Flexible), wire.TopicId(), ReadPartitions(ref wire))),
             PartitionsAdded => new MetadataEvent.PartitionsAdded(wire.TopicId(), ReadPartitions(ref wire)),

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Quorum;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;
@@ -28,6 +29,8 @@ public sealed record MetadataImage
 
     public ImmutableSortedDictionary<BrokerId, BrokerImage> Brokers { get; private init; } =
         ImmutableSortedDictionary<BrokerId, BrokerImage>.Empty;
+
+    public RecordedVoters Voters { get; private init; } = RecordedVoters.None;
 
     public ImmutableDictionary<string, TopicImage> Topics { get; private init; } =
         ImmutableDictionary.Create<string, TopicImage>(StableHash.Names);
@@ -131,6 +134,7 @@ public sealed record MetadataImage
         MetadataEvent.BrokerRegistered e => this with { Brokers = Brokers.SetItem(e.Broker.Id, e.Broker) },
         MetadataEvent.BrokerChanged e => WithBroker(e),
         MetadataEvent.BrokerUnregistered e => this with { Brokers = Brokers.Remove(e.Broker) },
+        MetadataEvent.VotersRecorded e => this with { Voters = e.Voters },
         MetadataEvent.TopicCreated e => WithTopic(e.Topic),
         MetadataEvent.PartitionsAdded e =>
             WithTopic(TopicsById[e.Topic] with { Partitions = TopicsById[e.Topic].Partitions.AddRange(e.Partitions) }),

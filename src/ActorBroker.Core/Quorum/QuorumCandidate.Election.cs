@@ -9,28 +9,39 @@ public sealed partial class QuorumCandidate
     /// <summary>The voter with the newest log.</summary>
     private VoterProgress? _source;
     private LogTail _sourceTail;
+
+    /// <summary>The voters with which the campaign began, in the order of their ids.</summary>
+    private ImmutableArray<BrokerId> _expected = [];
     private readonly SnapshotParts _snapshot = new();
+
+    /// <summary>Asks the voters that were not asked yet, or were asked at another address.</summary>
+    private void RequestVotes(ImmutableArray<VoterAddress> voters, TimeSpan now)
+    {
+        foreach (var address in voters)
+        {
+            if (!_voters.TryGetValue(address.Id, out var voter)) _voters.Add(address.Id, voter = new VoterProgress(address));
+            else if (voter.Vote is not null || voter.Address == address) continue;
+            voter.Address = address;
+            RequestVote(voter, now);
+        }
+    }
 
     private void Voted(VoterProgress voter, QuorumAnswer.Voted vote, TimeSpan now)
     {
         voter.Vote = vote;
         if (Stage != CandidateStage.Voting) return;
         var votes = _voters.Values.Where(v => v.Vote is not null).Select(v => v.Vote!).ToList();
-        // There is only one journal, unless a voter has another cluster's disk.
+        // There is only one journal, unless a voter has another cluster's disk or one from before a recovery.
         var journals = votes.Where(v => v.Voters is not null).ToLookup(v => v.Voters!.Journal);
         foreach (var journal in journals)
         {
+            if (_journals.Any(other => JournalId.Replaces(other, journal.Key))) continue;
             var newest = journal.First();
             foreach (var other in journal)
                 if (other.Tail.IsNewerThan(newest.Tail)) newest = other;
             var voters = newest.Voters!;
-            if (!voters.Disks.Keys.SequenceEqual(_voters.Keys))
-            {
-                if (journals.Count > 1 || journal.Count() < voters.Majority) continue;
-                Stage = CandidateStage.Idle;
-                _effects.Enqueue(new CandidateEffect.OtherVoters([.. voters.Disks.Keys]));
-                return;
-            }
+            if (!IsOwn(voters)) continue;
+            RequestVotes(voters.Addresses([.. _voters.Values.Select(v => v.Address)]), now);
             // A disk that does not count gives no vote. Its log may be copied nevertheless: leaders wrote it.
             if (votes.Count(v => voters.Counts(v.Voter.Id, v.Voter.Disk, v.Voter.IsConfirmed)) < voters.Majority) continue;
             Stage = CandidateStage.Fetching;
@@ -43,6 +54,12 @@ public sealed partial class QuorumCandidate
             Lead(VoterSet.Founding(votes.Select(v => KeyValuePair.Create(v.Voter.Id, v.Voter.Disk))), now);
     }
 
+    /// <summary>The journal has the voters that this broker expected, or this broker's own disk has it. Otherwise it may be that of
+    /// another cluster whose only voter has the address of one of ours, and would elect this candidate alone.</summary>
+    private bool IsOwn(VoterSet voters) =>
+        voters.Disks.Keys.SequenceEqual(_expected)
+        || (_voters.GetValueOrDefault(_self.Broker)?.Journal is { } own && (own == voters.Journal || JournalId.Replaces(voters.Journal, own)));
+
     /// <summary>The state of each voter, for the log entry that says why there is no controller.</summary>
     public string Describe()
     {
@@ -50,8 +67,9 @@ public sealed partial class QuorumCandidate
             ?? _voters.Values.GroupBy(v => v.Journal).Where(g => g.Key != UInt128.Zero).MaxBy(g => g.Count())?.Key
             ?? UInt128.Zero;
         return string.Join("; ", _voters.Values.Select(v => $"{v.Id} " + (
-            v.Disk is null ? "does not answer"
+            v.Disk is null ? v.Address.IsKnown ? "does not answer" : "has no address in controller.quorum.voters"
             : v.Journal == UInt128.Zero ? "has an empty disk"
+            : _journals.Any(other => JournalId.Replaces(other, v.Journal)) ? "has the journal from before a recovery"
             : v.Journal != journal ? "has another cluster's disk"
             : v.Vote is { Voters: { } voters } vote && !voters.Counts(v.Id, vote.Voter.Disk, vote.Voter.IsConfirmed)
                 ? "lost its disk, and has not got the journal from the others yet"
@@ -92,6 +110,9 @@ public sealed partial class QuorumCandidate
         Stage = CandidateStage.Leading;
         Committed = _log.Start;
         _epochStart = _log.End;
+        foreach (var id in _voters.Keys.Except(voters.Disks.Keys).ToList()) _voters.Remove(id);
+        foreach (var address in voters.Addresses([.. _voters.Values.Select(v => v.Address)]))
+            if (!_voters.TryAdd(address.Id, new VoterProgress(address))) _voters[address.Id].Address = address;
         foreach (var voter in _voters.Values) (voter.Next, voter.Awaited) = (_log.End, 0);
         _log.Append(new QuorumEntry(Epoch, ReadOnlyMemory<byte>.Empty, voters));
         ReplicateToAll(now);

@@ -14,7 +14,7 @@ namespace ActorBroker.Core.Quorum;
 /// <listheader><term>stage</term><description>transitions</description></listheader>
 /// <item><term>Idle</term><description><see cref="Campaign"/> → Voting</description></item>
 /// <item><term>Voting</term><description>votes of a majority → Fetching. All voters have empty disks → Leading, with a new
-/// journal. The journal has other voters → Idle</description></item>
+/// journal. A vote names further voters → they are asked too</description></item>
 /// <item><term>Fetching</term><description>the newest log is complete → Leading</description></item>
 /// <item><term>Leading</term><description>the first entry of the epoch is committed → <see cref="CandidateEffect.Won"/>, and
 /// <see cref="MayAppend"/></description></item>
@@ -38,7 +38,12 @@ public sealed partial class QuorumCandidate
     private readonly CandidateId _self;
     private readonly TimeSpan _requestTimeout;
     private readonly QuorumLimits _limits;
+
+    /// <summary>While it leads: the voters of the log, and a broker that is being added. Before: all brokers that were asked.</summary>
     private readonly SortedDictionary<BrokerId, VoterProgress> _voters = [];
+
+    /// <summary>The journals on all disks that have answered, in any epoch.</summary>
+    private readonly HashSet<UInt128> _journals = [];
     private readonly Queue<CandidateEffect> _effects = new();
     private readonly HashSet<BrokerId> _foreign = [];
     private QuorumLog _log = new();
@@ -46,15 +51,10 @@ public sealed partial class QuorumCandidate
     private Offset _epochStart;
     private long _requests;
 
-    /// <param name="voters">As configured; they must be those of the journal.</param>
     /// <param name="requestTimeout">Longer than a round trip and a flush. A request without an answer is sent again after this time,
     /// and an idle voter gets an empty one.</param>
-    public QuorumCandidate(CandidateId self, IEnumerable<BrokerId> voters, TimeSpan requestTimeout, QuorumLimits limits)
-    {
+    public QuorumCandidate(CandidateId self, TimeSpan requestTimeout, QuorumLimits limits) =>
         (_self, _requestTimeout, _limits) = (self, requestTimeout, limits);
-        foreach (var voter in voters) _voters.Add(voter, new VoterProgress(voter));
-        Invariant.Holds(_voters.Count > 0);
-    }
 
     public CandidateStage Stage { get; private set; }
 
@@ -79,20 +79,22 @@ public sealed partial class QuorumCandidate
     public bool TryTakeEffect(out CandidateEffect effect) => _effects.TryDequeue(out effect!);
 
     /// <summary>Requests votes for a higher epoch than any that this candidate has seen.</summary>
-    public void Campaign(TimeSpan now)
+    /// <param name="voters">As far as this broker knows them. They begin the journal if none of them has one; otherwise the newest log says
+    /// whose votes count.</param>
+    public void Campaign(ImmutableArray<VoterAddress> voters, TimeSpan now)
     {
+        Invariant.Holds(!voters.IsEmpty);
         Epoch = _highestSeen.Next();
         _highestSeen = Epoch;
         Stage = CandidateStage.Voting;
         _log = new QuorumLog();
         Committed = Offset.Zero;
         _source = null;
+        _change = null;
+        _expected = [.. voters.Select(voter => voter.Id).Order()];
         _foreign.Clear();
-        foreach (var voter in _voters.Values)
-        {
-            voter.StartEpoch();
-            RequestVote(voter, now);
-        }
+        _voters.Clear();
+        RequestVotes(voters, now);
     }
 
     /// <summary>Appends entries.</summary>
@@ -119,7 +121,14 @@ public sealed partial class QuorumCandidate
     public void Receive(QuorumAnswer answer, TimeSpan now)
     {
         if (answer is QuorumAnswer.Refused refused && refused.VotedEpoch > _highestSeen) _highestSeen = refused.VotedEpoch;
+        _journals.Add(answer.Voter.Journal);
         if (Stage == CandidateStage.Idle || answer.Epoch != Epoch) return;
+        if (Stage == CandidateStage.Leading && JournalId.Replaces(answer.Voter.Journal, _log.Voters!.Journal))
+        {
+            Stage = CandidateStage.Idle;
+            _effects.Enqueue(new CandidateEffect.JournalReplaced(answer.Voter.Id));
+            return;
+        }
         if (!_voters.TryGetValue(answer.Voter.Id, out var voter)) return;
         // Epochs of another cluster's journal mean nothing here.
         var isForeign = Stage == CandidateStage.Leading && answer.Voter.Journal != UInt128.Zero
@@ -130,7 +139,9 @@ public sealed partial class QuorumCandidate
             _effects.Enqueue(new CandidateEffect.Lost(to.VotedEpoch, to.VotedFor));
             return;
         }
-        if (!voter.Answered(answer)) return;
+        var hadForgotten = voter.HasForgotten;
+        if (!voter.Answered(answer, now)) return;
+        if (voter.HasForgotten && !hadForgotten) _effects.Enqueue(new CandidateEffect.RestoredVoter(voter.Id));
         var awaited = answer.Number == voter.Awaited;
         if (awaited) voter.Awaited = 0;
         switch (answer)
@@ -151,6 +162,7 @@ public sealed partial class QuorumCandidate
     /// <summary>Repeats requests without an answer. To be called periodically.</summary>
     public void Tick(TimeSpan now)
     {
+        if (now - _change?.RepeatedAt > Patience) EndChange();
         foreach (var voter in _voters.Values)
         {
             if (now - voter.SentAt < _requestTimeout) continue;
@@ -170,16 +182,15 @@ public sealed partial class QuorumCandidate
 
     private void Send(VoterProgress voter, QuorumRequest request, TimeSpan now)
     {
-        voter.Awaited = request.Number;
-        voter.SentAt = now;
-        _effects.Enqueue(new CandidateEffect.Send(voter.Id, request));
+        voter.Sent(request, now);
+        _effects.Enqueue(new CandidateEffect.Send(voter.Address, request));
     }
 }
 
 /// <summary>What <see cref="QuorumCandidate"/> asks its shell to do, and reports.</summary>
 public abstract record CandidateEffect
 {
-    public sealed record Send(BrokerId To, QuorumRequest Request) : CandidateEffect;
+    public sealed record Send(VoterAddress To, QuorumRequest Request) : CandidateEffect;
 
     /// <summary>The candidate is the leader and may append. The journal is the snapshot and these entries, all committed.</summary>
     /// <param name="Entries">From the snapshot's end on.</param>
@@ -196,8 +207,11 @@ public abstract record CandidateEffect
     /// Reported once in an epoch.</summary>
     public sealed record ForeignVoter(BrokerId Voter) : CandidateEffect;
 
-    /// <summary>The journal has other voters than <c>controller.quorum.voters</c>; no candidate can win.</summary>
-    public sealed record OtherVoters(ImmutableArray<BrokerId> InJournal) : CandidateEffect;
+    /// <summary>The voter has lost entries that it acknowledged. It counts again when it has them and its disk is recorded anew.</summary>
+    public sealed record RestoredVoter(BrokerId Voter) : CandidateEffect;
+
+    /// <summary>The voter has a journal that was recovered from this leader's journal, so this one must not go on. The candidate is idle.</summary>
+    public sealed record JournalReplaced(BrokerId Voter) : CandidateEffect;
 }
 
 /// <summary>See the table at <see cref="QuorumCandidate"/>.</summary>

@@ -8,6 +8,56 @@ namespace ActorBroker.Core.Quorum;
 /// <summary>Parts of messages. A voter stores them too: later versions must read them.</summary>
 public static partial class QuorumCodec
 {
+    /// <summary>The bits of a byte that was a boolean before voters had addresses.</summary>
+    private const int IsFounding = 1, HasAddress = 2;
+
+    public static void Write(WireWriter wire, VoterAddress voter)
+    {
+        wire.BrokerId(voter.Id);
+        wire.Text(voter.Host);
+        wire.Int32(voter.Port);
+    }
+
+    public static VoterAddress ReadAddress(ref WireReader wire) => new(wire.BrokerId(), wire.Text(), wire.Int32());
+
+    public static void Write(WireWriter wire, RecordedVoters voters)
+    {
+        wire.Items(voters.Voters, Write);
+        wire.Brokers(voters.Awaited);
+        wire.Epoch(voters.At.LastEpoch);
+        wire.Offset(voters.At.End);
+    }
+
+    public static RecordedVoters ReadRecorded(ref WireReader wire) =>
+        new(wire.Items(ReadAddress), wire.Brokers(), new LogTail(wire.Epoch(), wire.Offset()));
+
+    public static void Write(WireWriter wire, VoterOutcome outcome)
+    {
+        wire.Verdict(outcome.Verdict);
+        wire.Boolean(outcome.IsPending);
+    }
+
+    public static VoterOutcome ReadOutcome(ref WireReader wire) => new(wire.Verdict(), wire.Boolean());
+
+    public static void Write(WireWriter wire, QuorumStatus status)
+    {
+        wire.BrokerId(status.Leader);
+        wire.Epoch(status.Epoch);
+        wire.Offset(status.Committed);
+        wire.Items(status.Voters, static (w, voter) =>
+        {
+            Write(w, voter.Address);
+            w.UInt128(voter.Disk);
+            w.Offset(voter.End);
+            w.Int64(voter.Silence.Ticks);
+            w.Boolean(voter.Counts);
+        });
+    }
+
+    public static QuorumStatus ReadStatus(ref WireReader wire) => new(
+        wire.BrokerId(), wire.Epoch(), wire.Offset(),
+        wire.Items(static (ref WireReader w) => new VoterStatus(ReadAddress(ref w), w.UInt128(), w.Offset(), new(w.Int64()), w.Boolean())));
+
     public static void Write(WireWriter wire, CandidateId candidate)
     {
         wire.BrokerId(candidate.Broker);
@@ -90,12 +140,19 @@ public static partial class QuorumCodec
         {
             w.BrokerId(voter.Key);
             w.UInt128(voter.Value.Disk);
-            w.Boolean(voter.Value.IsFounding);
+            w.Int8((sbyte)((voter.Value.IsFounding ? IsFounding : 0) | (voter.Value.Address is null ? 0 : HasAddress)));
+            if (voter.Value.Address is { } address) Write(w, address);
         });
     }
 
     private static VoterSet ReadVoters(ref WireReader wire) => new(
         wire.UInt128(),
-        wire.Items(static (ref WireReader w) => KeyValuePair.Create(w.BrokerId(), new VoterDisk(w.UInt128(), w.Boolean())))
+        wire.Items(static (ref WireReader w) => KeyValuePair.Create(w.BrokerId(), ReadDisk(ref w)))
             .ToImmutableSortedDictionary(v => v.Key, v => v.Value));
+
+    private static VoterDisk ReadDisk(ref WireReader wire)
+    {
+        var (disk, flags) = (wire.UInt128(), wire.Int8());
+        return new VoterDisk(disk, (flags & IsFounding) != 0, (flags & HasAddress) != 0 ? ReadAddress(ref wire) : null);
+    }
 }

@@ -12,6 +12,9 @@ public static partial class QuorumCodec
 {
     private const short Version = 0;
 
+    /// <summary>A tag, because a voter of an earlier release must still be able to read the request.</summary>
+    private const uint RestoredDiskTag = 0;
+
     public static string KindOf(QuorumRequest request) => request switch
     {
         QuorumRequest.Vote => "vote",
@@ -56,7 +59,15 @@ public static partial class QuorumCodec
             case QuorumRequest.Install r: Write(wire, r.Part); break;
             default: throw new ArgumentOutOfRangeException(nameof(request), request, "A request without an encoding.");
         }
-        wire.NoTags();
+        if (request is not QuorumRequest.Append { RestoredDisk: var restored } || restored == UInt128.Zero)
+        {
+            wire.NoTags();
+            return;
+        }
+        wire.TagCount(1);
+        var tag = wire.BeginTag(RestoredDiskTag);
+        wire.UInt128(restored);
+        wire.EndTag(tag);
     }
 
     /// <exception cref="WireException">The bytes are not such a request, or one of a version that this broker does not
@@ -74,7 +85,8 @@ public static partial class QuorumCodec
             "install" => new QuorumRequest.Install(from, epoch, number, ReadPart(ref wire)),
             _ => throw new WireException($"The request {kind} is newer than this voter."),
         };
-        wire.SkipTags();
+        for (var tags = wire.Tags(); wire.Next(ref tags);)
+            if (tags.Number == RestoredDiskTag && request is QuorumRequest.Append append) request = append with { RestoredDisk = wire.UInt128() };
         return request;
     }
 

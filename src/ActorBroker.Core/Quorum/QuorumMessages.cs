@@ -26,6 +26,9 @@ public abstract record QuorumRequest(CandidateId From, Epoch Epoch, long Number)
         ImmutableArray<QuorumEntry> Entries, Offset Committed) : QuorumRequest(From, Epoch, Number)
     {
         public override UInt128 Journal { get; } = Journal;
+
+        /// <summary>This disk has lost entries that it acknowledged, and must get a new number; 0: none.</summary>
+        public UInt128 RestoredDisk { get; init; }
     }
 
     /// <summary>When all parts of the snapshot are there, replace the entries that it covers.</summary>

@@ -12,8 +12,8 @@ namespace ActorBroker.Core.Quorum;
 /// <listheader><term>state of the disk</term><description>transitions</description></listheader>
 /// <item><term>new: its vote does not count</term><description>a committed entry that records the disk →
 /// confirmed</description></item>
-/// <item><term>confirmed, or founding</term><description>none. A disk that is lost or damaged comes back as a new
-/// one</description></item>
+/// <item><term>confirmed, or founding</term><description>the leader finds acknowledged entries missing → new, with another number.
+/// A disk that is lost or damaged comes back as a new one too</description></item>
 /// </list>
 /// <list type="table">
 /// <listheader><term>request</term><description>reaction</description></listheader>
@@ -60,11 +60,21 @@ public sealed class QuorumVoter
 
     public QuorumSnapshot? Snapshot => _log.Snapshot;
 
+    /// <summary>The newest ones in the log, committed or not; null in an empty log.</summary>
+    public VoterSet? Voters => _log.Voters;
+
+    /// <summary>The entries behind the snapshot, committed or not.</summary>
+    public ImmutableArray<QuorumEntry> Entries => _log.Between(_log.Start, _log.End);
+
     private VoterInfo Info => new(_self, Meta.Disk, Journal, Meta.IsConfirmed, _log.Start);
 
     private UInt128 Journal => _log.Voters?.Journal ?? UInt128.Zero;
 
     public bool TryTakeEffect(out VoterEffect effect) => _effects.TryDequeue(out effect!);
+
+    /// <summary>The request comes from the leader of a recovered journal, and this disk has the journal from before the recovery. The shell
+    /// gives the request to a voter with an empty disk instead.</summary>
+    public bool IsReplacedBy(QuorumRequest request) => JournalId.Replaces(request.Journal, Journal);
 
     public void Receive(QuorumRequest request)
     {
@@ -110,6 +120,9 @@ public sealed class QuorumVoter
 
     private void Append(QuorumRequest.Append append)
     {
+        // The run of a candidate is random, and it uses each request number once, so no other disk has this number.
+        if (append.RestoredDisk == Meta.Disk)
+            Save(Meta with { Disk = new UInt128((ulong)append.From.Run, (ulong)append.Number), IsConfirmed = false });
         if (append.Start > _log.End)
         {
             Answer(append, new QuorumAnswer.Diverged(Info, append.Epoch, append.Number, _log.End));
@@ -230,7 +243,7 @@ public abstract record VoterEffect
 }
 
 /// <summary>What a voter stores beside its log.</summary>
-/// <param name="Disk">Drawn when the disk was empty; never changes.</param>
+/// <param name="Disk">Drawn when the disk was empty, or was found to be restored from a backup.</param>
 /// <param name="VotedEpoch">The epoch of its last vote. Lower epochs are refused.</param>
 /// <param name="VotedFor">The candidate of that vote. Others are refused in that epoch.</param>
 /// <param name="IsConfirmed">A committed entry records this disk, and the log holds all entries before it; see

@@ -5,9 +5,11 @@ namespace ActorBroker.Core.Quorum;
 
 /// <summary>The disk that a voter votes with.</summary>
 /// <param name="Disk">Drawn when the disk was empty.</param>
-/// <param name="IsFounding">The disk was there when the journal began, so it has forgotten nothing. A disk that replaced a lost one
+/// <param name="IsFounding">The broker became a voter with this disk, so it has forgotten nothing. A disk that replaced a lost one
 /// may have, until it is confirmed.</param>
-public readonly record struct VoterDisk(UInt128 Disk, bool IsFounding);
+/// <param name="Address">Null until the voters change for the first time: the configuration has the address. Brokers of
+/// <see cref="Metadata.MetadataVersion.V1"/> can't read a set with addresses.</param>
+public readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAddress? Address = null);
 
 /// <summary>
 /// The voters and their disks, as recorded in the journal itself. A set counts from its entry on, committed or not.
@@ -27,8 +29,16 @@ public readonly record struct VoterDisk(UInt128 Disk, bool IsFounding);
 /// </para>
 /// <para>
 /// What it costs: while one of three voters is lost, both others are needed; two lost disks of three stop the journal for good,
-/// instead of losing entries silently. A disk that was put back to an older state (a restored backup) is not detected: it must be
-/// emptied.
+/// instead of losing entries silently, until an operator recovers it (<see cref="JournalRecovery"/>).
+/// </para>
+/// <para>
+/// A disk that was put back to an older state (a restored backup) has forgotten votes and entries too. A leader that finds acknowledged
+/// entries missing tells the voter, whose disk then gets a new number and is treated as any new disk. A leader that was elected after the
+/// disk last acknowledged entries can't tell it from a voter that was only down, so a restore should leave the journal out.
+/// </para>
+/// <para>
+/// A leader adds or removes one voter at a time, and only when the set before and an entry of its own epoch are committed. So each
+/// majority of a set shares a voter with each majority of the next set.
 /// </para>
 /// </remarks>
 /// <param name="journal">Identifies the journal. A disk with another journal neither counts nor is written to.</param>
@@ -55,10 +65,19 @@ public sealed class VoterSet(UInt128 journal, ImmutableSortedDictionary<BrokerId
         return new(disks[disks.Keys.First()].Disk, disks);
     }
 
+    /// <summary>The voters with their addresses.</summary>
+    /// <param name="known">For the voters whose address this set lacks; the first address of a broker counts.</param>
+    public ImmutableArray<VoterAddress> Addresses(ImmutableArray<VoterAddress> known) =>
+        [.. Disks.Select(v => v.Value.Address ?? known.FirstOrDefault(k => k.Id == v.Key) ?? VoterAddress.Unknown(v.Key))];
+
     /// <summary>The same voters, one of them with another disk.</summary>
-    public VoterSet With(BrokerId id, UInt128 disk)
-    {
-        Invariant.Holds(Disks.ContainsKey(id));
-        return new(Journal, Disks.SetItem(id, new VoterDisk(disk, IsFounding: false)));
-    }
+    public VoterSet With(BrokerId id, UInt128 disk) => new(Journal, Disks.SetItem(id, Disks[id] with { Disk = disk, IsFounding = false }));
+
+    /// <summary>The same voters, with those of these addresses that are known.</summary>
+    public VoterSet With(ImmutableArray<VoterAddress> addresses) => new(
+        Journal, Disks.SetItems(addresses.Where(a => a.IsKnown).Select(a => KeyValuePair.Create(a.Id, Disks[a.Id] with { Address = a }))));
+
+    public VoterSet Add(VoterAddress voter, UInt128 disk) => new(Journal, Disks.Add(voter.Id, new VoterDisk(disk, IsFounding: true, voter)));
+
+    public VoterSet Remove(BrokerId id) => new(Journal, Disks.Remove(id));
 }

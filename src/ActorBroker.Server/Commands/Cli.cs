@@ -112,6 +112,7 @@ internal static class Cli
         {
             ClusterStatus.Create(io), ClusterBrokers.Create(io), ClusterIds.Create(io), ClusterDecommission.Create(io),
             ClusterFeatures.Describe(io), ClusterFeatures.Upgrade(io),
+            ClusterVoters.List(io), ClusterVoters.Add(io), ClusterVoters.Remove(io), ClusterRecover.Create(io),
         },
         TopCommand.Create(io),
         LogDirsCommand.Create(io),

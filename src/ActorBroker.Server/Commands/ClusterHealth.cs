@@ -15,15 +15,22 @@ internal sealed record ClusterHealth(
     /// <summary>Null: not requested, or the broker's release has none.</summary>
     public Feature? MetadataVersion { get; init; }
 
+    /// <summary>Empty: not known.</summary>
+    public int[] Voters { get; init; } = [];
+
+    /// <summary>The voters that do not answer the controller, or have not caught up.</summary>
+    public int[] VotersNotCounting { get; init; } = [];
+
     /// <inheritdoc cref="Of"/>
     public static async Task<ClusterHealth> ReadAsync(
         ClusterAdmin admin, DescribeClusterResponse cluster, BrokerId[] silent, MetadataResponse.Topic[] topics, Dictionary<string, int> minimum,
         CancellationToken cancellation)
     {
+        var (quorum, isSilent) = cluster.ControllerId.IsNone ? default : await admin.Quorum.TryDescribeAsync(cancellation);
         var leaderless = topics.Where(t => t.Partitions.Any(p => p.LeaderId.IsNone)).Select(t => t.Name!).ToList();
         return Of(
-            cluster, silent, topics, await MovingAsync(admin, cancellation), minimum,
-            leaderless.Count > 0 ? await admin.PartitionsAsync(leaderless, cancellation) : []);
+            isSilent ? cluster with { ControllerId = BrokerId.None } : cluster, silent, topics, await MovingAsync(admin, cancellation), minimum,
+            leaderless.Count > 0 ? await admin.PartitionsAsync(leaderless, cancellation) : [], quorum);
     }
 
     /// <summary>Without the right to describe the cluster, a user sees the other state of the own topics.</summary>
@@ -43,10 +50,11 @@ internal sealed record ClusterHealth(
     /// <param name="minimum">min.insync.replicas by topic.</param>
     /// <param name="details">Partitions without a leader and their eligible leader replicas; empty if the broker does not support
     /// DescribeTopicPartitions.</param>
+    /// <param name="quorum">Null: not known.</param>
     public static ClusterHealth Of(
         DescribeClusterResponse cluster, BrokerId[] silent, MetadataResponse.Topic[] topics,
         ListPartitionReassignmentsResponse.Topic[] moving, Dictionary<string, int> minimum,
-        Dictionary<TopicPartition, DescribeTopicPartitionsResponse.Partition> details)
+        Dictionary<TopicPartition, DescribeTopicPartitionsResponse.Partition> details, Quorum? quorum = null)
     {
         var partitions = topics.SelectMany(t => t.Partitions).ToList();
         var moved = moving.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p.Index))).ToHashSet();
@@ -62,7 +70,16 @@ internal sealed record ClusterHealth(
             CountInSync(topics, minimum, (inSync, least) => inSync < least),
             CountInSync(topics, minimum, (inSync, least) => inSync == least),
             moved.Count,
-            []);
+            [])
+        {
+            Voters = [.. quorum?.Voters.Select(voter => voter.Value) ?? []],
+            // The controller misses a voter some seconds after it has fenced the broker.
+            VotersNotCounting =
+            [
+                .. quorum?.Voters.Where(id => quorum.NotCounting.Contains(id) || cluster.Brokers.Any(b => b.BrokerId == id && b.IsFenced))
+                    .Select(id => id.Value) ?? [],
+            ],
+        };
         // The new replicas of a partition that is being reassigned still have to catch up.
         var isBehind = topics.Any(t => t.Partitions.Any(
             p => p.IsrNodes.Length < p.ReplicaNodes.Length && !moved.Contains(new(t.Name!, p.Index))));
@@ -81,6 +98,9 @@ internal sealed record ClusterHealth(
             yield break; // All other problems follow from this one.
         }
         if (missing.Length > 0) yield return $"Unreachable: broker {missing}. Start it, or read in its log why it does not serve clients.";
+        if (VotersNotCounting.Except(UnreachableBrokers).ToList() is { Count: > 0 } behind)
+            yield return $"The vote of broker {string.Join(", ", behind)} does not count: it is catching up with the controller's journal, or "
+                + "its log says why not. Stop no other voter meanwhile: actorbroker cluster voters";
         foreach (var advice in LeaderAdvice.For(details)) yield return advice;
         if (UnavailablePartitions > 0 && details.Count == 0)
             yield return "Some partitions have no leader: actorbroker topics describe --unavailable-partitions";
@@ -108,6 +128,9 @@ internal sealed record ClusterHealth(
         yield return $"Cluster: {ClusterId}  Controller: {(Controller is null ? "none" : $"{Controller}")}";
         yield return $"Brokers: {Brokers}"
             + (UnreachableBrokers.Length > 0 ? $", unreachable: {string.Join(',', UnreachableBrokers)}" : ", all reachable");
+        if (Voters.Length > 1)
+            yield return $"Voters: {string.Join(',', Voters)}"
+                + (VotersNotCounting.Length > 0 ? $", not counting: {string.Join(',', VotersNotCounting)}" : ", all counting");
         yield return $"Topics: {Topics}  Partitions: {Partitions}";
         yield return $"Without a leader: {UnavailablePartitions}  Under-replicated: {UnderReplicatedPartitions}  "
             + $"Being reassigned: {MovingPartitions}";

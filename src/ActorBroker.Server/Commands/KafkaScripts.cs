@@ -56,6 +56,7 @@ internal static class KafkaScripts
         if (script == "kafka-server-start") return ServerStart(args[1..]);
         if (script == "kafka-features") return Features(args[1..]);
         if (script == "zookeeper-shell" && args is [_, var server, "ls", "/brokers/ids"]) return ["cluster", "ids", "--zookeeper", server];
+        if (script == "kafka-metadata-quorum") return QuorumOf(args[1..]);
         if (!Commands.TryGetValue(script, out var command)) return VerbFirst(args);
         if (args is [_, "--version"]) return ["--version"];
         if (script == ShareConsumer)
@@ -88,6 +89,22 @@ internal static class KafkaScripts
             _ when !flags.Any(flag => flag.Split('=')[0] is "--feature" or "--metadata") => ["cluster", "upgrade", .. flags, "--metadata", "0"],
             "disable" => ["cluster", "upgrade", .. flags.Select((flag, i) => i > 0 && flags[i - 1] == "--feature" ? $"{flag}=0" : flag)],
             _ => ["cluster", "upgrade", .. flags],
+        };
+    }
+
+    /// <summary>kafka-metadata-quorum has its flags before the verb. It takes the id of a new voter from the file of <c>--command-config</c>.</summary>
+    private static string[] QuorumOf(string[] args)
+    {
+        var at = Array.FindIndex(args, arg => arg is "describe" or "add-controller" or "remove-controller");
+        if (at < 0) return ["cluster", .. args];
+        string[] flags = [.. args[..at], .. args[(at + 1)..]];
+        string[] withId = [.. flags.Where(flag => flag is not ("--controller-id" or "-i"))];
+        return args[at] switch
+        {
+            "describe" => ["cluster", "voters", .. flags],
+            "remove-controller" => ["cluster", "remove-voter", .. withId],
+            _ when withId.Length < flags.Length => ["cluster", "add-voter", .. withId],
+            _ => ["cluster", "add-voter", .. flags.Select(flag => flag == "--command-config" ? "--config" : flag)],
         };
     }
 

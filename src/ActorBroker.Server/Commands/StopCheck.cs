@@ -1,7 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
-using ActorBroker.Hosting.Options;
+using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -15,8 +15,11 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
 {
     private const string VotersKey = "controller.quorum.voters";
 
+    /// <summary>The broker is a voter whose vote does not count yet.</summary>
+    public bool LacksVote { get; init; }
+
     /// <summary>Null: the broker can be stopped.</summary>
-    public string? Harm => EndsCluster ? $"Without this broker, a majority of {VotersKey} would be missing, and the cluster would refuse clients."
+    public string? Harm => EndsCluster ? "Without this broker, a majority of the voters would be missing, and the cluster would refuse clients."
         : NeededBy > 0 ? $"Partitions that would have fewer than min.insync.replicas without this broker: {NeededBy}"
         : null;
 
@@ -28,27 +31,36 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
         if (cluster.Brokers.All(b => b.BrokerId != broker)) throw new KafkaException(ErrorCode.BrokerIdNotRegistered, $"There is no broker {broker}");
         var topics = (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics;
         var minimum = await admin.MinInSyncAsync(topics.Select(t => t.Name!), cancellation);
-        var voters = cluster.Brokers.Any(b => b.BrokerId == broker && b.IsFenced) ? [] : await VotersAsync(client, broker, cancellation);
-        return Of(broker, cluster, voters, topics, minimum);
+        if (cluster.ControllerId.IsNone) return Of(broker, cluster, [], [], topics, minimum);
+        var (quorum, isSilent) = await new QuorumAdmin(client).TryDescribeAsync(cancellation);
+        var voters = cluster.Brokers.Any(b => b.BrokerId == broker && b.IsFenced) ? []
+            : quorum?.Voters ?? await ConfiguredVotersAsync(client, broker, cancellation);
+        return Of(broker, isSilent ? cluster with { ControllerId = BrokerId.None } : cluster, voters, quorum?.NotCounting ?? [], topics, minimum);
     }
 
     /// <summary>A partition that needs all of its replicas does not count, nor does a quorum that needs all of its voters. Otherwise their brokers
     /// could never be stopped.</summary>
+    /// <param name="notCounting">The voters whose votes do not count now.</param>
     /// <param name="minimum">min.insync.replicas by topic.</param>
     public static StopCheck Of(
-        BrokerId broker, DescribeClusterResponse cluster, BrokerId[] voters, MetadataResponse.Topic[] topics, Dictionary<string, int> minimum)
+        BrokerId broker, DescribeClusterResponse cluster, BrokerId[] voters, BrokerId[] notCounting, MetadataResponse.Topic[] topics,
+        Dictionary<string, int> minimum)
     {
-        var others = cluster.Brokers.Count(b => !b.IsFenced && b.BrokerId != broker && voters.Contains(b.BrokerId));
+        var others = cluster.Brokers.Count(b => !b.IsFenced && b.BrokerId != broker && voters.Except(notCounting).Contains(b.BrokerId));
         return new(
             topics.Where(t => minimum.ContainsKey(t.Name!)).Sum(t => t.Partitions.Count(p =>
                 p.ReplicaNodes.Contains(broker) && p.ReplicaNodes.Length > minimum[t.Name!]
                 && p.IsrNodes.Count(b => b != broker) < minimum[t.Name!])),
             cluster.ControllerId.IsNone || (voters.Length > 2 && voters.Contains(broker) && others <= voters.Length / 2),
-            topics.Sum(t => t.Partitions.Count(p => p.ReplicaNodes.Contains(broker) && !p.IsrNodes.Contains(broker))));
+            topics.Sum(t => t.Partitions.Count(p => p.ReplicaNodes.Contains(broker) && !p.IsrNodes.Contains(broker))))
+        {
+            LacksVote = notCounting.Contains(broker),
+        };
     }
 
+    /// <summary>For a cluster that can't describe its voters: below metadata.version 2 they never change.</summary>
     /// <returns>Empty: the broker is alone.</returns>
-    private static async Task<BrokerId[]> VotersAsync(KafkaClient client, BrokerId broker, CancellationToken cancellation)
+    private static async Task<BrokerId[]> ConfiguredVotersAsync(KafkaClient client, BrokerId broker, CancellationToken cancellation)
     {
         var configs = await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Broker, $"{broker}", cancellation);
         var voters = Array.Find(configs, c => c.Name == VotersKey)?.Value ?? "";

@@ -36,6 +36,7 @@ internal static class HealthEndpoints
         {
             var check = await CheckAsync(client, broker, cancellation);
             return check.Behind > 0 ? NotNow($"Replicas on this broker that are not in sync: {check.Behind}")
+                : check.LacksVote ? NotNow("The vote of this broker does not count yet.")
                 : check.Harm is { } harm ? NotNow(harm)
                 : Results.Text("A rolling update can continue with the next broker.");
         });

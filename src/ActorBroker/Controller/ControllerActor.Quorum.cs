@@ -41,10 +41,10 @@ internal sealed partial class ControllerActor
         while (_requests.TryTake(out var request, out var sender)) Fail(new Work(request.Command, request, sender), reason);
     }
 
-    /// <summary>A controller whose only voter is its own broker has nothing to repeat while it is idle.</summary>
+    /// <summary>A controller without a cluster has nothing to repeat while it is idle.</summary>
     private void SetTick()
     {
-        var isNeeded = !_isElected || _committing is not null || _parts.Voters.Count > 1;
+        var isNeeded = !_isElected || _committing is not null || IsClustered;
         if (isNeeded == Timers.IsTimerActive(Tick.Instance)) return;
         if (isNeeded) Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _parts.RequestTimeout / 2);
         else Timers.Cancel(Tick.Instance);
@@ -54,6 +54,7 @@ internal sealed partial class ControllerActor
     {
         if (!_isElected && Now - _campaigned > _parts.ElectionTimeout) StartCampaign();
         else _quorum.Tick(Now);
+        if (_quorum.MayAppend) TickVoters();
     }
 
     private void StartCampaign()
@@ -62,7 +63,7 @@ internal sealed partial class ControllerActor
         if (_campaigns > 0 && _campaigns % CampaignsPerWarning == 0) Log.NotElected(_log, _campaigns, _quorum.Describe());
         _campaigns++;
         _campaigned = Now;
-        _quorum.Campaign(Now);
+        _quorum.Campaign(_parts.Voters(), Now);
         Log.Campaigns(_log, _quorum.Epoch);
     }
 
@@ -72,7 +73,7 @@ internal sealed partial class ControllerActor
         {
             switch (effect)
             {
-                case CandidateEffect.Send(var to, var request): _parts.Voters[to].Tell(request, Self); break;
+                case CandidateEffect.Send(var to, var request): _parts.VoterAt(to).Tell(request, Self); break;
                 case CandidateEffect.Won won:
                     _isElected = true;
                     Log.Elected(_log, won.Epoch, _quorum.Committed);
@@ -82,10 +83,10 @@ internal sealed partial class ControllerActor
                 case CandidateEffect.Committed(var end): Committed(end); break;
                 case CandidateEffect.Lost lost: Lost(lost); break;
                 case CandidateEffect.ForeignVoter(var voter): Log.ForeignVoter(_log, voter); break;
-                case CandidateEffect.OtherVoters(var inJournal):
-                    var (found, configured) = (string.Join(", ", inJournal), string.Join(", ", _parts.Voters.Keys));
-                    Log.OtherVoters(_log, found, configured);
-                    _parts.RecoveryFailed(new InvalidDataException($"It has the voters {found}, not {configured}."));
+                case CandidateEffect.RestoredVoter(var voter): Log.RestoredVoter(_log, voter); break;
+                case CandidateEffect.JournalReplaced(var voter):
+                    Log.JournalReplaced(_log, voter);
+                    if (_isElected) Context.Stop(Self);
                     break;
                 default: throw new ArgumentOutOfRangeException(nameof(effect), effect, "An effect that this shell does not run.");
             }

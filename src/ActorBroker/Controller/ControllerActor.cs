@@ -13,13 +13,14 @@ namespace ActorBroker.Controller;
 
 /// <summary>What a <see cref="ControllerActor"/> works with.</summary>
 /// <param name="NewRun">Draws a number that no candidate had before.</param>
-/// <param name="Voters">The actors of all voters.</param>
+/// <param name="Voters">As far as this broker knows them; a campaign begins with them.</param>
+/// <param name="VoterAt">Finds the actor of a voter.</param>
 /// <param name="Retry">After which a <see cref="ControllerClient"/> repeats a request.</param>
 /// <param name="RequestTimeout">After which a request to a voter is repeated.</param>
 /// <param name="ElectionTimeout">After which an election without a winner is repeated.</param>
 /// <param name="RecoveryFailed">Called when the journal can't be read.</param>
 internal sealed record ControllerParts(
-    BrokerId Self, ControllerPolicy Policy, Func<long> NewRun, ImmutableSortedDictionary<BrokerId, ICanTell> Voters,
+    BrokerId Self, ControllerPolicy Policy, Func<long> NewRun, Func<ImmutableArray<VoterAddress>> Voters, Func<VoterAddress, ICanTell> VoterAt,
     TimeSpan Retry, TimeSpan RequestTimeout, TimeSpan ElectionTimeout, QuorumLimits Limits, TimeProvider Time, Action<Exception> RecoveryFailed,
     ILogger Log);
 
@@ -50,7 +51,6 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     private const int LoggedRefusals = 10;
 
     private readonly ControllerParts _parts;
-    private readonly ControllerPolicy _policy;
     private readonly ILogger _log;
     private readonly RecentResponses _responses = new(RememberedResponses);
 
@@ -58,6 +58,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     private readonly Queue<ControllerCommand> _ownCommands = new();
 
     private readonly WaitingRequests _requests;
+    private ControllerPolicy _policy;
     private ClusterState _state = ClusterState.Empty;
 
     /// <summary>The decision that the voters have not committed yet. Other commands wait for it.</summary>
@@ -89,7 +90,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         (_parts, _policy, _log) = (parts, parts.Policy, parts.Log);
         _started = parts.Time.GetTimestamp();
         _requests = new WaitingRequests(parts.Retry, parts.Time);
-        _quorum = new QuorumCandidate(new CandidateId(parts.Self, parts.NewRun()), parts.Voters.Keys, parts.RequestTimeout, parts.Limits);
+        _quorum = new QuorumCandidate(new CandidateId(parts.Self, parts.NewRun()), parts.RequestTimeout, parts.Limits);
         Receive<QuorumAnswer>(answer => _quorum.Receive(answer, Now));
         Receive<Tick>(_ => CampaignAgainOrTick());
         Receive<Campaign>(_ => StartCampaign());
@@ -150,6 +151,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         Timers.StartSingleTimer(GraceIsOver.Instance, GraceIsOver.Instance, _policy.BrokerSessionTimeout);
         if (_policy.RebalanceInterval is { } interval)
             Timers.StartPeriodicTimer(CheckLeaders.Instance, CheckLeaders.Instance, interval);
+        FollowVoters();
         FenceMissing();
     }
 
@@ -181,6 +183,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             sender.Tell(response);
             return;
         }
+        if (DecideVoters(work)) return;
         var registration = command as ControllerCommand.RegisterBroker;
         if (registration is not null)
             command = registration with { RivalIsAlive = RivalIsAlive(registration, NodeOf(sender)) };
@@ -232,6 +235,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             ClusterSnapshot.Of(_state).Write(wire);
             _quorum.Compact(decided.End, wire.WrittenSpan.ToArray(), Now);
         }
+        FollowVoters();
         FenceMissing(); // A broker may have become unreachable while its unfencing was committed, or have lost its last replica.
         HandleWaiting();
     }

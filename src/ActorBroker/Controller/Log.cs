@@ -66,8 +66,9 @@ internal static partial class Log
         "Broker {Winner} has taken over as controller, or tries to: epoch {Epoch} is replaced by {Other}")]
     public static partial void Replaced(ILogger log, BrokerId winner, Epoch epoch, Epoch other);
 
-    [LoggerMessage(4104, LogLevel.Error,
-        "The controller's journal has the voters {Found}, and controller.quorum.voters names {Configured}: no controller can be elected")]
+    [LoggerMessage(4104, LogLevel.Warning,
+        "The voters are {Found}, and controller.quorum.voters of this broker names {Configured}. Correct that key on all brokers before their "
+        + "next start: a broker that has lost its disk relies on it")]
     public static partial void OtherVoters(ILogger log, string found, string configured);
 
     [LoggerMessage(4105, LogLevel.Error,
@@ -86,8 +87,8 @@ internal static partial class Log
     public static partial void ForeignVoter(ILogger log, BrokerId voter);
 
     [LoggerMessage(4109, LogLevel.Warning,
-        "No controller was elected in {Campaigns} attempts. Of the voters (controller.quorum.voters), {Voters}. The first election of all "
-        + "needs all of them, later ones a majority of those that have the journal")]
+        "No controller was elected in {Campaigns} attempts. Of the voters, {Voters}. The first election of all "
+        + "needs all of them, later ones a majority of those that have the journal. If that is lost for good: actorbroker cluster recover")]
     public static partial void NotElected(ILogger log, int campaigns, string voters);
 
     [LoggerMessage(4110, LogLevel.Information, "Voter {Voter} has all committed changes on its disk: its vote counts")]
@@ -100,6 +101,26 @@ internal static partial class Log
     [LoggerMessage(4112, LogLevel.Error,
         "The controller's journal can't be written or read in {Folder}: this voter does not vote until it can")]
     public static partial void DiskFailed(ILogger log, Exception cause, string folder);
+
+    [LoggerMessage(4180, LogLevel.Warning,
+        "Voter {Voter} has lost entries of the controller's journal, as after a restore from a backup. It counts again when it has caught up")]
+    public static partial void RestoredVoter(ILogger log, BrokerId voter);
+
+    [LoggerMessage(4181, LogLevel.Error,
+        "This controller has the journal from before `actorbroker cluster recover`, and stops: broker {Voter} has the recovered one")]
+    public static partial void JournalReplaced(ILogger log, BrokerId voter);
+
+    [LoggerMessage(4182, LogLevel.Warning,
+        "The controller's journal in {Folder} is from before `actorbroker cluster recover`, and was renamed to {NewName}; this voter gets the "
+        + "recovered one")]
+    public static partial void OutdatedJournal(ILogger log, string folder, string newName);
+
+    [LoggerMessage(4183, LogLevel.Information, "Broker {Broker} is no voter, so its controller stops; the voters elect another one")]
+    public static partial void Resigns(ILogger log, BrokerId broker);
+
+    [LoggerMessage(4184, LogLevel.Warning,
+        "The list of the voters in {Folder} can't be used; without it, a starting broker asks the voters of its configuration ({Cause})")]
+    public static partial void VotersFileFailed(ILogger log, string folder, string cause);
 
     [LoggerMessage(4113, LogLevel.Information, "The controller's journal can be written in {Folder} again: this voter votes")]
     public static partial void DiskWorksAgain(ILogger log, string folder);

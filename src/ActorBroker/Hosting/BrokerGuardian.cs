@@ -1,7 +1,9 @@
 using ActorBroker.Appending;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Quorum;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quorum;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Exchanges;
 using ActorBroker.Groups;
@@ -89,6 +91,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         _metadata.Tell(new MetadataActor.Subscribe(Start(ScheduledOf(parts), "scheduled")));
         Start(CoordinatorCalls.Props(gateways), CallsName);
         _metadata.Tell(new MetadataActor.Subscribe(Start(ExchangesOf(parts), "exchanges")));
+        if (parts.Options.Cluster.IsClustered) _metadata.Tell(new MetadataActor.Subscribe(Start(VotersFileOf(parts), "voters")));
         Start(MetadataFollower.Props(FollowerPartsOf(parts, controller)), FollowerName);
 
         Receive<AlterPartitionManager.Use>(use =>
@@ -186,6 +189,16 @@ internal sealed class BrokerGuardian : ReceiveActor
         };
     }
 
+    /// <summary>A new folder would hide that the one with the journal is in a failed directory, so the voters are not stored then.</summary>
+    private static Props VotersFileOf(BrokerParts parts)
+    {
+        var (files, directories) = (parts.Environment.Files, parts.Directories);
+        var folder = ControllerStorage.FolderIn(files, directories);
+        return VotersFile.Props(
+            parts.Voters, files.MakePrivate(Path.Combine(folder, VotersFile.FileName)), ControllerStorage.MayBeLost(files, folder, directories) ? null : folder,
+            parts.Environment.Logging.CreateLogger<VotersFile>());
+    }
+
     private static Props TransactionsOf(BrokerParts parts)
     {
         var options = parts.Options.Transactions;
@@ -243,6 +256,9 @@ internal sealed record BrokerParts(
 {
     public DiskQueues Disks { get; } = new(
         System.ActorSystem.Dispatchers.Lookup(ReplicaDispatchers.Log), Options.Logs.ThreadsPerDirectory, Environment.Time);
+
+    /// <summary>A broker without a cluster is its only voter.</summary>
+    public KnownVoters Voters { get; } = new(Options.Cluster.IsClustered ? Options.Cluster.Voters : [VoterAddress.Unknown(Options.Id)]);
 
     /// <summary>The limits for throttled replicas.</summary>
     public ReplicationQuotas Quotas { get; } = new(Options.Id, Options.Settings);

@@ -117,7 +117,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         try
         {
             var metadataFolder = ControllerStorage.FolderIn(environment.Files, directories);
-            ControllerStorage.Check(environment.Files, metadataFolder, directories, options.Cluster.IsClustered);
+            ControllerStorage.Prepare(environment.Files, metadataFolder, directories, options);
             system = environment.System is { } shared
                 ? SharedSystem.Join(shared, options)
                 : new OwnSystem(CreateSystem(options, Setup(options, environment), environment.Time));

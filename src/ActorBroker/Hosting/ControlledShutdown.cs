@@ -50,7 +50,7 @@ internal sealed class ControlledShutdown(BrokerParts parts, IController controll
         {
             if (IsAlone(cluster))
             {
-                Log.StopsAsLeader(log, parts.Options.Id, "a majority of controller.quorum.voters is unreachable.");
+                Log.StopsAsLeader(log, parts.Options.Id, "a majority of the voters is unreachable.");
                 return false;
             }
             await Task.WhenAny(task, checks.WaitForNextTickAsync().AsTask()).ConfigureAwait(false);
@@ -65,7 +65,7 @@ internal sealed class ControlledShutdown(BrokerParts parts, IController controll
         var state = cluster.State;
         var inReach = state.Members.Except(state.Unreachable).Where(member => member.Status != MemberStatus.Exiting)
             .Select(BrokerRole.Of).ToHashSet();
-        var voters = parts.Options.Cluster.Voters;
+        var voters = parts.Voters.Current;
         return voters.Count(voter => inReach.Contains(voter.Id)) <= voters.Length / 2;
     }
 }

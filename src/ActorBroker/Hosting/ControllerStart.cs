@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Quorum;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
 using Akka.Actor;
@@ -28,15 +29,12 @@ internal static class ControllerStart
         var (options, environment, system) = (parts.Options, parts.Environment, parts.System.ActorSystem);
         var cluster = options.Cluster;
         var ownVoter = StartVoter(parts, metadataFolder);
-        var voters = cluster.IsClustered
-            ? cluster.Voters.ToImmutableSortedDictionary(
-                v => v.Id, v => ownVoter is not null && v.Id == options.Id
-                    ? ownVoter
-                    : (ICanTell)system.ActorSelection(PathOf(system, v, QuorumVoterActor.Name)))
-            : ImmutableSortedDictionary<BrokerId, ICanTell>.Empty.Add(options.Id, ownVoter!);
         var controller = ControllerActor.Props(new ControllerParts(
             options.Id, ControllerPolicy.From(options.Settings) with { Voters = [.. cluster.Voters.Select(v => v.Id)] },
-            () => (long)(ulong)environment.NewId(), voters, cluster.ControllerRetry, cluster.QuorumRequestTimeout, cluster.QuorumElectionTimeout,
+            () => (long)(ulong)environment.NewId(), () => parts.Voters.Current,
+            voter => voter.Id == options.Id ? ownVoter ?? ActorRefs.Nobody
+                : voter.IsKnown ? system.ActorSelection(PathOf(system, voter, QuorumVoterActor.Name)) : (ICanTell)ActorRefs.Nobody,
+            cluster.ControllerRetry, cluster.QuorumRequestTimeout, cluster.QuorumElectionTimeout,
             cluster.QuorumLimits, environment.Time, cause => StartFailed(parts, cause), environment.Logging.CreateLogger<ControllerActor>()));
         return parts.System.Start(
             ControllerNode.Props(new ControllerNodeParts(
@@ -60,7 +58,7 @@ internal static class ControllerStart
         var cluster = Cluster.Get(system);
         // By the address, because another process may have a voter's id.
         var self = options.Voters.FirstOrDefault(v => AddressOf(system, v) == cluster.SelfAddress)?.Id ?? BrokerId.None;
-        var nodes = options.Voters.Select(v => AddressOf(system, v)).Union(options.SeedNodes)
+        var nodes = options.Voters.Concat(options.BootstrapServers).Select(v => AddressOf(system, v)).Union(options.SeedNodes)
             .Where(node => node != cluster.SelfAddress);
         system.ActorOf(
             ClusterFormationActor.Props(new ClusterFormationParts(
@@ -69,23 +67,25 @@ internal static class ControllerStart
             ClusterFormationActor.Name);
     }
 
-    /// <returns>Null: this broker is no voter.</returns>
+    /// <returns>Null: the disk with this broker's journal may have failed.</returns>
     private static IActorRef? StartVoter(BrokerParts parts, string metadataFolder)
     {
         var (id, cluster, environment) = (parts.Options.Id, parts.Options.Cluster, parts.Environment);
-        if (cluster.IsClustered && cluster.Voters.All(v => v.Id != id)) return null;
+        var log = environment.Logging.CreateLogger<QuorumVoterActor>();
+        if (cluster.IsClustered) parts.Voters.Recorded = VotersFile.Read(environment.Files, metadataFolder, log);
         if (cluster.IsClustered && ControllerStorage.MayBeLost(environment.Files, metadataFolder, parts.Directories))
         {
             // An empty journal in another directory could outvote the others without the entries that this voter acknowledged.
-            Log.VoterNotStarted(environment.Logging.CreateLogger<QuorumVoterActor>(), id);
+            if (cluster.Voters.Any(v => v.Id == id)) Log.VoterNotStarted(log, id);
             return null;
         }
         return parts.System.Start(
             QuorumVoterActor.Props(new VoterParts(
                 id, environment.Files.MakePrivate(metadataFolder), // The journal has the SCRAM keys of all users.
                 ControllerStorage.JournalIn(metadataFolder, cluster.IsClustered), environment.NewId,
-                cluster.QuorumLimits, environment.Time, environment.Logging.CreateLogger<QuorumVoterActor>())
+                cluster.QuorumLimits, environment.Time, log)
             {
+                Known = cluster.IsClustered ? parts.Voters : null,
                 OpenFailed = cluster.IsClustered ? null : cause => StartFailed(parts, cause),
             }),
             QuorumVoterActor.Name);

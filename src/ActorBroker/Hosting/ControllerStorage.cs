@@ -1,3 +1,4 @@
+using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Logs;
@@ -26,14 +27,27 @@ internal static class ControllerStorage
 
     /// <summary>Checks that the metadata fit the configuration, and that they are not lost. Without this check, the broker would treat all its
     /// partitions as stray.</summary>
+    /// <remarks>A single broker that starts as the only voter of a cluster keeps its journal: it is a journal with one voter already.</remarks>
     /// <exception cref="LogStorageException">The metadata are lost, or belong to another kind of broker.</exception>
-    public static void Check(ILogFileSystem files, string folder, DataDirectories directories, bool isClustered)
+    public static void Prepare(ILogFileSystem files, string folder, DataDirectories directories, BrokerOptions options)
     {
-        var (other, meant) = isClustered ? (Journal, "a single broker") : (Quorum, "a cluster (akka.actor.provider = cluster)");
-        if (files.DirectoryExists(Path.Combine(folder, other)))
+        var isClustered = options.Cluster.IsClustered;
+        var (single, quorum) = (Path.Combine(folder, Journal), Path.Combine(folder, Quorum));
+        if (!isClustered && files.DirectoryExists(quorum))
             throw new LogStorageException(LogStorageFailure.Directory, folder,
-                $"{folder} has the metadata of {meant}, which does not fit this broker's configuration. "
-                + "Correct the configuration or log.dirs. The metadata of a single broker can't be converted to those of a cluster.");
+                $"{folder} has the metadata of a cluster (akka.actor.provider = cluster), which does not fit this broker's configuration. "
+                + "Correct the configuration or log.dirs.");
+        if (isClustered && files.DirectoryExists(single))
+        {
+            // With other voters in the list, several single brokers would each go on as a cluster of its own.
+            if (options.Cluster.Voters is not [var only] || only.Id != options.Id || files.DirectoryExists(quorum))
+                throw new LogStorageException(LogStorageFailure.Directory, folder,
+                    $"{folder} has the metadata of a single broker, which can't join another cluster. Correct the configuration or log.dirs. "
+                    + $"To grow a cluster from this broker, start it with only itself in controller.quorum.voters ({options.Id}@HOST:PORT), "
+                    + "start the others with empty directories, and run: actorbroker cluster add-voter");
+            files.RenameDirectory(single, quorum);
+            files.FlushDirectory(folder);
+        }
         if (!isClustered && MayBeLost(files, folder, directories))
             throw new LogStorageException(LogStorageFailure.Directory, folder,
                 $"None of the working data directories has the broker's metadata ({Folder}). Repair the failed directory "

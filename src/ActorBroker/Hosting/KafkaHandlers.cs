@@ -37,6 +37,7 @@ internal static class KafkaHandlers
         var loggers = new BrokerLoggers(options.Id, LoggerLevels.Of(environment.Logging));
         var (transactions, groups, producerIds, internalTopics, _) = gateways;
         var shareOffsets = new ShareOffsets(parts.Shares, groups, metadata);
+        var voters = new VoterRequests(metadata, controller, environment.Time);
         return new ApiHandlers(
             new ProduceHandler(replicas, parts.Appender),
             [
@@ -72,6 +73,9 @@ internal static class KafkaHandlers
                 new AlterPartitionReassignmentsHandler(controller),
                 new ListPartitionReassignmentsHandler(metadata),
                 new DecommissionBrokerHandler(metadata, controller),
+                new DescribeQuorumHandler(metadata, controller, environment.Time),
+                new AddRaftVoterHandler(voters),
+                new RemoveRaftVoterHandler(voters),
                 new DescribeLogDirsHandler(directories, parts.Waiting, metadata),
                 new DescribeAclsHandler(metadata),
                 new CreateAclsHandler(controller),

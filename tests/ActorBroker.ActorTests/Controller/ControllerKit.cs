@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Controller;
@@ -41,7 +40,7 @@ public abstract class ControllerKit : TestKit
     private protected IActorRef StartController(ControllerPolicy policy, ILogger? log = null)
     {
         var parts = new ControllerParts(
-            new(0), policy, () => ++_runs, ImmutableSortedDictionary<BrokerId, ICanTell>.Empty.Add(new(0), _voter), Retry,
+            new(0), policy, () => ++_runs, () => [VoterAddress.Unknown(new(0))], _ => _voter, Retry,
             TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10), QuorumLimits.Default, Time, cause => Assert.Fail(cause.Message),
             log ?? NullLogger.Instance);
         var probe = CreateTestProbe();

@@ -35,6 +35,9 @@ public class CommandCodecTests
                 one, [new BrokerEndpoint("PLAINTEXT", "h", 9092), new BrokerEndpoint("OUTSIDE", "", 1)], "rack", "c",
                 UInt128.MaxValue - 5, 77, IsFenced: true),
             new ControllerCommand.DecommissionBroker(one),
+            new ControllerCommand.DescribeQuorum(),
+            new ControllerCommand.AddVoter(two, [new(two, "h", 4053)]),
+            new ControllerCommand.RemoveVoter(two, UInt128.MaxValue - 7),
             new ControllerCommand.UnregisterBroker(two),
             new ControllerCommand.ElectLeaders(ElectionType.Unclean),
             new ControllerCommand.ElectLeaders(ElectionType.Preferred, [new TopicPartition("t", 3)]),
@@ -55,6 +58,24 @@ public class CommandCodecTests
                 [new IsrChange(new TopicId(5), 1, new Epoch(3), 4, [new InSyncReplica(two, -1), new InSyncReplica(one, 8)])]),
         ];
         foreach (var command in commands) Assert.Equal(Shape.Of(command), Shape.Of(Again(command)));
+    }
+
+    [Fact]
+    public void Answers_about_the_voters_are_equal_after_a_round_trip()
+    {
+        var verdict = new Verdict(ErrorCode.RequestTimedOut, "why");
+        ControllerAnswer[] answers =
+        [
+            new ControllerCommand.DescribeQuorum.Answer(
+                Verdict.Ok, new(new(1), new Epoch(2), new Offset(3), [new(new(new(4), "h", 5), 6, new Offset(7), TimeSpan.FromSeconds(8), true)])),
+            new ControllerCommand.DescribeQuorum.Answer(verdict, null),
+            new ControllerCommand.AddVoter.Answer(new(verdict, IsPending: true)),
+            new ControllerCommand.RemoveVoter.Answer(default),
+        ];
+        foreach (var answer in answers) Assert.Equal(answer.ToString(), Again(answer).ToString());
+        Assert.Equal(
+            ((ControllerCommand.DescribeQuorum.Answer)answers[0]).Status!.Voters[0],
+            ((ControllerCommand.DescribeQuorum.Answer)Again(answers[0])).Status!.Voters[0]);
     }
 
     [Fact]

@@ -195,7 +195,7 @@ public class ReassignmentRulesTests
         var cluster = Clusters.Of(4) with { Policy = Clusters.DefaultPolicy with { Voters = [new(0), new(1), new(2)] } };
         var answer = (ControllerCommand.DecommissionBroker.Answer)cluster.Do(new ControllerCommand.DecommissionBroker(new(1)));
         Assert.Equal(ErrorCode.InvalidRequest, answer.Verdict.Error);
-        Assert.Contains("controller.quorum.voters", answer.Verdict.Message, StringComparison.Ordinal);
+        Assert.Contains("cluster remove-voter 1", answer.Verdict.Message, StringComparison.Ordinal);
         Assert.False(cluster.Image.Brokers[new(1)].IsDraining);
         var other = (ControllerCommand.DecommissionBroker.Answer)cluster.Do(new ControllerCommand.DecommissionBroker(new(3)));
         Assert.Equal(ErrorCode.None, other.Verdict.Error);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol;
@@ -11,12 +12,14 @@ internal sealed class QuorumCluster
 
     private readonly Dictionary<CandidateId, (QuorumCandidate Candidate, HashSet<int> Reaches)> _candidates = [];
     private readonly Queue<Action> _messages = new();
+    private readonly ImmutableArray<VoterAddress> _configured;
     private ulong _disk;
     private TimeSpan _now;
 
     public QuorumCluster(int voters = 3)
     {
         while (Nodes.Count < voters) AddNode();
+        _configured = [.. Enumerable.Range(0, voters).Select(VoterNode.AddressOf)];
     }
 
     public List<VoterNode> Nodes { get; } = [];
@@ -24,12 +27,17 @@ internal sealed class QuorumCluster
     /// <summary>Effects of all candidates, without messages.</summary>
     public List<CandidateEffect> Effects { get; } = [];
 
+    public TimeSpan Now => _now;
+
+    /// <summary>Adds a broker that is no voter.</summary>
     public void AddNode() => Nodes.Add(new VoterNode(new(Nodes.Count), ++_disk));
 
-    public QuorumCandidate Candidate(params int[] reaches)
+    public QuorumCandidate Candidate(params int[] reaches) => CandidateOn(_candidates.Count, reaches);
+
+    public QuorumCandidate CandidateOn(int broker, params int[] reaches)
     {
-        var id = new CandidateId(new(_candidates.Count), _candidates.Count + 1);
-        var candidate = new QuorumCandidate(id, Nodes.Select((_, i) => new BrokerId(i)), Timeout, VoterNode.Limits);
+        var id = new CandidateId(new(broker), _candidates.Count + 1);
+        var candidate = new QuorumCandidate(id, Timeout, VoterNode.Limits);
         _candidates.Add(id, (candidate, [.. reaches]));
         return candidate;
     }
@@ -47,7 +55,7 @@ internal sealed class QuorumCluster
     {
         for (var tries = 0; tries < 5 && !candidate.MayAppend; tries++)
         {
-            candidate.Campaign(_now);
+            candidate.Campaign(_configured, _now);
             Run();
         }
         return candidate.MayAppend;
@@ -60,6 +68,14 @@ internal sealed class QuorumCluster
         Run();
         return candidate.Committed > offset;
     }
+
+    /// <inheritdoc cref="Change"/>
+    public VoterOutcome Add(QuorumCandidate leader, int voter, int attempts = 10) =>
+        Change(leader, attempts, () => leader.AddVoter(VoterNode.AddressOf(voter), _now));
+
+    /// <inheritdoc cref="Change"/>
+    public VoterOutcome Remove(QuorumCandidate leader, int voter, int attempts = 10) =>
+        Change(leader, attempts, () => leader.RemoveVoter(new(voter), UInt128.Zero, _now));
 
     public void Compact(QuorumCandidate candidate, Offset end, string state)
     {
@@ -95,6 +111,18 @@ internal sealed class QuorumCluster
 
     public string[] Committed(int voter) => Texts(Nodes[voter].Committed);
 
+    /// <summary>Repeats a change while it is pending.</summary>
+    private VoterOutcome Change(QuorumCandidate leader, int attempts, Func<VoterOutcome> attempt)
+    {
+        while (true)
+        {
+            var outcome = attempt();
+            Run();
+            if (!outcome.IsPending || --attempts == 0) return outcome;
+            Tick(leader, times: 1);
+        }
+    }
+
     private void Run()
     {
         do
@@ -104,8 +132,8 @@ internal sealed class QuorumCluster
             foreach (var (candidate, reaches) in _candidates.Values)
                 while (candidate.TryTakeEffect(out var effect))
                     if (effect is not CandidateEffect.Send send) Effects.Add(effect);
-                    else if (reaches.Contains(send.To.Value))
-                        _messages.Enqueue(() => Nodes[send.To.Value].Voter.Receive(send.Request));
+                    else if (reaches.Contains(send.To.Id.Value))
+                        _messages.Enqueue(() => Nodes[send.To.Id.Value].Receive(send.Request));
         }
         while (_messages.Count > 0);
     }

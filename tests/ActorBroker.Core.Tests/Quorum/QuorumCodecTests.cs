@@ -13,7 +13,7 @@ public class QuorumCodecTests
     private static readonly VoterInfo Voter = new(new BrokerId(1), UInt128.MaxValue - 1, 7, true, new Offset(40));
 
     private static readonly VoterSet Voters = new(UInt128.MaxValue - 5, ImmutableSortedDictionary<BrokerId, VoterDisk>.Empty
-        .Add(new BrokerId(1), new VoterDisk(7, true)).Add(new BrokerId(2), new VoterDisk(8, false)));
+        .Add(new BrokerId(1), new VoterDisk(7, true)).Add(new BrokerId(2), new VoterDisk(8, false, new(new BrokerId(2), "host", 4053))));
 
     private static readonly ImmutableArray<QuorumEntry> Entries =
     [
@@ -26,7 +26,7 @@ public class QuorumCodecTests
     [
         new QuorumRequest.Vote(From, Current, 1), new QuorumRequest.Fetch(From, Current, 2, new Offset(9), 3),
         new QuorumRequest.Append(From, Current, 3, 7, new Offset(9), Epoch.None, Entries, new Offset(11)),
-        new QuorumRequest.Append(From, Current, 3, 7, new Offset(9), Epoch.Zero, [], new Offset(11)),
+        new QuorumRequest.Append(From, Current, 3, 7, new Offset(9), Epoch.Zero, [], new Offset(11)) { RestoredDisk = 8 },
         new QuorumRequest.Install(From, Current, 4, Part),
     ];
 

@@ -239,12 +239,42 @@ public sealed class QuorumTests
     }
 
     [Fact]
-    public void A_journal_with_other_voters_prevents_an_election()
+    public void A_voter_that_was_restored_from_a_backup_counts_again_when_it_has_caught_up_and_is_recorded()
     {
-        var cluster = new QuorumCluster(voters: 1);
-        cluster.Win(cluster.Candidate(0));
-        cluster.AddNode();
-        Assert.False(cluster.Win(cluster.Candidate(0, 1)));
-        Assert.Equal(new BrokerId(0), Assert.Single(cluster.Effects.OfType<CandidateEffect.OtherVoters>().First().InJournal));
+        var cluster = new QuorumCluster();
+        var leader = cluster.Candidate(0, 1, 2);
+        cluster.Win(leader);
+        var restore = cluster.Nodes[2].Backup();
+        cluster.Reach(leader, 0, 2);
+        Assert.True(cluster.Append(leader, "a"));
+        restore();
+
+        cluster.Tick(leader); // Without voter 1, no majority can record the disk.
+        Assert.Equal(new CandidateEffect.RestoredVoter(new(2)), cluster.Effects[^1]);
+        Assert.Equal([true, false, false], leader.Status(cluster.Now).Voters.Select(voter => voter.Counts));
+        Assert.False(cluster.Append(leader, "b"));
+        cluster.Nodes[2].Restart();
+        Assert.False(cluster.Nodes[2].Voter.Meta.IsConfirmed);
+
+        cluster.Reach(leader, 0, 1, 2);
+        cluster.Tick(leader);
+        Assert.All(leader.Status(cluster.Now).Voters, voter => Assert.True(voter.Counts));
+        Assert.True(cluster.Win(cluster.Candidate(1, 2)));
+        Assert.Equal(["a", "b"], cluster.Committed(2));
+    }
+
+    [Fact]
+    public void A_voter_that_was_restored_without_its_snapshot_gets_it_again()
+    {
+        var cluster = new QuorumCluster();
+        var first = cluster.Candidate(0, 1, 2);
+        cluster.Win(first);
+        var restore = cluster.Nodes[2].Backup();
+        cluster.Append(first, "a");
+        cluster.Compact(first, first.End, "state");
+        restore();
+        cluster.Tick(first);
+        Assert.Equal(first.End, cluster.Nodes[2].Voter.Committed);
+        Assert.True(cluster.Win(cluster.Candidate(1, 2)));
     }
 }

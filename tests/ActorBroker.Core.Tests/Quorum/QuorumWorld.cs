@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using ActorBroker.Core.Quorum;
@@ -13,25 +14,39 @@ internal sealed class QuorumWorld
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
+    private const int Brokers = 6;
+
     private readonly int _count;
+    private readonly bool _votersChange;
+    private readonly ImmutableArray<VoterAddress> _configured;
     private readonly bool _disksFail;
     private readonly List<VoterNode> _voters = [];
     private readonly List<QuorumCandidate> _candidates = [];
     private readonly Dictionary<long, int> _runs = [];
+    private readonly int[] _brokers = new int[3];
     private readonly List<Action> _network = [];
     private readonly Dictionary<Epoch, QuorumCandidate> _committers = [];
     private readonly List<int> _states = [0];
+
+    /// <summary>The sets of voters that a leader has appended and a later leader may still use: the last committed one and those after it.</summary>
+    private readonly List<BrokerId[]> _sets = [];
+    private int _changed;
     private long _run;
     private long _events;
     private ulong _disk;
     private TimeSpan _now;
 
-    public QuorumWorld(int voters, bool disksFail)
+    public QuorumWorld(int voters, bool disksFail, bool votersChange)
     {
-        (_count, _disksFail) = (voters, disksFail);
-        for (var id = 0; id < voters; id++) _voters.Add(new VoterNode(new(id), ++_disk));
-        for (var i = 0; i < 3; i++) _candidates.Add(NewCandidate(i));
+        (_count, _disksFail, _votersChange) = (votersChange ? Brokers : voters, disksFail, votersChange);
+        _configured = [.. Enumerable.Range(0, voters).Select(VoterNode.AddressOf)];
+        _sets.Add([.. _configured.Select(voter => voter.Id)]);
+        for (var id = 0; id < _count; id++) _voters.Add(new VoterNode(new(id), ++_disk));
+        for (var i = 0; i < 3; i++) _candidates.Add(NewCandidate(i, votersChange ? i % voters : i));
     }
+
+    /// <summary>The changes of the voters that leaders have appended.</summary>
+    public int Changes { get; private set; }
 
     /// <summary>All committed entries.</summary>
     public List<string> Committed { get; } = [];
@@ -45,6 +60,7 @@ internal sealed class QuorumWorld
         var argument = (int)((uint)random / 64);
         switch ((uint)random % 64)
         {
+            case < 8 when _votersChange: Change(argument); break;
             case < 40:
                 for (var i = 0; i <= argument % 5; i++) Deliver(argument / 5, again: false, lose: false);
                 break;
@@ -53,11 +69,11 @@ internal sealed class QuorumWorld
             case < 48: Campaign(argument); break;
             case < 53: Append(argument); break;
             case < 58: Tick(argument); break;
-            case < 59: _candidates[argument % 3] = NewCandidate(argument % 3); break;
+            case < 59: _candidates[argument % 3] = NewCandidate(argument % 3, _votersChange ? argument / 3 % _count : argument % 3); break;
             case < 61: _voters[argument % _count].Restart(); break;
             case < 62: Compact(argument); break;
             default:
-                if (_disksFail && argument % 5 == 0) InsertForeignDisk(argument / 5);
+                if (_disksFail && argument % 5 == 0 && !_votersChange) InsertForeignDisk(argument / 5);
                 else if (_disksFail) LoseDisk(argument);
                 break;
         }
@@ -74,8 +90,11 @@ internal sealed class QuorumWorld
         {
             if (leader is null or { Stage: CandidateStage.Idle } || (round % 20 == 19 && !leader.MayAppend))
             {
+                // A broker with an empty disk may not know the voters; the broker with the newest log does.
+                var broker = Enumerable.Range(0, _count).MaxBy(i => (_voters[i].Voter.Tail.LastEpoch.Value, _voters[i].Voter.Tail.End.Value));
+                if (leader is null) _candidates[0] = NewCandidate(0, broker);
                 leader = _candidates[0];
-                leader.Campaign(_now);
+                leader.Campaign(KnownOn(_brokers[0]), _now);
             }
             _now += Timeout;
             leader.Tick(_now);
@@ -84,7 +103,7 @@ internal sealed class QuorumWorld
         }
         Assert.True(leader!.MayAppend, leader.Describe());
         Assert.Equal(leader.End, leader.Committed);
-        foreach (var node in _voters)
+        foreach (var node in leader.Voters.Select(voter => _voters[voter.Id.Value]))
         {
             Assert.Equal(leader.End, node.Voter.Committed);
             Assert.True(node.Voter.Meta.IsConfirmed);
@@ -92,11 +111,35 @@ internal sealed class QuorumWorld
         }
     }
 
-    private QuorumCandidate NewCandidate(int index)
+    private QuorumCandidate NewCandidate(int index, int broker)
     {
-        _runs[++_run] = index;
-        var voters = Enumerable.Range(0, _count).Select(i => new BrokerId(i));
-        return new(new CandidateId(new(index), _run), voters, Timeout, VoterNode.Limits);
+        (_runs[++_run], _brokers[index]) = (index, broker);
+        return new(new CandidateId(new(broker), _run), Timeout, VoterNode.Limits);
+    }
+
+    /// <summary>The voters as a broker knows them from its log. A broker without one has the last committed voters, which stand for its
+    /// metadata.</summary>
+    private ImmutableArray<VoterAddress> KnownOn(int broker) => !_votersChange ? _configured
+        : _voters[broker].Voter.Voters is { } own ? [.. own.Addresses(_configured).Append(VoterNode.AddressOf(broker)).Distinct()]
+        : [.. _sets[0].Select(id => VoterNode.AddressOf(id.Value))];
+
+    /// <summary>Each leader goes on with the last change, or sometimes begins another one.</summary>
+    private void Change(int argument)
+    {
+        if (argument % 8 == 0) _changed = argument / 8 % _count;
+        foreach (var leader in _candidates.Where(candidate => candidate.MayAppend))
+        {
+            // A leader can't know of a disk that was lost after its last answer, so the faults spare a majority of the new voters too.
+            var next = leader.Voters.Select(voter => voter.Id.Value).ToHashSet();
+            next.SymmetricExceptWith([_changed]);
+            if (next.Count > 0 && next.Count(id => _voters[id].IsWhole) <= next.Count / 2) continue;
+            var outcome = leader.Voters.Any(voter => voter.Id.Value == _changed)
+                ? leader.RemoveVoter(new(_changed), UInt128.Zero, _now)
+                : leader.AddVoter(VoterNode.AddressOf(_changed), _now);
+            if (!outcome.Verdict.IsOk) continue;
+            _sets.Add([.. leader.Voters.Select(voter => voter.Id)]);
+            (Changes, _changed) = (Changes + 1, argument / 8 % _count);
+        }
     }
 
     private void Deliver(int which, bool again, bool lose)
@@ -114,7 +157,7 @@ internal sealed class QuorumWorld
     {
         // A leader does not campaign.
         var candidate = _candidates[argument % 3];
-        if (!candidate.MayAppend) candidate.Campaign(_now);
+        if (!candidate.MayAppend) candidate.Campaign(KnownOn(_brokers[argument % 3]), _now);
     }
 
     private void Append(int argument)
@@ -146,16 +189,19 @@ internal sealed class QuorumWorld
     private void LoseDisk(int argument)
     {
         var node = _voters[argument % _count];
-        if (_voters.Count(v => v.IsWhole && v != node) < (_count / 2) + 1) return;
+        if (!MayLose(node)) return;
         node.LoseDisk(++_disk);
     }
 
     private void InsertForeignDisk(int argument)
     {
         var node = _voters[argument % _count];
-        if (_voters.Count(v => v.IsWhole && v != node) < (_count / 2) + 1) return;
+        if (!MayLose(node)) return;
         node.InsertForeignDisk(_disk += 2000, _count, new Epoch(argument % 50));
     }
+
+    private bool MayLose(VoterNode node) =>
+        _sets.TrueForAll(set => set.Select(id => _voters[id.Value]).Count(v => v.IsWhole && v != node) > set.Length / 2);
 
     private void RunAll(bool crash, int argument)
     {
@@ -174,7 +220,7 @@ internal sealed class QuorumWorld
     private void Answer(CandidateId to, QuorumAnswer answer) => _network.Add(() =>
     {
         // Answers to an earlier candidate of the broker are lost.
-        if (to.Run == CurrentRun(to.Broker.Value)) _candidates[to.Broker.Value].Receive(answer, _now);
+        if (to.Run == CurrentRun(_runs[to.Run])) _candidates[_runs[to.Run]].Receive(answer, _now);
     });
 
     private long CurrentRun(int index) => _runs.Where(s => s.Value == index).Max(s => s.Key);
@@ -183,7 +229,7 @@ internal sealed class QuorumWorld
     {
         switch (effect)
         {
-            case CandidateEffect.Send send: _network.Add(() => _voters[send.To.Value].Voter.Receive(send.Request)); break;
+            case CandidateEffect.Send send: _network.Add(() => _voters[send.To.Id.Value].Receive(send.Request)); break;
             case CandidateEffect.Won won:
                 CheckPrefix(won.Snapshot, won.Entries);
                 var end = (won.Snapshot?.End ?? Offset.Zero) + won.Entries.Length;
@@ -232,6 +278,7 @@ internal sealed class QuorumWorld
 
     private void Add(QuorumEntry entry)
     {
+        if (entry.Voters is { } voters) _sets.RemoveRange(0, _sets.FindIndex(set => set.SequenceEqual(voters.Disks.Keys)));
         Committed.Add(Show(entry));
         _states.Add(HashCode.Combine(_states[^1], Committed[^1]));
     }

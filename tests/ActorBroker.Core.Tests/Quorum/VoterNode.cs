@@ -63,6 +63,34 @@ internal sealed class VoterNode
         ? new QuorumVoter(_id, _voter.Meta.Disk, Limits)
         : new QuorumVoter(_id, new StoredVoter(_meta, _snapshot, _logStart, [.. _entries]), Limits);
 
+    public static VoterAddress AddressOf(int id) => new(new(id), "host", 1000 + id);
+
+    /// <summary>Gives the request to the voter, as its actor does.</summary>
+    public void Receive(QuorumRequest request)
+    {
+        if (_voter.IsReplacedBy(request)) LoseDisk(_voter.Meta.Disk + 500);
+        _voter.Receive(request);
+    }
+
+    /// <summary>Copies the disk.</summary>
+    /// <returns>Puts the copy back.</returns>
+    public Action Backup()
+    {
+        var copy = (_meta, _snapshot, _logStart, Entries: _entries.ToArray());
+        return () =>
+        {
+            (_meta, _snapshot, _logStart, _entries) = (copy._meta, copy._snapshot, copy._logStart, [.. copy.Entries]);
+            Restart();
+        };
+    }
+
+    /// <summary>Makes this disk the only one of a new journal.</summary>
+    public void Recover(uint random)
+    {
+        foreach (var effect in new JournalRecovery(_id, _voter, []).Effects(random)) Do(effect);
+        Restart();
+    }
+
     public void LoseDisk(UInt128 newDisk)
     {
         (_meta, _snapshot, _logStart, _entries, IsWhole, IsForeign) = (null, null, Offset.Zero, [], false, false);

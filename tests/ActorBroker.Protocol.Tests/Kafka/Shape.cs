@@ -16,7 +16,7 @@ internal static class Shape
         ReadOnlyMemory<byte> bytes => Hex(bytes.Span),
         Enum => Convert.ToInt64(value),
         double number => number,
-        sbyte or short or int or long => Convert.ToInt64(value),
+        sbyte or short or ushort or int or long => Convert.ToInt64(value),
         Offset offset => offset.Value,
         Epoch epoch => epoch.Value,
         BrokerId broker => broker.Value,

@@ -160,6 +160,10 @@ public sealed class CommandLineTests
     [InlineData("consume --topic t", "consume --topic t")]
     [InlineData("kafka-console-consumer --topic t", "consume --topic t")]
     [InlineData("kafka-consumer-groups.sh --describe --group g", "groups describe --group g")]
+    [InlineData("kafka-metadata-quorum.sh --bootstrap-server b:1 describe --status", "cluster voters --bootstrap-server b:1 --status")]
+    [InlineData("kafka-metadata-quorum.sh --command-config f add-controller", "cluster add-voter --config f")]
+    [InlineData("kafka-metadata-quorum.sh --command-config f add-controller -i 4", "cluster add-voter --command-config f 4")]
+    [InlineData("kafka-metadata-quorum.sh remove-controller --controller-id 4 -d x", "cluster remove-voter 4 -d x")]
     [InlineData("kafka-transactions.sh --bootstrap-server b:1 list", "transactions list --bootstrap-server b:1")]
     [InlineData("kafka-transactions.sh --bootstrap-server b:1 abort --topic t --partition 0 --start-offset 7",
         "transactions abort --bootstrap-server b:1 --topic t --partition 0 --start-offset 7")]

@@ -28,13 +28,21 @@ public sealed class StopCheckTests
         Assert.Equal(canStop, Check(1, voters, running: "012", "1", "1", 1).Harm is null);
 
     [Fact]
+    public void A_running_voter_whose_vote_does_not_count_is_no_part_of_the_majority()
+    {
+        Assert.True(Check(1, "012", "012", "1", "1", 1, notCounting: "0").EndsCluster);
+        Assert.True(Check(0, "012", "012", "1", "1", 1, notCounting: "0") is { EndsCluster: false, LacksVote: true });
+    }
+
+    [Fact]
     public void Replicas_that_are_not_in_sync_are_counted()
     {
         Assert.Equal(1, Check(0, "012", "012", replicas: "012", isr: "12", 2).Behind);
         Assert.Equal(0, Check(1, "012", "012", replicas: "012", isr: "12", 2).Behind);
     }
 
-    private static StopCheck Check(int broker, string voters, string running, string replicas, string isr, int minInSync) => StopCheck.Of(
+    private static StopCheck Check(
+        int broker, string voters, string running, string replicas, string isr, int minInSync, string notCounting = "") => StopCheck.Of(
         new(broker),
         new()
         {
@@ -42,6 +50,7 @@ public sealed class StopCheckTests
             Brokers = [.. Ids("0123").Select(id => new DescribeClusterResponse.Broker(id, "h", 9092, null, IsFenced: !Ids(running).Contains(id)))],
         },
         Ids(voters),
+        Ids(notCounting),
         [new() { Name = "orders", Partitions = [new() { ReplicaNodes = Ids(replicas), IsrNodes = Ids(isr) }] }],
         new() { ["orders"] = minInSync });
 

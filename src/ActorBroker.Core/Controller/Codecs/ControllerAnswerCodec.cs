@@ -1,4 +1,5 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -16,6 +17,9 @@ public static class ControllerAnswerCodec
         ControllerCommand.ChangeBroker.Answer => "change-broker",
         ControllerCommand.DecommissionBroker.Answer => "decommission-broker",
         ControllerCommand.UnregisterBroker.Answer => "unregister-broker",
+        ControllerCommand.DescribeQuorum.Answer => "describe-quorum",
+        ControllerCommand.AddVoter.Answer => "add-voter",
+        ControllerCommand.RemoveVoter.Answer => "remove-voter",
         ControllerCommand.CreateTopics.Answer => "create-topics",
         ControllerCommand.DeleteTopics.Answer => "delete-topics",
         ControllerCommand.CreatePartitions.Answer => "create-partitions",
@@ -51,6 +55,13 @@ public static class ControllerAnswerCodec
                 wire.Int32(a.Moving);
                 break;
             case ControllerCommand.UnregisterBroker.Answer a: wire.Verdict(a.Verdict); break;
+            case ControllerCommand.DescribeQuorum.Answer a:
+                wire.Verdict(a.Verdict);
+                wire.Boolean(a.Status is not null);
+                if (a.Status is not null) QuorumCodec.Write(wire, a.Status);
+                break;
+            case ControllerCommand.AddVoter.Answer a: QuorumCodec.Write(wire, a.Outcome); break;
+            case ControllerCommand.RemoveVoter.Answer a: QuorumCodec.Write(wire, a.Outcome); break;
             case ControllerCommand.CreateTopics.Answer a: wire.Items(a.Topics, Write); break;
             case ControllerCommand.DeleteTopics.Answer a: wire.Items(a.Topics, Write); break;
             case ControllerCommand.CreatePartitions.Answer a: wire.Items(a.Topics, Write); break;
@@ -93,6 +104,10 @@ public static class ControllerAnswerCodec
             "change-broker" => new ControllerCommand.ChangeBroker.Answer(wire.Verdict(), wire.Int32()),
             "decommission-broker" => new ControllerCommand.DecommissionBroker.Answer(wire.Verdict(), wire.Int32()),
             "unregister-broker" => new ControllerCommand.UnregisterBroker.Answer(wire.Verdict()),
+            "describe-quorum" =>
+                new ControllerCommand.DescribeQuorum.Answer(wire.Verdict(), wire.Boolean() ? QuorumCodec.ReadStatus(ref wire) : null),
+            "add-voter" => new ControllerCommand.AddVoter.Answer(QuorumCodec.ReadOutcome(ref wire)),
+            "remove-voter" => new ControllerCommand.RemoveVoter.Answer(QuorumCodec.ReadOutcome(ref wire)),
             "create-topics" => new ControllerCommand.CreateTopics.Answer(wire.Items(ReadTopic)),
             "delete-topics" => new ControllerCommand.DeleteTopics.Answer(wire.Items(ReadTopic)),
             "create-partitions" => new ControllerCommand.CreatePartitions.Answer(wire.Items(ReadTopic)),

@@ -1,4 +1,5 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using static ActorBroker.Core.Controller.ControllerCommand;
@@ -19,6 +20,9 @@ public static partial class ControllerCommandCodec
         DecommissionBroker => "decommission-broker",
         UnregisterBroker => "unregister-broker",
         RaiseMetadataVersion => "raise-metadata-version",
+        DescribeQuorum => "describe-quorum",
+        AddVoter => "add-voter",
+        RemoveVoter => "remove-voter",
         CreateTopics => "create-topics",
         DeleteTopics => "delete-topics",
         CreatePartitions => "create-partitions",
@@ -54,6 +58,15 @@ public static partial class ControllerCommandCodec
                 break;
             case DecommissionBroker c: wire.BrokerId(c.Broker); break;
             case UnregisterBroker c: wire.BrokerId(c.Broker); break;
+            case DescribeQuorum: break;
+            case AddVoter c:
+                wire.BrokerId(c.Broker);
+                wire.Items(c.Listeners, QuorumCodec.Write);
+                break;
+            case RemoveVoter c:
+                wire.BrokerId(c.Broker);
+                wire.UInt128(c.Disk);
+                break;
             case CreateTopics c:
                 wire.Items(c.Topics, Write);
                 wire.Boolean(c.ValidateOnly);
@@ -114,6 +127,9 @@ public static partial class ControllerCommandCodec
             "change-broker" => new ChangeBroker(wire.BrokerId(), wire.Int64(), (BrokerChange)wire.Int8()),
             "decommission-broker" => new DecommissionBroker(wire.BrokerId()),
             "unregister-broker" => new UnregisterBroker(wire.BrokerId()),
+            "describe-quorum" => new DescribeQuorum(),
+            "add-voter" => new AddVoter(wire.BrokerId(), wire.Items(QuorumCodec.ReadAddress)),
+            "remove-voter" => new RemoveVoter(wire.BrokerId(), wire.UInt128()),
             "create-topics" => new CreateTopics(wire.Items(ReadNewTopic), wire.Boolean()),
             "delete-topics" => new DeleteTopics(wire.Items(ReadTopicRef)),
             "create-partitions" => new CreatePartitions(wire.Items(ReadMorePartitions), wire.Boolean()),

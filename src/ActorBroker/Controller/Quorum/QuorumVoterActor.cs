@@ -18,10 +18,14 @@ internal sealed record VoterParts(
     /// <summary>Not null: there is no other voter, so a damaged journal must not be replaced by an empty one. Called when the journal
     /// can't be opened.</summary>
     public Action<Exception>? OpenFailed { get; init; }
+
+    /// <summary>Gets the voters of the log. Null: the broker has no cluster.</summary>
+    public KnownVoters? Known { get; init; }
 }
 
 /// <summary>
-/// <c>/user/controller-voter</c>: runs <see cref="QuorumVoter"/> on a <see cref="VoterStore"/>. Everything that it acknowledges is
+/// <c>/user/controller-voter</c>: runs <see cref="QuorumVoter"/> on a <see cref="VoterStore"/>. Each broker has one, because the controller may
+/// add it to the voters; it creates no file before its first request. Everything that it acknowledges is
 /// durable. When a disk operation fails, for example as the disk is full, the voter ignores all requests for a while
 /// (<see cref="DiskBackoff"/>), then reads the journal again and goes on; the leader repeats its requests.
 /// </summary>
@@ -47,20 +51,12 @@ internal sealed class QuorumVoterActor : ReceiveActor
     public QuorumVoterActor(VoterParts parts)
     {
         (_parts, _started) = (parts, parts.Time.GetTimestamp());
-        Receive<QuorumRequest>(request =>
-        {
-            if (_backoff.IsPausing(Now)) return;
-            try
-            {
-                var (store, voter) = _open ??= Open();
-                voter.Receive(request);
-                RunEffects(store, voter);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
-            {
-                Pause(e);
-            }
-        });
+        Receive<QuorumRequest>(Handle);
+    }
+
+    protected override void PreStart()
+    {
+        if (_parts.Known is not null) Handle(null);
     }
 
     protected override void PostStop() => _open?.Store.Dispose();
@@ -68,6 +64,42 @@ internal sealed class QuorumVoterActor : ReceiveActor
     private TimeSpan Now => _parts.Time.GetElapsedTime(_started);
 
     private long NowMs => _parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <param name="request">Null: only read the journal, if there is one.</param>
+    private void Handle(QuorumRequest? request)
+    {
+        if (_backoff.IsPausing(Now)) return;
+        try
+        {
+            if (request is null && !_parts.Files.DirectoryExists(_parts.Folder)) return;
+            var (store, voter) = _open ??= Open();
+            if (request is not null && voter.IsReplacedBy(request))
+            {
+                _open = null;
+                Log.OutdatedJournal(_parts.Log, _parts.Folder, RenameFolder(store, "replaced"));
+                _open = Open();
+                (store, voter) = _open.Value;
+            }
+            if (request is not null) voter.Receive(request);
+            RunEffects(store, voter);
+            _parts.Known?.SetOwnLog(voter.Voters, voter.Tail);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            Pause(e);
+        }
+    }
+
+    /// <summary>Closes the journal and keeps its files under another name, so that the voter goes on with an empty disk.</summary>
+    /// <returns>The new name.</returns>
+    private string RenameFolder(VoterStore store, string reason)
+    {
+        store.Dispose();
+        var newName = string.Create(CultureInfo.InvariantCulture, $"{_parts.Folder}-{reason}-{NowMs}");
+        _parts.Files.RenameDirectory(_parts.Folder, newName);
+        (_durableEnd, _isConfirmed) = (null, false);
+        return newName;
+    }
 
     /// <summary>Closes the journal: the disk may lack changes that the voter has in memory.</summary>
     private void Pause(Exception cause)
@@ -141,11 +173,7 @@ internal sealed class QuorumVoterActor : ReceiveActor
         catch (InvalidDataException e) when (_parts.OpenFailed is null)
         {
             // As after the loss of the disk: with a new number, so that its vote does not count until it has the journal again.
-            store.Dispose();
-            var newName = string.Create(CultureInfo.InvariantCulture, $"{_parts.Folder}-damaged-{NowMs}");
-            _parts.Files.RenameDirectory(_parts.Folder, newName);
-            Log.DamagedJournal(_parts.Log, e, _parts.Folder, newName);
-            _durableEnd = null;
+            Log.DamagedJournal(_parts.Log, e, _parts.Folder, RenameFolder(store, "damaged"));
             store = VoterStore.Open(_parts.Files, _parts.Folder, () => NowMs, _parts.Log);
         }
         if (!_backoff.HasFailed) Log.VoterIsNew(_parts.Log);

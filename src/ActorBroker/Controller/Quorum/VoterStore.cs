@@ -166,7 +166,7 @@ internal sealed class VoterStore : IDisposable
             throw new InvalidOperationException($"Entries from offset {write.Start} on after those up to {_log.LogEndOffset}.");
         foreach (var entry in write.Entries)
         {
-            var batch = Batch(wire => QuorumCodec.Write(wire, entry));
+            var batch = Batch(wire => QuorumCodec.Write(wire, entry), _nowMs());
             RecordBatchHeader.TryRead(batch, out var header);
             _log.Stage(batch, header, entry.Epoch, _nowMs());
         }
@@ -196,7 +196,7 @@ internal sealed class VoterStore : IDisposable
     }
 
     private void Save(string file, Action<WireWriter> write) =>
-        WholeFile.Write(_files, Path.Combine(_folder, file), Batch(write), durable: true);
+        WholeFile.Write(_files, Path.Combine(_folder, file), Batch(write, _nowMs()), durable: true);
 
     private byte[]? Read(string file)
     {
@@ -205,22 +205,25 @@ internal sealed class VoterStore : IDisposable
     }
 
     /// <summary>A record batch, whose CRC detects damage.</summary>
-    private byte[] Batch(Action<WireWriter> write)
+    public static byte[] Batch(Action<WireWriter> write, long timestampMs)
     {
         using var wire = new WireWriter();
         write(wire);
         using var batch = new RecordBatchBuilder();
-        batch.Append(_nowMs(), default, wire.WrittenSpan);
+        batch.Append(timestampMs, default, wire.WrittenSpan);
         return batch.Build();
     }
 
-    private byte[] Content(ReadOnlySpan<byte> batch, string what)
+    /// <returns>Null: the batch is damaged.</returns>
+    public static byte[]? Content(ReadOnlySpan<byte> batch)
     {
-        if (!RecordBatchHeader.IsWholeBatch(batch)) throw Damaged(what);
+        if (!RecordBatchHeader.IsWholeBatch(batch)) return null;
         using var records = RecordBatchReader.Open(batch, int.MaxValue);
         foreach (var record in records) return record.Value.ToArray();
-        throw Damaged(what);
+        return null;
     }
+
+    private byte[] Content(ReadOnlySpan<byte> batch, string what) => Content(batch) ?? throw Damaged(what);
 
     private InvalidDataException Damaged(string what) => new($"{Path.Combine(_folder, what)} is damaged or missing.");
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol;
@@ -10,7 +9,7 @@ namespace ActorBroker.Hosting.Options;
 
 /// <summary>The configs of a cluster.</summary>
 /// <param name="IsClustered">The actor system is a node of an Akka cluster.</param>
-/// <param name="Voters">The brokers with the controller's journal; empty without a cluster.</param>
+/// <param name="Voters">The first voters; empty without a cluster, and for a broker that has only <see cref="BootstrapServers"/>.</param>
 /// <param name="SessionTimeout">How long a starting broker waits for the end of another process with its id.</param>
 /// <param name="ControllerRetry">The interval after which an unanswered request to the controller is repeated.</param>
 /// <param name="LeaseTimeout">How long a broker serves without a reply of the controller or of half of the brokers: as long as other brokers
@@ -28,6 +27,10 @@ public sealed record ClusterOptions(
     /// <summary>Nodes other than the voters by which this node can join the cluster.</summary>
     public ImmutableArray<Address> SeedNodes { get; init; } = [];
 
+    /// <summary>Brokers by which this one finds its cluster, beside the voters. Their ids are not known.</summary>
+    public ImmutableArray<VoterAddress> BootstrapServers { get; init; } = [];
+
+    private const string BootstrapKey = "controller.quorum.bootstrap.servers";
     private const string VotersKey = "controller.quorum.voters";
     private const string SeedsKey = "akka.cluster.seed-nodes";
     private const string EntriesKey = "controller.quorum.fetch.max.bytes";
@@ -40,6 +43,9 @@ public sealed record ClusterOptions(
     {
         var isClustered = HasClusterProvider(config);
         var voters = isClustered ? VotersOf(settings[VotersKey] ?? "", problem) : [];
+        var bootstrap = isClustered ? BootstrapOf(settings[BootstrapKey] ?? "", problem) : [];
+        if (isClustered && ConfigRule.Elements(settings[VotersKey] ?? "").Length + ConfigRule.Elements(settings[BootstrapKey] ?? "").Length == 0)
+            problem(VotersKey, $"a cluster (akka.actor.provider = cluster) needs at least one voter, or {BootstrapKey} to find it.");
         var limits = new QuorumLimits(settings.Int(EntriesKey), settings.Int(SnapshotsKey));
         if (isClustered && config.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size") is { } frame)
         {
@@ -63,6 +69,7 @@ public sealed record ClusterOptions(
         {
             UsesClusterFormation = !config.GetStringList("akka.extensions", [])
                 .Any(extension => extension.Contains("ClusterBootstrap", StringComparison.Ordinal)),
+            BootstrapServers = bootstrap,
             SeedNodes = isClustered ? SeedsOf(config, problem) : [],
         };
     }
@@ -90,6 +97,17 @@ public sealed record ClusterOptions(
         return noticed > heartbeats ? noticed : heartbeats;
     }
 
+    private static ImmutableArray<VoterAddress> BootstrapOf(string text, Action<string, string> problem)
+    {
+        var servers = ImmutableArray.CreateBuilder<VoterAddress>();
+        foreach (var element in ConfigRule.Elements(text))
+        {
+            if (!element.Contains('@', StringComparison.Ordinal) && VoterAddress.TryParse(BrokerId.None, element, out var server)) servers.Add(server);
+            else problem(BootstrapKey, $"'{element}' is not HOST:PORT.");
+        }
+        return servers.DrainToImmutable();
+    }
+
     private static ImmutableArray<VoterAddress> VotersOf(string text, Action<string, string> problem)
     {
         var voters = ImmutableArray.CreateBuilder<VoterAddress>();
@@ -98,28 +116,7 @@ public sealed record ClusterOptions(
             if (VoterAddress.TryParse(element, out var voter)) voters.Add(voter);
             else problem(VotersKey, $"'{element}' is not ID@HOST:PORT.");
         }
-        if (voters.Count == 0 && ConfigRule.Elements(text).Length == 0)
-            problem(VotersKey, "a cluster (akka.actor.provider = cluster) needs at least one voter, and the same voters on all brokers.");
         if (voters.Select(v => v.Id).Distinct().Count() < voters.Count) problem(VotersKey, "names a broker twice.");
         return voters.DrainToImmutable();
     }
-}
-
-/// <summary>A voter of the metadata quorum with the address of its actor system.</summary>
-public sealed record VoterAddress(BrokerId Id, string Host, int Port)
-{
-    /// <summary>Reads <c>ID@HOST:PORT</c>; a host may stand in brackets.</summary>
-    public static bool TryParse(string text, out VoterAddress voter)
-    {
-        voter = new VoterAddress(BrokerId.None, "", 0);
-        var (at, colon) = (text.IndexOf('@', StringComparison.Ordinal), text.LastIndexOf(':'));
-        if (at <= 0 || colon <= at + 1) return false;
-        if (!int.TryParse(text.AsSpan(0, at), NumberStyles.None, CultureInfo.InvariantCulture, out var id)) return false;
-        if (!int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)) return false;
-        if (port is < 1 or > ushort.MaxValue) return false;
-        voter = new VoterAddress(new BrokerId(id), text[(at + 1)..colon].Trim('[', ']'), port);
-        return true;
-    }
-
-    public override string ToString() => $"{Id}@{Host}:{Port}";
 }

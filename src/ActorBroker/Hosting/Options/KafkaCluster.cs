@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Quorum;
+using ActorBroker.Protocol;
 using Akka.Configuration;
 
 namespace ActorBroker.Hosting.Options;
@@ -74,7 +76,7 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
     /// this one is the first voter.</summary>
     private string? OwnAddressIn(string[] servers) =>
         servers is [var server] && _roles.Contains("controller") && _controller.Listener is { } own
-        && VoterAddress.TryParse($"0@{server}", out var address)
+        && VoterAddress.TryParse(BrokerId.None, server, out var address)
         && ((address.Host, address.Port) == own.Advertised || (address.Host, address.Port) == (own.Host, own.Port)
             || (own.IsWildcard && own.Port == address.Port && (OpenPorts.IsLoopback(address.Host) || address.Host == Dns.GetHostName())))
             ? server

@@ -68,6 +68,9 @@ internal static class ClusterRules
         new ApiRule<DecommissionBrokerRequest, DecommissionBrokerResponse>().Cluster(
             Alter, static (_, need) => new(need.Error, need.Message)),
         new ApiRule<UpdateFeaturesRequest, UpdateFeaturesResponse>().Cluster(Alter, static (_, need) => new(need.Error, need.Message, [])),
+        new ApiRule<DescribeQuorumRequest, DescribeQuorumResponse>().Cluster(Describe, static (_, need) => new(need.Error, need.Message, [], [])),
+        new ApiRule<AddRaftVoterRequest, RaftVoterResponse>().Cluster(Alter, static (_, need) => new(need.Error, need.Message)),
+        new ApiRule<RemoveRaftVoterRequest, RaftVoterResponse>().Cluster(Alter, static (_, need) => new(need.Error, need.Message)),
         new ApiRule<DescribeClientQuotasRequest, DescribeClientQuotasResponse>().Cluster(
             DescribeConfigs, static (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message }),
         new ApiRule<AlterClientQuotasRequest, AlterClientQuotasResponse>().Cluster(AlterConfigs, static (request, need) => new(

@@ -1,0 +1,34 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Quorum;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller;
+
+/// <summary>Commands about the voters. <see cref="QuorumCandidate"/> decides the first three, because the voters are a state of the journal.</summary>
+public abstract partial record ControllerCommand
+{
+    public sealed record DescribeQuorum : ControllerCommand
+    {
+        /// <param name="Status">Null after an error.</param>
+        public sealed record Answer(Verdict Verdict, QuorumStatus? Status) : ControllerAnswer;
+    }
+
+    /// <summary>Makes a serving broker a voter, at the address from which its heartbeats come.</summary>
+    /// <param name="Listeners">The addresses at which the sender expects the broker; may be empty.</param>
+    public sealed record AddVoter(BrokerId Broker, ImmutableArray<VoterAddress> Listeners) : ControllerCommand
+    {
+        public sealed record Answer(VoterOutcome Outcome) : ControllerAnswer;
+    }
+
+    /// <param name="Disk">Of the voter; 0: any.</param>
+    public sealed record RemoveVoter(BrokerId Broker, UInt128 Disk) : ControllerCommand
+    {
+        public sealed record Answer(VoterOutcome Outcome) : ControllerAnswer;
+    }
+
+    /// <summary>Copies the committed voters into the metadata. Only the controller itself issues it.</summary>
+    public sealed record RecordVoters(RecordedVoters Voters) : ControllerCommand
+    {
+        public sealed record Answer : ControllerAnswer;
+    }
+}

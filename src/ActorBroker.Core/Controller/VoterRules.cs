@@ -1,0 +1,29 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quorum;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller;
+
+/// <summary>What the metadata say about a change of the voters. <see cref="VoterChange"/> has the rules of the quorum.</summary>
+public static class VoterRules
+{
+    /// <param name="node">The address of the broker's actor system; not known: the broker has no cluster, or has sent no heartbeat.</param>
+    public static Verdict MayAdd(MetadataImage image, ControllerCommand.AddVoter command, VoterAddress node)
+    {
+        var verdict = BrokerRules.Find(image, command.Broker, out var broker);
+        if (!verdict.IsOk) return verdict;
+        if (!broker!.IsActive || !node.IsKnown)
+            return new(ErrorCode.BrokerNotAvailable, $"Broker {broker.Id} does not serve in a cluster. Start it, and wait until it is ready.");
+        if (broker.IsDraining) return new(ErrorCode.InvalidRequest, $"Broker {broker.Id} is being decommissioned.");
+        // The host is not compared, because Kafka's tool sends the host on which a listener is bound if the file advertises none.
+        return command.Listeners.IsEmpty || command.Listeners.Any(listener => listener.Port == node.Port)
+            ? Verdict.Ok
+            : new(ErrorCode.InvalidRequest, $"Other brokers reach broker {broker.Id} at {node.Host}:{node.Port}, and no given listener has that port.");
+    }
+
+    /// <summary>Ends the wait for a broker that the controller would add; see <see cref="RecordedVoters.Awaited"/>.</summary>
+    /// <returns>Null: the broker is not awaited.</returns>
+    public static Decision? StopAwaiting(MetadataImage image, BrokerId broker) => !image.Voters.Awaited.Contains(broker) ? null : new(
+        [new MetadataEvent.VotersRecorded(image.Voters with { Awaited = image.Voters.Awaited.Remove(broker) })],
+        new ControllerCommand.RemoveVoter.Answer(default));
+}

@@ -1,0 +1,111 @@
+using System.CommandLine;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quorum;
+using ActorBroker.Hosting;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>cluster recover</c>: makes a cluster of one voter's disk; see <see cref="JournalRecovery"/>. It needs no running broker.</summary>
+internal static class ClusterRecover
+{
+    private const int NamedPartitions = 20;
+
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
+
+    public static Command Create(CommandIo io)
+    {
+        var data = new Option<string?>("--data", "-d")
+        {
+            Description = "The data directories (log.dirs) of the stopped voter whose disk is intact, separated by commas",
+            HelpName = "DIR",
+        };
+        var intact = new Option<int[]>("--intact")
+        {
+            Description = "Another voter that still has its partitions; may be repeated. The partitions of all other voters count as lost",
+            HelpName = "ID",
+        };
+        var execute = new Option<bool>("--execute") { Description = "Recover; without it, only show what may be lost" };
+        var command = new Command("recover", "Make a cluster of the last intact disk, after a majority of the voters is lost for good")
+        {
+            data, intact, execute,
+        };
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            var directories = parsed.GetValue(data)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+                ?? throw new UsageException($"Give the voter's data directories by {data.Name}");
+            var others = Array.ConvertAll(parsed.GetValue(intact) ?? [], id => new BrokerId(id));
+            using var journal = OfflineJournal.Open(PhysicalFileSystem.Instance, directories, others, TimeProvider.System);
+            var voters = journal.Voter.Voters!.Disks.Keys.ToList();
+            if (others.Except(voters).ToList() is [var stranger, ..])
+                throw new UsageException($"{intact.Name}: broker {stranger} is no voter; the voters are {string.Join(", ", voters)}");
+            var output = new Output(io, json: false);
+            foreach (var line in Report(journal, voters)) output.Line(line);
+            if (await RunningAsync(journal, cancellation) is { Count: > 0 } running)
+            {
+                io.Fail($"Nothing was changed, because these brokers accept connections: {string.Join(", ", running)}. While a majority of the "
+                    + "voters has its disks, the cluster needs no recovery. Otherwise stop all brokers first.");
+                return ExitCode.Failed;
+            }
+            if (!parsed.GetValue(execute))
+            {
+                output.Line($"Nothing was changed. To recover, copy the data directories to a safe place, and add {execute.Name}.");
+                return ExitCode.Ok;
+            }
+            journal.Recover((uint)RandomNumberGenerator.GetInt32(int.MaxValue));
+            output.Line($"Recovered: broker {journal.Broker} is the only voter. Start it, then the other brokers. Those that its "
+                + "controller.quorum.voters names become voters again"
+                + (journal.Recovery.Image.Allows(MetadataVersion.V2) ? "." : " after: actorbroker cluster upgrade"));
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    private static IEnumerable<string> Report(OfflineJournal journal, List<BrokerId> voters)
+    {
+        var (recovery, tail) = (journal.Recovery, journal.Voter.Tail);
+        var image = recovery.Image;
+        yield return $"Cluster: {image.ClusterId}  Disk of broker: {journal.Broker}  Voters: {string.Join(',', voters)}";
+        yield return $"Journal: epoch {tail.LastEpoch}, end offset {tail.End}. Of several disks, recover the one with the highest epoch, then offset.";
+        yield return $"Topics: {image.Topics.Count}  Partitions: {image.Topics.Values.Sum(t => t.Partitions.Length)}  "
+            + $"Brokers whose partitions count as lost: {(recovery.Lost.IsEmpty ? "none" : string.Join(',', recovery.Lost))}";
+        yield return "May be lost: changes of topics, configs, ACLs and users that the other voters made without this one, and records that "
+            + "the remaining replicas had not copied.";
+        yield return $"Partitions that lose their newest records, as no remaining replica was in sync: {Named(recovery.Behind)}";
+        yield return $"Partitions that lose all records, as no replica remains: {Named(recovery.Gone)}";
+    }
+
+    private static string Named(IReadOnlyList<TopicPartition> partitions) => partitions.Count == 0 ? "none"
+        : $"{partitions.Count} ({string.Join(", ", partitions.Take(NamedPartitions))}{(partitions.Count > NamedPartitions ? ", ..." : "")})";
+
+    /// <summary>The other brokers that accept a connection, at their address for voters or at one for clients. A broker that is no voter must
+    /// not run either: its metadata may be newer than those of this disk.</summary>
+    private static async Task<List<BrokerId>> RunningAsync(OfflineJournal journal, CancellationToken cancellation)
+    {
+        var image = journal.Recovery.Image;
+        var addresses = journal.Voter.Voters!.Addresses(image.Voters.Voters).Where(voter => voter.IsKnown)
+            .Concat(image.Brokers.Values.SelectMany(b => b.Endpoints.Select(e => new VoterAddress(b.Id, e.Host, e.Port))))
+            .Where(address => address.Id != journal.Broker).ToList();
+        var accepted = await Task.WhenAll(addresses.Select(address => AcceptsAsync(address, cancellation)));
+        return [.. addresses.Where((_, i) => accepted[i]).Select(address => address.Id).Distinct().Order()];
+    }
+
+    private static async Task<bool> AcceptsAsync(VoterAddress address, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(ProbeTimeout);
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            await socket.ConnectAsync(address.Host, address.Port, limit.Token);
+            return true;
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+}

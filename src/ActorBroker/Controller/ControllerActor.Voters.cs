@@ -1,0 +1,79 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quorum;
+using ActorBroker.Protocol;
+using static ActorBroker.Core.Controller.ControllerCommand;
+
+namespace ActorBroker.Controller;
+
+/// <summary>Describes and changes the voters, and copies them into the metadata.</summary>
+internal sealed partial class ControllerActor
+{
+    /// <summary>When this controller found that its broker is no voter; null: it is one.</summary>
+    private TimeSpan? _noVoterSince;
+
+    /// <summary>A broker without a cluster is its only voter, and has no address.</summary>
+    private bool IsClustered => _quorum.Voters.Any(voter => voter.IsKnown);
+
+    /// <returns>False: the command is not about the voters.</returns>
+    private bool DecideVoters(Work work)
+    {
+        if (work.Command is not (DescribeQuorum or AddVoter or RemoveVoter)) return false;
+        var end = _quorum.End;
+        var decision = VersionGate.Refusal(_state.Image, work.Command) is { } refusal ? new Decision([], refusal) : work.Command switch
+        {
+            AddVoter add => new Decision([], new AddVoter.Answer(Add(add))),
+            RemoveVoter remove => (_policy.Voters.Contains(remove.Broker) ? null : VoterRules.StopAwaiting(_state.Image, remove.Broker))
+                ?? new Decision([], new RemoveVoter.Answer(_quorum.RemoveVoter(remove.Broker, remove.Disk, Now))),
+            _ => new Decision([], new DescribeQuorum.Answer(Verdict.Ok, _quorum.Status(Now))),
+        };
+        if (!decision.Events.IsEmpty) _quorum.Append([Encode(decision.Events)], Now);
+        if (_quorum.End > end) _committing = new Decided(work, decision, _quorum.End);
+        else Respond(work, decision.Answer);
+        return true;
+    }
+
+    private VoterOutcome Add(AddVoter add)
+    {
+        var node = _nodes.GetValueOrDefault(add.Broker) is { Host: { } host, Port: { } port }
+            ? new VoterAddress(add.Broker, host, port)
+            : VoterAddress.Unknown(add.Broker);
+        // For a broker that is a voter already, the quorum has the better reason.
+        return _quorum.Voters.All(voter => voter.Id != add.Broker) && VoterRules.MayAdd(_state.Image, add, node) is { IsOk: false } refused
+            ? new VoterOutcome(refused, IsPending: false)
+            : _quorum.AddVoter(node, Now);
+    }
+
+    /// <summary>Called after the election and after each commit, when the voters of the log are committed. So a controller also records a
+    /// change that the one before it has committed.</summary>
+    private void FollowVoters()
+    {
+        if (!IsClustered) return;
+        var voters = _quorum.Voters;
+        if (!voters.Select(voter => voter.Id).SequenceEqual(_policy.Voters))
+        {
+            _policy = _policy with { Voters = [.. voters.Select(voter => voter.Id)] };
+            if (!_policy.Voters.Order().SequenceEqual(_parts.Policy.Voters.Order()) && !_parts.Policy.Voters.IsEmpty)
+                Log.OtherVoters(_log, string.Join(",", voters), string.Join(", ", _parts.Policy.Voters));
+        }
+        _noVoterSince = _policy.Voters.Contains(_parts.Self) ? null : _noVoterSince ?? Now;
+        if (!_state.Image.Allows(MetadataVersion.V2) || _ownCommands.Any(command => command is RecordVoters)) return;
+        if (_state.Image.Voters.Next(voters, _parts.Policy.Voters, new LogTail(_quorum.Epoch, _quorum.End)) is { } next)
+            Handle(new RecordVoters(next));
+    }
+
+    private void TickVoters()
+    {
+        // Kafka's tools expect the controller among the voters, and a removed broker is about to stop. The pause lets the last answers and
+        // metadata arrive.
+        if (Now - _noVoterSince > _parts.ElectionTimeout && _committing is null)
+        {
+            Log.Resigns(_log, _parts.Self);
+            Context.Stop(Self);
+        }
+        else if (_state.Image.Voters.Awaited.Where(_state.Image.IsActive).DefaultIfEmpty(BrokerId.None).First() is { IsNone: false } awaited)
+        {
+            Handle(new AddVoter(awaited, []));
+        }
+    }
+}

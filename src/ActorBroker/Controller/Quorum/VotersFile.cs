@@ -1,0 +1,54 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Quorum;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol.Kafka;
+using Akka.Actor;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Controller.Quorum;
+
+/// <summary>Takes the voters from each image, and stores them. So a broker without the journal finds its cluster after a restart, even if
+/// all voters of its configuration were removed. The file only says where to ask, so the broker goes on if it can't be read or written.</summary>
+internal sealed class VotersFile : ReceiveActor
+{
+    public const string FileName = "voters";
+
+    /// <param name="folder">Null: the voters are not stored.</param>
+    public static Props Props(KnownVoters known, ILogFileSystem files, string? folder, ILogger log) =>
+        Akka.Actor.Props.Create(() => new VotersFile(known, files, folder, log)).WithDispatcher(QuorumVoterActor.Dispatcher);
+
+    public VotersFile(KnownVoters known, ILogFileSystem files, string? folder, ILogger log) => Receive<MetadataImage>(image =>
+    {
+        if (image.Voters.Voters.IsEmpty || image.Voters.At == known.Recorded.At) return;
+        known.Recorded = image.Voters;
+        if (folder is null) return;
+        try
+        {
+            files.CreateDirectory(folder);
+            var batch = VoterStore.Batch(wire => QuorumCodec.Write(wire, image.Voters), timestampMs: 0);
+            WholeFile.Write(files, Path.Combine(folder, FileName), batch, durable: true);
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e))
+        {
+            Log.VotersFileFailed(log, folder, e.Message);
+        }
+    });
+
+    /// <summary>The voters that an earlier process has stored.</summary>
+    public static RecordedVoters Read(ILogFileSystem files, string folder, ILogger log)
+    {
+        var path = Path.Combine(folder, FileName);
+        try
+        {
+            if (!files.FileExists(path)) return RecordedVoters.None;
+            var bytes = VoterStore.Content(WholeFile.Read(files, path)) ?? throw new WireException($"{path} is damaged.");
+            var wire = new WireReader(bytes.AsSpan());
+            return QuorumCodec.ReadRecorded(ref wire);
+        }
+        catch (Exception e) when (e is WireException || LogStorageException.IsStorageError(e))
+        {
+            Log.VotersFileFailed(log, folder, e.Message);
+            return RecordedVoters.None;
+        }
+    }
+}

@@ -1,0 +1,66 @@
+using ActorBroker.Controller.Quorum;
+using ActorBroker.Core.Quorum;
+using ActorBroker.Journal.Directories;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Hosting;
+
+/// <summary>The controller's journal of a stopped voter, for <see cref="JournalRecovery"/>. It holds the journal's lock, so the voter can't
+/// start meanwhile.</summary>
+internal sealed class OfflineJournal : IDisposable
+{
+    private readonly VoterStore _store;
+
+    private OfflineJournal(VoterStore store, BrokerId broker, QuorumVoter voter, JournalRecovery recovery) =>
+        (_store, Broker, Voter, Recovery) = (store, broker, voter, recovery);
+
+    /// <summary>The owner of the disk.</summary>
+    public BrokerId Broker { get; }
+
+    public QuorumVoter Voter { get; }
+
+    public JournalRecovery Recovery { get; }
+
+    /// <param name="directories">The broker's <c>log.dirs</c>.</param>
+    /// <param name="intact">See <see cref="JournalRecovery"/>.</param>
+    /// <exception cref="LogStorageException">The journal is in use, or can't be read.</exception>
+    /// <exception cref="InvalidDataException">The directories have no journal of a cluster, or a damaged one.</exception>
+    public static OfflineJournal Open(ILogFileSystem files, IReadOnlyList<string> directories, IEnumerable<BrokerId> intact, TimeProvider time)
+    {
+        var none = $"{string.Join(", ", directories)} has no journal of a cluster's controller. Give the data directories of a voter.";
+        var directory = directories.FirstOrDefault(d => files.DirectoryExists(JournalIn(d))) ?? throw new InvalidDataException(none);
+        var broker = DirectoryOwnership.IdentityOf(files, directory)?.Broker ?? throw new InvalidDataException(none);
+        var store = VoterStore.Open(
+            files.MakePrivate(JournalIn(directory)), JournalIn(directory), () => time.GetUtcNow().ToUnixTimeMilliseconds(), NullLogger.Instance);
+        OfflineJournal? opened = null;
+        try
+        {
+            var voter = new QuorumVoter(broker, store.Load() ?? throw new InvalidDataException(none), QuorumLimits.Default);
+            if (voter.Voters is null) throw new InvalidDataException(none);
+            return opened = new OfflineJournal(store, broker, voter, new JournalRecovery(broker, voter, intact));
+        }
+        catch (WireException e)
+        {
+            throw new InvalidDataException($"The controller's journal in {directory} can't be read: {e.Message}", e);
+        }
+        finally
+        {
+            if (opened is null) store.Abandon();
+        }
+    }
+
+    /// <summary>Replaces the journal by the recovered one.</summary>
+    /// <param name="random">See <see cref="JournalId.After"/>.</param>
+    public void Recover(uint random)
+    {
+        foreach (var effect in Recovery.Effects(random)) _store.Run(effect);
+    }
+
+    public void Dispose() => _store.Abandon();
+
+    private static string JournalIn(string directory) =>
+        ControllerStorage.JournalIn(Path.Combine(directory, DirectoryOwnership.MetadataFolder), isClustered: true);
+}
