@@ -127,7 +127,7 @@ internal sealed partial class ClusterRun
         if (_features.Compaction) others.Add(KeyValueTable.Topic);
         if (_features.Transactions) others.Add(Teller.Topic);
         if (_features.Exchanges) others.AddRange([ExchangeTopic, BoundTopics[0]]);
-        var view = new AdministratorView(ConsumedByAll, MadePartition, _features.Flushes, others);
+        var view = new AdministratorView(ConsumedByAll, MadePartition, _features.Flushes, others) { IsBalanced = _features.Balancing };
         _administrator = new Administrator(client, _recorder, view, Topic, BrokerCount);
         Watch(_administrator.RunAsync());
 

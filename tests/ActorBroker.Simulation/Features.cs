@@ -32,6 +32,9 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>Producers also send to an exchange, which has two bound topics.</summary>
     public bool Exchanges { get; init; }
 
+    /// <summary>The controller moves replicas by itself, also away from a broker that is down for a few seconds.</summary>
+    public bool Balancing { get; init; }
+
     /// <summary>Each topic gets its own codec, flushes, timestamps and segment size, or the broker's.</summary>
     public bool TopicConfigs { get; init; }
 
@@ -53,6 +56,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Delays = Has(nameof(Delays), percent: 30),
             Compaction = Has(nameof(Compaction), percent: 40),
             Exchanges = Has(nameof(Exchanges), percent: 40),
+            Balancing = Has(nameof(Balancing), percent: 35),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
         };
 
@@ -91,6 +95,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Compaction) all.Add("compaction");
         if (Exchanges) all.Add("an exchange");
         if (TopicConfigs) all.Add("topic configs");
+        if (Balancing) all.Add("balancing");
         if (Disks > 1) all.Add("disks");
         if (Racks) all.Add("racks");
         if (Administrator) all.Add("administrator");

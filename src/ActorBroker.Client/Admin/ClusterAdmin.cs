@@ -124,6 +124,13 @@ internal sealed class ClusterAdmin(KafkaClient client)
         return response.Moving;
     }
 
+    /// <summary>Removes a broker that is gone for good.</summary>
+    public async Task UnregisterAsync(BrokerId broker, CancellationToken cancellation)
+    {
+        var response = await RequestAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new(broker), cancellation);
+        KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
+    }
+
     public Task<TResponse> RequestAsync<TRequest, TResponse>(TRequest request, CancellationToken cancellation)
         where TRequest : IRequest<TRequest, TResponse>
         where TResponse : IWireValue<TResponse> =>

@@ -7,7 +7,8 @@ namespace ActorBroker.Client.Admin;
 /// <summary>Requests the data directories of each broker.</summary>
 internal sealed class LogDirsAdmin(KafkaClient client)
 {
-    /// <summary>The data directories of these brokers that are full. Brokers that do not answer, or deny the request, are left out.</summary>
+    /// <summary>The data directories of these brokers that are full. Brokers that do not answer, or deny the request, are
+    /// left out.</summary>
     public async Task<List<(BrokerId Broker, string Directory)>> FullAsync(IEnumerable<BrokerId> brokers, CancellationToken cancellation)
     {
         var full = new List<(BrokerId, string)>();

@@ -43,6 +43,7 @@ public static class BrokerConfigs
 
         // The cluster.
         new("auto.leader.rebalance.enable", ConfigType.Boolean, Any),
+        new("auto.replica.rebalance.enable", ConfigType.Boolean, Any),
         new("broker.heartbeat.interval.ms", Int, AtLeast(1)),
         new("broker.session.timeout.ms", Int, AtLeast(0)),
         new("cluster.id", ConfigType.String, Any),
@@ -175,6 +176,9 @@ public static class BrokerConfigs
         new("replica.fetch.wait.max.ms", Int, AtLeast(1)),
         new("replica.high.watermark.checkpoint.interval.ms", Long, AtLeast(1)),
         new("replica.lag.time.max.ms", Long, AtLeast(1)),
+        new("replica.rebalance.check.interval.ms", Int, AtLeast(100)),
+        new("replica.rebalance.dead.broker.ms", Int, AtLeast(0)),
+        new("replica.rebalance.throttled.rate", Long, AtLeast(1)),
         new("replica.selector.class", ConfigType.String, OneOf("org.apache.kafka.common.replica.RackAwareReplicaSelector")),
         new("replica.socket.receive.buffer.bytes", Int, AtLeast(-1)),
         new("replica.socket.timeout.ms", Int, AtLeast(1)),

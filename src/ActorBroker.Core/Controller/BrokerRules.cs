@@ -108,13 +108,20 @@ internal static class BrokerRules
         return new Decision(sweep.Events, new ControllerCommand.ChangeBroker.Answer(Verdict.Ok, leads));
     }
 
-    public static Decision Unregister(MetadataImage image, ControllerCommand.UnregisterBroker command)
+    public static Decision Unregister(MetadataImage image, ControllerCommand.UnregisterBroker command, ControllerPolicy policy)
     {
         var verdict = Find(image, command.Broker, out var broker);
         if (verdict.IsOk && !broker!.IsFenced)
             verdict = new Verdict(ErrorCode.InvalidRequest, $"Broker {broker.Id} is running. Stop it first.");
+        if (verdict.IsOk && policy.Voters.Contains(command.Broker))
+            verdict = new Verdict(
+                ErrorCode.InvalidRequest,
+                $"Broker {command.Broker} is a voter. Remove it from the voters first: actorbroker cluster remove-voter {command.Broker}");
         if (verdict.IsOk && image.HasReplicas(command.Broker))
-            verdict = new Verdict(ErrorCode.InvalidRequest, $"Broker {command.Broker} has replicas. Decommission it first.");
+            verdict = new Verdict(
+                ErrorCode.InvalidRequest,
+                $"Broker {command.Broker} has replicas, which would be lost. Move them first: "
+                + $"actorbroker cluster decommission {command.Broker}");
         return new Decision(
             verdict.IsOk ? [new MetadataEvent.BrokerUnregistered(command.Broker)] : [],
             new ControllerCommand.UnregisterBroker.Answer(verdict));

@@ -22,6 +22,11 @@ public sealed record ControllerPolicy(
     /// <summary><c>controller.quorum.voters</c>, until the controller has read those of the journal; empty without a cluster.</summary>
     public ImmutableArray<BrokerId> Voters { get; init; } = [];
 
+    public ImmutableArray<InternalReplication> InternalTopics { get; init; } = [];
+
+    /// <summary>Null: the controller does not balance replicas by itself.</summary>
+    public BalancePolicy? Balance { get; init; }
+
     public static ControllerPolicy From(BrokerSettings settings) => new(
         NumPartitions: settings.Int("num.partitions"),
         DefaultReplicationFactor: settings.Int("default.replication.factor"),
@@ -31,6 +36,8 @@ public sealed record ControllerPolicy(
         RebalanceInterval = settings.Bool("auto.leader.rebalance.enable")
             ? TimeSpan.FromSeconds(settings.Long("leader.imbalance.check.interval.seconds"))
             : null,
+        InternalTopics = InternalReplication.From(settings),
+        Balance = BalancePolicy.From(settings),
         ImbalancePercentage = settings.Int("leader.imbalance.per.broker.percentage"),
         BrokerSessionTimeout = settings.Time("broker.session.timeout.ms"),
     };
@@ -55,7 +62,8 @@ public sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoc
     public Decision Handle(ControllerCommand command, ControllerPolicy policy)
     {
         if (VersionGate.Refusal(Image, command) is { } refusal) return new Decision([], refusal);
-        var decision = ThrottleRules.AfterMoves(Image, ScheduledTopicRules.After(Image, Decide(command, policy), FirstEpoch));
+        var decision = ScheduledTopicRules.After(Image, Decide(command, policy), FirstEpoch);
+        decision = ThrottleRules.AfterMoves(Image, InternalTopicRules.After(Image, decision, policy));
         var level = Image.MetadataVersion;
         foreach (var change in decision.Events)
         {
@@ -70,7 +78,7 @@ public sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoc
         ControllerCommand.RegisterBroker c => BrokerRules.Register(Image, c, policy),
         ControllerCommand.ChangeBroker c => BrokerRules.Change(Image, c, policy),
         ControllerCommand.DecommissionBroker c => DecommissionRules.Decommission(Image, c, policy),
-        ControllerCommand.UnregisterBroker c => BrokerRules.Unregister(Image, c),
+        ControllerCommand.UnregisterBroker c => BrokerRules.Unregister(Image, c, policy),
         ControllerCommand.RaiseMetadataVersion c => VersionRules.Raise(Image, c),
         ControllerCommand.RecordVersions c => VersionRules.Record(Image, c),
         ControllerCommand.RecordVoters c => new([new MetadataEvent.VotersRecorded(c.Voters)], new ControllerCommand.RecordVoters.Answer()),
@@ -85,6 +93,8 @@ public sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoc
         ControllerCommand.ReportReplicas c => OfflineRules.Report(Image, c, policy),
         ControllerCommand.ElectLeaders c => ElectionRules.Elect(Image, c, policy),
         ControllerCommand.AlterReassignments c => ReassignmentRules.Alter(Image, c, policy),
+        ControllerCommand.Balance c => BalanceRules.Balance(Image, c, policy),
+        ControllerCommand.ReportSizes => new([], new ControllerCommand.ReportSizes.Answer(Verdict.Ok)), // The shell keeps the sizes.
         ControllerCommand.AllocateProducerIds c => Allocate(c),
         _ => throw new ArgumentOutOfRangeException(nameof(command), command, "A command that this version does not know."),
     };

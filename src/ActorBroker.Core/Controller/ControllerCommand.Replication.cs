@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Balancing;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 
@@ -36,7 +37,23 @@ public abstract partial record ControllerCommand
     {
         public sealed record Answer(ImmutableArray<PartitionResult> Partitions) : ControllerAnswer;
     }
+
+    /// <summary>A broker reports the sizes of partitions that it leads, for <see cref="Balance"/>. They are not stored.</summary>
+    public sealed record ReportSizes(ImmutableArray<PartitionSize> Partitions) : ControllerCommand
+    {
+        public sealed record Answer(Verdict Verdict) : ControllerAnswer;
+    }
+
+    /// <summary>Starts a balance if the cluster needs one. Only the controller itself issues this command.</summary>
+    /// <param name="Dead">Brokers that have been fenced for long.</param>
+    public sealed record Balance(ImmutableArray<BrokerId> Dead, ImmutableDictionary<(TopicId, int), long> Sizes) : ControllerCommand
+    {
+        public sealed record Answer(ImmutableArray<ReplicaMove> Moves) : ControllerAnswer;
+    }
 }
+
+/// <summary>The size of a leader's log.</summary>
+public readonly record struct PartitionSize(TopicId Topic, int Partition, long SizeBytes);
 
 /// <summary>The ISR that a leader proposes, and the epochs of the partition that it knows.</summary>
 public sealed record IsrChange(

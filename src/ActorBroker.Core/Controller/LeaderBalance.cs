@@ -26,8 +26,22 @@ internal static class LeaderBalance
         while (Improve(replicas, leaders, leads))
         {
         }
-        return [.. replicas.Select((all, i) => all.Remove(leaders[i]).Insert(0, leaders[i]))];
+        return LedBy(leaders, replicas);
     }
+
+    /// <summary>Starts from the present preferred leaders, so that no more of them change than the balance needs.</summary>
+    public static ImmutableArray<ImmutableArray<BrokerId>> Even(ImmutableArray<ImmutableArray<BrokerId>> replicas, int maxSteps)
+    {
+        BrokerId[] leaders = [.. replicas.Select(all => all[0])];
+        var leads = leaders.CountBy(leader => leader).ToDictionary();
+        while (maxSteps-- > 0 && Improve(replicas, leaders, leads))
+        {
+        }
+        return LedBy(leaders, replicas);
+    }
+
+    private static ImmutableArray<ImmutableArray<BrokerId>> LedBy(BrokerId[] leaders, ImmutableArray<ImmutableArray<BrokerId>> replicas) =>
+        [.. replicas.Select((all, i) => all.Remove(leaders[i]).Insert(0, leaders[i]))];
 
     private static bool Improve(
         ImmutableArray<ImmutableArray<BrokerId>> replicas, BrokerId[] leaders, Dictionary<BrokerId, int> leads)

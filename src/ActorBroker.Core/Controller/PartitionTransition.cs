@@ -41,7 +41,8 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         }
         var offline = edit.Offline.RemoveAll(r => !replicas.Contains(r));
         isr = isr.RemoveAll(offline.Contains);
-        var elr = Eligible(before, replicas, isr, edit.Incomplete);
+        var least = _policy.MinInSyncOf(replicas.RemoveRange(adding));
+        var elr = Eligible(before.Elr.Union(before.Isr).Where(r => r != edit.Incomplete), isr, replicas, least);
         var leader = Elect(before, edit with { Offline = offline }, replicas, isr, elr, out var isUnclean);
         if (isUnclean)
         {
@@ -52,7 +53,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         else if (!leader.IsNone && !isr.Contains(leader))
         {
             // The others stay eligible: the leader commits nothing before the ISR has grown again.
-            elr = Eligible(elr.Remove(leader), [leader], replicas);
+            elr = Eligible(elr.Remove(leader), [leader], replicas, least);
             isr = [leader];
         }
         var lastLeader = !leader.IsNone ? BrokerId.None : before.Leader.IsNone ? before.LastLeader : before.Leader;
@@ -81,13 +82,10 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         return edit.Adding.All(isr.Contains) && staying >= Math.Max(1, Math.Min(_policy.MinInSync, target));
     }
 
-    private ImmutableArray<BrokerId> Eligible(
-        PartitionImage before, ImmutableArray<BrokerId> replicas, ImmutableArray<BrokerId> isr, BrokerId incomplete) =>
-        Eligible(before.Elr.Union(before.Isr).Where(r => r != incomplete), isr, replicas);
-
-    private ImmutableArray<BrokerId> Eligible(
-        IEnumerable<BrokerId> complete, ImmutableArray<BrokerId> isr, ImmutableArray<BrokerId> replicas) =>
-        isr.Length >= _policy.MinInSyncOf(replicas) ? [] : [.. replicas.Intersect(complete).Where(r => !isr.Contains(r))];
+    /// <param name="least">The smallest ISR with which the leader commits records.</param>
+    private static ImmutableArray<BrokerId> Eligible(
+        IEnumerable<BrokerId> complete, ImmutableArray<BrokerId> isr, ImmutableArray<BrokerId> replicas, int least) =>
+        isr.Length >= least ? [] : [.. replicas.Intersect(complete).Where(r => !isr.Contains(r))];
 
     private BrokerId Elect(
         PartitionImage before, PartitionEdit edit, ImmutableArray<BrokerId> replicas, ImmutableArray<BrokerId> isr,

@@ -40,21 +40,12 @@ internal sealed class ReplicaChooser
                 if (Find(replica) is { } load) load.Replicas++;
         foreach (var partition in image.Topics.Values.SelectMany(t => t.Partitions))
             if (Find(partition.Replicas[0]) is { } load) load.Leaders++;
-        StartTopic(topic);
-    }
-
-    /// <summary>Begins another topic.</summary>
-    /// <param name="topic">Its partitions so far.</param>
-    public void StartTopic(ImmutableArray<PartitionImage> topic)
-    {
-        foreach (var load in _loads) load.TopicReplicas = load.Rack.TopicReplicas = 0;
         foreach (var replica in topic.SelectMany(p => p.Replicas))
             if (Find(replica) is { } load)
             {
                 load.TopicReplicas++;
                 load.Rack.TopicReplicas++;
             }
-        _shared.Clear();
         foreach (var partition in topic) Share(partition.Replicas);
     }
 
@@ -64,21 +55,12 @@ internal sealed class ReplicaChooser
         Invariant.Holds(replicationFactor >= 1 && replicationFactor <= _loads.Count);
         foreach (var load in _loads) load.Rack.Taken = 0;
         ImmutableArray<BrokerId> chosen = [];
-        while (chosen.Length < replicationFactor) chosen = chosen.Add(Pick(chosen)!.Value);
+        while (chosen.Length < replicationFactor) chosen = chosen.Add(Pick(chosen));
         Share(chosen);
         return chosen;
     }
 
-    /// <summary>A broker that replaces another one in a partition; null: all brokers have a replica already.</summary>
-    public BrokerId? Replacement(ImmutableArray<BrokerId> replicas, BrokerId removed)
-    {
-        foreach (var load in _loads) load.Rack.Taken = 0;
-        foreach (var replica in replicas)
-            if (replica != removed && Find(replica) is { } load) load.Rack.Taken++;
-        return Pick(replicas);
-    }
-
-    private BrokerId? Pick(ImmutableArray<BrokerId> taken)
+    private BrokerId Pick(ImmutableArray<BrokerId> taken)
     {
         Load? best = null;
         foreach (var load in _loads)
@@ -87,8 +69,7 @@ internal sealed class ReplicaChooser
             load.Shared = taken.Sum(other => _shared.GetValueOrDefault(Pair(load.Broker, other)));
             if (best is null || load.CompareTo(best) < 0) best = load;
         }
-        if (best is null) return null;
-        best.Replicas++;
+        best!.Replicas++;
         best.TopicReplicas++;
         best.Rack.TopicReplicas++;
         best.Rack.Taken++;

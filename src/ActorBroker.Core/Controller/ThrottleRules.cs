@@ -1,19 +1,44 @@
 using System.Collections.Immutable;
+using System.Globalization;
+using ActorBroker.Core.Balancing;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replication;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller;
 
-/// <summary>Ends throttles together with the moves that they are for. (Kafka leaves that to kafka-reassign-partitions --verify.)</summary>
-internal static class ThrottleRules
+/// <summary>Throttles moves, and ends the throttles together with the moves. (Kafka leaves that to kafka-reassign-partitions
+/// --verify.)</summary>
+public static class ThrottleRules
 {
     private static readonly string[] Lists = [ThrottledReplicas.OfLeaders, ThrottledReplicas.OfFollowers];
     private static readonly string[] Rates = [ThrottledReplicas.LeaderRate, ThrottledReplicas.FollowerRate];
 
+    /// <summary>The configs that limit what each broker sends and receives for these moves.</summary>
+    /// <remarks>The topics come first: while a topic names throttled replicas, the end of another move does not remove the rates.</remarks>
+    public static ImmutableArray<ConfigChange> For(IEnumerable<ReplicaMove> moves, long bytesPerSecond)
+    {
+        var copying = moves.Where(move => !move.Added.IsEmpty).ToList();
+        var rate = bytesPerSecond.ToString(CultureInfo.InvariantCulture);
+        return
+        [
+            .. copying.GroupBy(move => move.Partition.Topic, StringComparer.Ordinal).Select(topic => new ConfigChange(
+                ConfigResource.Topic(topic.Key),
+                [List(ThrottledReplicas.OfLeaders, topic, m => m.From), List(ThrottledReplicas.OfFollowers, topic, m => m.Added)],
+                Replace: false)),
+            .. copying.SelectMany(move => move.From.Concat(move.To)).Distinct().Select(broker => new ConfigChange(
+                ConfigResource.Broker(broker), [.. Rates.Select(key => new ConfigEdit(key, ConfigOperation.Set, rate))], Replace: false)),
+        ];
+
+        static ConfigEdit List(string key, IEnumerable<ReplicaMove> topic, Func<ReplicaMove, IEnumerable<BrokerId>> brokers) => new(
+            key, ConfigOperation.Append,
+            string.Join(',', topic.SelectMany(brokers, (move, broker) => ThrottledReplicas.Pair(move.Partition.Partition, broker))));
+    }
+
     /// <summary>If a decision ends moves, removes their replicas from the lists of throttled replicas. After the last move, removes the rates
     /// from the brokers too.</summary>
-    public static Decision AfterMoves(MetadataImage image, Decision decision)
+    internal static Decision AfterMoves(MetadataImage image, Decision decision)
     {
         var ended = decision.Events.OfType<MetadataEvent.PartitionsChanged>()
             .Select(e => (image.TopicsById.GetValueOrDefault(e.Topic)?.Name, Partitions: Ended(image, e))).ToList();

@@ -30,6 +30,8 @@ public static class VersionGate
             or ChangeConfigs or AlterCredentials or CreateAcls or DeleteAcls or AlterPartition or ReportReplicas or ElectLeaders
             or AlterReassignments or AllocateProducerIds => null,
         RecordVersions => null, // Only the controller itself issues it.
+        Balance => null, // Only the controller itself issues it.
+        ReportSizes => Needs(image, MetadataVersion.V2, "Balancing by bytes") is { IsOk: false } no ? new ReportSizes.Answer(no) : null,
         RaiseMetadataVersion c => VersionRules.Check(image, c.Level) is { IsOk: false } no ? new RaiseMetadataVersion.Answer(no) : null,
         RecordVoters => null, // Only the controller itself issues it.
         DescribeQuorum => Needs(image, MetadataVersion.V2, "DescribeQuorum") is { IsOk: false } no ? new DescribeQuorum.Answer(no, null) : null,

@@ -58,6 +58,9 @@ public sealed record PartitionImage(
 
     public bool IsMoving => !Adding.IsEmpty || !Removing.IsEmpty;
 
+    /// <summary>The replicas when the current reassignment is done.</summary>
+    public ImmutableArray<BrokerId> Target => Replicas.RemoveRange(Removing);
+
     /// <summary>No other replica is in sync, and this one leads or could be elected.</summary>
     public bool DependsOn(BrokerId replica) =>
         Isr.IsEmpty ? Elr.Contains(replica) || (Elr.IsEmpty && LastLeader == replica) : Isr is [var only] && only == replica;

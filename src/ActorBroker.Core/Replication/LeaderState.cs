@@ -17,6 +17,11 @@ public sealed class LeaderState : ReplicaState
     private readonly DelayedProduces _produces = new();
     private readonly List<Ticket> _expired = [];
 
+    /// <summary>The replicas that a reassignment adds. They don't count for <see cref="HasMinInSync"/>, so that a partition with too few
+    /// replicas takes records while it gets more. It is 0 while there are eligible leader replicas, which must have all committed
+    /// records.</summary>
+    private int _adding;
+
     internal LeaderState(ReplicaState previous, PartitionImage image, Offset logEnd, int minInSync, TimeSpan now)
         : base(previous, image.LeaderEpoch, logEnd)
     {
@@ -42,7 +47,7 @@ public sealed class LeaderState : ReplicaState
 
     /// <summary>The ISR is large enough for acks=all. If the partition has fewer replicas than <c>min.insync.replicas</c>, all of
     /// them are enough.</summary>
-    public bool HasMinInSync => IsrCount >= Math.Min(MinInSync, ReplicaCount);
+    public bool HasMinInSync => IsrCount >= Math.Min(MinInSync, ReplicaCount - _adding);
 
     /// <summary>The proposal whose outcome is not known.</summary>
     public IsrProposal? PendingProposal { get; private set; }
@@ -207,7 +212,7 @@ public sealed class LeaderState : ReplicaState
         _followers.RemoveAll(follower => !image.Replicas.Contains(follower.Id));
         foreach (var id in image.Replicas)
             if (id != Self && Find(id) is null) _followers.Add(new FollowerProgress(id, now));
-        IsrCount = 1;
+        (IsrCount, _adding) = (1, image.Elr.IsEmpty ? image.Adding.Length : 0);
         foreach (var follower in _followers)
         {
             follower.SetInSync(image.Isr.Contains(follower.Id));

@@ -66,6 +66,7 @@ public static class ApiVersionTable
         Of(ApiKey.UpdateFeatures, 0, 2, flexibleFrom: 0),
         Of(ApiKey.DescribeCluster, 0, 2, flexibleFrom: 0),
         Of(ApiKey.DescribeProducers, 0, 0, flexibleFrom: 0),
+        Of(ApiKey.UnregisterBroker, 0, 0, flexibleFrom: 0),
         Of(ApiKey.DescribeTransactions, 0, 0, flexibleFrom: 0),
         Of(ApiKey.ListTransactions, 0, 2, flexibleFrom: 0),
         Of(ApiKey.ConsumerGroupHeartbeat, 0, 1, flexibleFrom: 0),

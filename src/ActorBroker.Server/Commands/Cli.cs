@@ -108,11 +108,12 @@ internal static class Cli
         {
             UsersCommands.List(io), UsersCommands.Set(io), UsersCommands.Delete(io), UsersCommands.Configs(io),
         },
-        new("cluster", "Show the state of the cluster and its brokers, decommission a broker")
+        new("cluster", "Show the state of the cluster and its brokers, balance replicas, remove a broker")
         {
             ClusterStatus.Create(io), ClusterBrokers.Create(io), ClusterIds.Create(io), ClusterDecommission.Create(io),
             ClusterFeatures.Describe(io), ClusterFeatures.Upgrade(io),
             ClusterVoters.List(io), ClusterVoters.Add(io), ClusterVoters.Remove(io), ClusterRecover.Create(io),
+            ClusterUnregister.Create(io), ClusterBalance.Create(io), ClusterIdCommand.Create(io),
         },
         TopCommand.Create(io),
         LogDirsCommand.Create(io),

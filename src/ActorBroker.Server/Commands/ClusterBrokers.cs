@@ -24,7 +24,7 @@ internal static class ClusterBrokers
                 id = b.BrokerId.Value,
                 address = $"{b.Host}:{b.Port}",
                 rack = b.Rack,
-                state = b.IsFenced ? "unreachable" : "serving",
+                state = b.IsFenced ? "unreachable" : b.IsDraining ? "decommissioned" : "serving",
                 leaders = partitions.Count(p => p.LeaderId == b.BrokerId),
                 replicas = partitions.Count(p => p.ReplicaNodes.Contains(b.BrokerId)),
                 inSync = partitions.Count(p => p.IsrNodes.Contains(b.BrokerId)),

@@ -15,6 +15,7 @@ internal static class Examples
         ["topics reassign"] =
         [
             "topics reassign orders --partition 0 --replica-assignment 2:3:1 --throttle 10000000 --wait", "topics reassign --list",
+            "topics reassign --reassignment-json-file plan.json --execute",
         ],
         ["topics elect-leaders"] = ["topics elect-leaders", "topics elect-leaders --topic orders:0"],
         ["topics copy"] = ["topics copy orders orders-wide --by-key", "topics copy orders orders --to-bootstrap-server other:9092"],
@@ -85,6 +86,9 @@ internal static class Examples
         ["cluster add-voter"] = ["cluster add-voter 4"],
         ["cluster remove-voter"] = ["cluster remove-voter 4"],
         ["cluster recover"] = ["cluster recover --data data", "cluster recover --data data --execute"],
+        ["cluster unregister"] = ["cluster unregister 4"],
+        ["cluster balance"] = ["cluster balance", "cluster balance --execute --throttle 10000000", "cluster balance --json"],
+        ["cluster cluster-id"] = ["cluster cluster-id"],
         ["top"] = ["top", "top --interval 5", "top --json"],
         ["log-dirs describe"] = ["log-dirs describe --topic-list orders"],
         ["log dump"] = ["log dump data/orders-0/00000000000000000000.log --print-data-log"],

@@ -15,6 +15,7 @@ internal static class KafkaScripts
         ["kafka-share-groups"] = "groups",
         ["kafka-configs"] = "configs",
         ["kafka-acls"] = "acls",
+        ["kafka-cluster"] = "cluster",
         ["kafka-transactions"] = "transactions",
         ["kafka-console-producer"] = "produce",
         ["kafka-console-consumer"] = "consume",
@@ -55,6 +56,8 @@ internal static class KafkaScripts
         var script = args[0].EndsWith(".sh", StringComparison.Ordinal) ? args[0][..^3] : args[0];
         if (script == "kafka-server-start") return ServerStart(args[1..]);
         if (script == "kafka-features") return Features(args[1..]);
+        if (script == "kafka-reassign-partitions") return ["topics", "reassign", .. args[1..]];
+        if (script == "kafka-cluster") args = [.. args.Select(arg => arg is "--config" or "-c" ? "--command-config" : arg)];
         if (script == "zookeeper-shell" && args is [_, var server, "ls", "/brokers/ids"]) return ["cluster", "ids", "--zookeeper", server];
         if (script == "kafka-metadata-quorum") return QuorumOf(args[1..]);
         if (!Commands.TryGetValue(script, out var command)) return VerbFirst(args);

@@ -2,9 +2,8 @@ using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Balancing;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
@@ -22,100 +21,93 @@ internal static class TopicsReassign
         {
             Description = "New brokers of each partition, the preferred leader first, such as 1:2,2:3 for two partitions",
         };
-        var cancel = new Option<bool>("--cancel") { Description = "Cancel the reassignments of the topic" };
-        var list = new Option<bool>("--list") { Description = "List the reassignments of all topics" };
-        var throttle = new Option<long?>("--throttle")
+        var file = new Option<string?>("--reassignment-json-file")
         {
-            Description = "Bytes per second that each broker may send, and receive, for the reassignment",
+            Description = "New brokers of any partitions, in the JSON of Kafka's script, as cluster balance --json writes it",
+            HelpName = "FILE",
         };
+        var execute = new Option<bool>("--execute") { Description = "Start the reassignments of the file" };
+        var verify = new Option<bool>("--verify") { Description = "Fail unless all partitions of the file have their new brokers" };
+        var cancel = new Option<bool>("--cancel") { Description = "Cancel the reassignments of the topic or the file" };
+        var list = new Option<bool>("--list") { Description = "List the reassignments of all topics" };
+        var throttle = Reassignments.Throttle("Bytes per second that each broker may send, and receive, for the reassignment");
         var wait = new Option<bool>("--wait") { Description = "Wait until the new replicas are in sync, and show the progress" };
         var command = new Command("reassign", "Move replicas to other brokers")
         {
-            partition, assignment, cancel, list, throttle, wait,
+            partition, assignment, file, execute, verify, cancel, list, throttle, wait,
         };
         topic.AddTo(command);
         cluster.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
-            var (name, text, isCancel) = (topic.Single(parsed), parsed.GetValue(assignment), parsed.GetValue(cancel));
-            if (parsed.GetValue(list) ? name is not null || text is not null || isCancel : name is null || text is null != isCancel)
-                throw new UsageException("Give --list, or a topic and --replica-assignment or --cancel");
+            var (name, text, path) = (topic.Single(parsed), parsed.GetValue(assignment), parsed.GetValue(file));
+            var (isCancel, isVerify, isExecute) = (parsed.GetValue(cancel), parsed.GetValue(verify), parsed.GetValue(execute));
+            var actions = new[] { parsed.GetValue(list), text is not null, isCancel, isVerify, isExecute }.Count(isGiven => isGiven);
+            var isValid = (name, path) switch
+            {
+                (null, null) => parsed.GetValue(list),
+                (_, null) => text is not null || isCancel,
+                (null, _) => (isExecute || isVerify || isCancel) && parsed.GetValue(partition) is null,
+                _ => false,
+            };
+            if (actions != 1 || !isValid)
+                throw new UsageException(
+                    $"Give --list, or a topic and --replica-assignment or --cancel, or {file.Name} and --execute, --verify or --cancel");
+            if (parsed.GetValue(throttle) is not null && text is null && !isExecute)
+                throw new UsageException("--throttle needs --replica-assignment or --execute");
             var lists = text is null ? null : ReplicaLists.Parse(assignment.Name, text);
+            var targets = path is null ? null : ReassignmentJson.Read(path);
 
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var admin = new ClusterAdmin(client);
-            var output = cluster.Output(parsed, io);
-            if (name is null) return await ListAsync(admin, output, cancellation);
-            var described = (await new TopicAdmin(client).ListAsync([name], cancellation)).RequireTopic(name);
-            var partitions = parsed.GetValue(partition) is { } one ? Array.FindAll(described.Partitions, p => p.Index == one) : described.Partitions;
-            if (partitions.Length == 0) throw new UsageException($"{name} has no partition {parsed.GetValue(partition)}");
-            if (lists is not null && lists.Length != partitions.Length)
-                throw new UsageException($"{assignment.Name} is for {lists.Length} partitions, but there are {partitions.Length}");
-            var moves = partitions.Select((p, i) => KeyValuePair.Create(new TopicPartition(name, p.Index), lists?[i]));
-            if (parsed.GetValue(throttle) is { } rate) await ThrottleAsync(client, name, partitions, lists, rate, cancellation);
-            var outcomes = await admin.ReassignAsync(moves, cancellation);
+            var (admin, reassignments, output) = (new ClusterAdmin(client), new Reassignments(io, client), cluster.Output(parsed, io));
+            if (parsed.GetValue(list)) return await ListAsync(admin, output, cancellation);
+            var moves = targets is null
+                ? await MovesAsync(client, name!, parsed.GetValue(partition), lists, cancellation)
+                : MovesOf(targets, await reassignments.ReplicasAsync(cancellation));
+            if (isVerify) return Verify(output, moves);
+            var outcomes = isCancel
+                ? await admin.ReassignAsync(moves.Select(m => KeyValuePair.Create(m.Partition, (BrokerId[]?)null)), cancellation)
+                : await reassignments.StartAsync(moves, parsed.GetValue(throttle), cancellation);
             var exit = PartitionOutcomes.Write(
                 output, outcomes, isCancel ? "its reassignment is cancelled" : "it is being reassigned", ErrorCode.NoReassignmentInProgress);
             if (!parsed.GetValue(wait) || exit != ExitCode.Ok) return exit;
-            await WaitAsync(io, client, name, cancellation);
-            output.Result(new { topic = name, reassigned = true }, $"The replicas of {name} are in sync.");
+            await reassignments.WaitAsync(moves, cancellation);
+            output.Result(new { topic = name, reassigned = true }, $"The replicas of {name ?? path} are in sync.");
             return ExitCode.Ok;
         });
         return command;
     }
 
-    /// <summary>Sets the rate of each broker and the topic's throttled replicas, before the reassignment starts.</summary>
-    private static async Task ThrottleAsync(
-        KafkaClient client, string topic, MetadataResponse.Partition[] partitions, BrokerId[][]? lists, long rate, CancellationToken cancellation)
+    /// <param name="index">Null: all partitions.</param>
+    /// <param name="lists">Null: the partitions keep their replicas.</param>
+    private static async Task<List<ReplicaMove>> MovesAsync(
+        KafkaClient client, string topic, int? index, BrokerId[][]? lists, CancellationToken cancellation)
     {
-        if (lists is null) throw new UsageException("--throttle needs --replica-assignment");
-        if (rate < 1) throw new UsageException("--throttle must be at least 1 byte per second");
-        var moves = partitions.Select((p, i) => (Partition: p.Index, From: p.ReplicaNodes, To: lists[i])).ToList();
-        var admin = new ConfigAdmin(client);
-        var text = $"{rate}";
-        foreach (var broker in moves.SelectMany(m => m.From.Concat(m.To)).Distinct())
-            await admin.AlterAsync(
-                ConfigResourceType.Broker, $"{broker}",
-                [
-                    new(ThrottledReplicas.LeaderRate, ConfigOperation.Set, text),
-                    new(ThrottledReplicas.FollowerRate, ConfigOperation.Set, text),
-                ],
-                cancellation);
-        var senders = moves.SelectMany(m => m.From.Select(b => ThrottledReplicas.Pair(m.Partition, b)));
-        var receivers = moves.SelectMany(m => m.To.Except(m.From).Select(b => ThrottledReplicas.Pair(m.Partition, b)));
-        await admin.AlterAsync(
-            ConfigResourceType.Topic, topic,
-            [
-                new(ThrottledReplicas.OfLeaders, ConfigOperation.Append, string.Join(',', senders)),
-                new(ThrottledReplicas.OfFollowers, ConfigOperation.Append, string.Join(',', receivers)),
-            ],
-            cancellation);
+        var described = (await new TopicAdmin(client).ListAsync([topic], cancellation)).RequireTopic(topic);
+        var partitions = Array.FindAll(described.Partitions, p => p.Index == (index ?? p.Index));
+        if (partitions.Length == 0) throw new UsageException($"{topic} has no partition {index}");
+        if (lists is not null && lists.Length != partitions.Length)
+            throw new UsageException($"--replica-assignment is for {lists.Length} partitions, but there are {partitions.Length}");
+        return [.. partitions.Select((p, i) =>
+            new ReplicaMove(new(topic, p.Index), [.. p.ReplicaNodes], [.. lists?[i] ?? p.ReplicaNodes], 0))];
     }
 
-    /// <summary>Returns when no partition of the topic is being reassigned.</summary>
-    private static async Task WaitAsync(CommandIo io, KafkaClient client, string topic, CancellationToken cancellation)
+    private static List<ReplicaMove> MovesOf(Dictionary<TopicPartition, BrokerId[]> targets, Dictionary<TopicPartition, BrokerId[]> now) =>
+    [
+        .. targets.Select(target => now.TryGetValue(target.Key, out var replicas)
+            ? new ReplicaMove(target.Key, [.. replicas], [.. target.Value], 0)
+            : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"There is no partition {target.Key}, so nothing is changed.")),
+    ];
+
+    private static int Verify(Output output, List<ReplicaMove> moves)
     {
-        using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(500), io.Time);
-        using var progress = new ProgressLine(io, "replicas in sync");
-        var (copied, total) = (0L, 0L);
-        progress.Done = () => total > 0 ? copied / (double)total : null;
-        var started = new HashSet<(int Partition, BrokerId Broker)>();
-        while ((await new ClusterAdmin(client).MovingAsync(cancellation)).Where(t => t.Name == topic).SelectMany(t => t.Partitions).ToList()
-            is { Count: > 0 } moving)
-        {
-            var adding = moving.SelectMany(p => p.AddingReplicas, (p, broker) => (p.Index, broker)).ToHashSet();
-            started.UnionWith(adding);
-            if (io.ErrorIsTerminal)
-            {
-                var sizes = (await new LogDirsAdmin(client).DescribeAsync(null, [topic], cancellation))
-                    .SelectMany(b => b.Directories.SelectMany(d => d.Topics).SelectMany(t => t.Partitions), (b, p) => (b.Broker, Partition: p))
-                    .ToLookup(s => s.Partition.PartitionIndex, s => (s.Broker, s.Partition.PartitionSize));
-                total = started.Sum(s => sizes[s.Partition].Select(size => size.PartitionSize).DefaultIfEmpty().Max());
-                copied = started.Sum(s => sizes[s.Partition].FirstOrDefault(size => size.Broker == s.Broker).PartitionSize);
-                progress.Set(started.Count - adding.Count, copied);
-            }
-            await pause.WaitForNextTickAsync(cancellation);
-        }
+        foreach (var (partition, now, target, _) in moves)
+            output.Result(
+                new { topic = partition.Topic, partition = partition.Partition, completed = now.SequenceEqual(target) },
+                now.SequenceEqual(target)
+                    ? $"Reassignment of partition {partition} is completed."
+                    : $"Reassignment of partition {partition} is not completed: its replicas are {string.Join(',', now)}.");
+        return moves.TrueForAll(move => move.From.SequenceEqual(move.To)) ? ExitCode.Ok : ExitCode.Failed;
     }
 
     private static async Task<int> ListAsync(ClusterAdmin admin, Output output, CancellationToken cancellation)

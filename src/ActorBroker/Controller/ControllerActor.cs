@@ -107,6 +107,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             _graceIsOver = true;
             FenceMissing();
         });
+        Receive<CheckBalance>(Balance);
         Receive<CheckLeaders>(_ =>
         {
             if (ElectionRules.IsImbalanced(_state.Image, _policy.ImbalancePercentage))
@@ -149,6 +150,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         }
         Log.Recovered(_log, _state.Image.Version, _state.Image.Topics.Count);
         Timers.StartSingleTimer(GraceIsOver.Instance, GraceIsOver.Instance, _policy.BrokerSessionTimeout);
+        StartBalancing();
         if (_policy.RebalanceInterval is { } interval)
             Timers.StartPeriodicTimer(CheckLeaders.Instance, CheckLeaders.Instance, interval);
         FollowVoters();
@@ -250,6 +252,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 
     private void Respond(Work work, ControllerAnswer answer)
     {
+        NoteForBalance(work.Command, answer);
         if (work.Request is not { } request) return;
         if (!IsKnownRival(request.Command, answer)) LogRefusals(answer, NodeOf(work.Sender));
         var response = new Response(request.Number, answer, _state.Image.Version);

@@ -2,6 +2,7 @@ using ActorBroker.Appending;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Coordinators;
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Quorum;
 using ActorBroker.Core.Transactions;
@@ -93,11 +94,15 @@ internal sealed class BrokerGuardian : ReceiveActor
         _metadata.Tell(new MetadataActor.Subscribe(Start(ExchangesOf(parts), "exchanges")));
         if (parts.Options.Cluster.IsClustered) _metadata.Tell(new MetadataActor.Subscribe(Start(VotersFileOf(parts), "voters")));
         Start(MetadataFollower.Props(FollowerPartsOf(parts, controller)), FollowerName);
+        var sizes = BalancePolicy.From(parts.Options.Settings) is { } balance
+            ? Start(SizeReports.Props(parts.Options.Id, parts.Directories, parts.Metadata, balance, _log), "sizes")
+            : null;
 
         Receive<AlterPartitionManager.Use>(use =>
         {
             alterPartition.Forward(use);
             offline.Forward(use);
+            sizes?.Forward(use);
         });
         Receive<MetadataActor.StopReplicas>(stop =>
         {

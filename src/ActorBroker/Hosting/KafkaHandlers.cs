@@ -76,6 +76,7 @@ internal static class KafkaHandlers
                 new DescribeQuorumHandler(metadata, controller, environment.Time),
                 new AddRaftVoterHandler(voters),
                 new RemoveRaftVoterHandler(voters),
+                new UnregisterBrokerHandler(controller),
                 new DescribeLogDirsHandler(directories, parts.Waiting, metadata),
                 new DescribeAclsHandler(metadata),
                 new CreateAclsHandler(controller),

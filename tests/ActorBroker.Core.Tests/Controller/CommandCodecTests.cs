@@ -39,6 +39,7 @@ public class CommandCodecTests
             new ControllerCommand.AddVoter(two, [new(two, "h", 4053)]),
             new ControllerCommand.RemoveVoter(two, UInt128.MaxValue - 7),
             new ControllerCommand.UnregisterBroker(two),
+            new ControllerCommand.ReportSizes([new(new TopicId(5), 1, 1L << 40)]),
             new ControllerCommand.ElectLeaders(ElectionType.Unclean),
             new ControllerCommand.ElectLeaders(ElectionType.Preferred, [new TopicPartition("t", 3)]),
             new ControllerCommand.AlterReassignments(

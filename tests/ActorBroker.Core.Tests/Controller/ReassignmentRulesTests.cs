@@ -57,16 +57,16 @@ public class ReassignmentRulesTests
     [Fact]
     public void A_reassignment_can_not_be_cancelled_when_the_old_replicas_are_only_eligible()
     {
-        var cluster = On(3, 0);
+        var cluster = On(4, 0, 3);
         cluster.Configure(ConfigResource.Topic("t"), false, new ConfigEdit("min.insync.replicas", ConfigOperation.Set, "2"));
         cluster.Move("t", 1, 2);
         cluster.Alter("t", 0, 1);
         cluster.Change(0, BrokerChange.Fence);
-        Expect(cluster, "[1,2,0] isr [1] elr [0] leader 1 epoch 1");
+        Expect(cluster, "[1,2,0,3] isr [1] elr [0] leader 1 epoch 1");
         Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move("t"));
         cluster.Change(1, BrokerChange.Fence);
         Assert.Equal(ErrorCode.None, cluster.Move("t")); // Now both are eligible.
-        Expect(cluster, "[0] isr [] elr [0] leader -1 epoch 3");
+        Expect(cluster, "[0,3] isr [] elr [0] leader -1 epoch 3");
     }
 
     [Fact]

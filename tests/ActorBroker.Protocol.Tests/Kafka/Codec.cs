@@ -97,6 +97,7 @@ internal static class Codecs
         .. Of<DescribeQuorumRequest, DescribeQuorumResponse>(),
         .. Of<AddRaftVoterRequest, RaftVoterResponse>(),
         .. Of<RemoveRaftVoterRequest, RaftVoterResponse>(),
+        .. Of<UnregisterBrokerRequest, UnregisterBrokerResponse>(),
         .. Of<DescribeGroupHistoryRequest, DescribeGroupHistoryResponse>(),
         .. Of<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(),
         .. Of<OffsetDeleteRequest, OffsetDeleteResponse>(),

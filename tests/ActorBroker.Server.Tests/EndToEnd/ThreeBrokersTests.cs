@@ -106,6 +106,33 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_balance_is_planned_run_and_verified_by_its_json()
+    {
+        var at = $"--bootstrap-server {_brokers[0].BootstrapServers}";
+        await UntilAsync(async () => (await RunAsync($"cluster ids {at}")).Lines is ["[0, 1, 2]"]);
+        await RunAsync($"topics create t --replica-assignment 0:1,0:1,0:1 {at}");
+        await RunAsync($"produce t --acks all {at}", "a\nb\nc\n");
+        Assert.EndsWith("Run it with --execute.", (await RunAsync($"cluster balance {at}")).Lines[^1], StringComparison.Ordinal);
+        var file = Path.Combine(_folder, "plan.json");
+        await File.WriteAllLinesAsync(file, (await RunAsync($"cluster balance --json {at}")).Lines);
+        var verify = $"kafka-reassign-partitions.sh --reassignment-json-file {file} --verify {at}";
+        Assert.Equal(1, (await TestIo.RunAsync("", verify.Split(' '))).Exit);
+
+        await RunAsync($"cluster balance --execute {at}");
+        await RunAsync(verify);
+        foreach (var broker in (await RunAsync($"cluster brokers --json {at}")).Json.EnumerateArray())
+            Assert.Equal((1, 2), (broker.GetProperty("leaders").GetInt32(), broker.GetProperty("replicas").GetInt32()));
+        Assert.Equal("The cluster is balanced.", (await RunAsync($"cluster balance {at}")).Lines[^1]);
+
+        await File.WriteAllTextAsync(
+            file, """{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2],"log_dirs":["any"]}]}""");
+        await RunAsync($"topics reassign --reassignment-json-file {file} --execute --wait {at}");
+        await RunAsync(verify);
+        var (_, refused) = await TestIo.RunAsync("", $"kafka-cluster.sh unregister --id 2 {at}".Split(' '));
+        Assert.Contains("is running", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Two_of_three_voters_must_keep_running()
     {
         var one = _brokers[0].BootstrapServers;

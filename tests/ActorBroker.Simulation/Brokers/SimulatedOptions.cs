@@ -13,11 +13,11 @@ internal static class SimulatedOptions
     /// <summary>Of all share groups.</summary>
     public const string DeadLetterTopic = "dlq";
 
-    private static readonly ConcurrentDictionary<(int Id, int Brokers, bool Flushes, int Disks, bool Racks), BrokerOptions> Known =
-        new();
+    private static readonly ConcurrentDictionary<(int Id, int Brokers, bool Flushes, int Disks, bool Racks, bool Balancing), BrokerOptions>
+        Known = new();
 
     public static BrokerOptions Of(int id, int brokers, Features features) => Known.GetOrAdd(
-        (id, brokers, features.Flushes, features.Disks, features.Racks), key => Load(key.Id, key.Brokers, features));
+        (id, brokers, features.Flushes, features.Disks, features.Racks, features.Balancing), key => Load(key.Id, key.Brokers, features));
 
     public static string RackOf(int id) => string.Create(CultureInfo.InvariantCulture, $"rack{id}");
 
@@ -69,6 +69,13 @@ internal static class SimulatedOptions
         {
             keys["broker.rack"] = RackOf(id);
             keys["replica.selector.class"] = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+        }
+        if (features.Balancing)
+        {
+            keys["auto.replica.rebalance.enable"] = "true";
+            keys["replica.rebalance.check.interval.ms"] = "2000";
+            keys["replica.rebalance.dead.broker.ms"] = "3000";
+            keys["replica.rebalance.throttled.rate"] = "50000";
         }
         if (features.Flushes) keys["log.flush.interval.messages"] = "1";
         return BrokerOptions.Load(Path.Combine(AppContext.BaseDirectory, "cluster.conf"), keys);

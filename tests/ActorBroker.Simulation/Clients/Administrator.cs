@@ -9,7 +9,11 @@ namespace ActorBroker.Simulation.Clients;
 /// <param name="MustFlush">All brokers may lose power together, so records must be flushed before they are acknowledged.</param>
 /// <param name="OtherTopics">The administrator also moves the replicas of these topics.</param>
 internal sealed record AdministratorView(
-    Func<TopicPartition, Offset> MayDelete, Action<TopicPartition> MadePartition, bool MustFlush, IReadOnlyList<string> OtherTopics);
+    Func<TopicPartition, Offset> MayDelete, Action<TopicPartition> MadePartition, bool MustFlush, IReadOnlyList<string> OtherTopics)
+{
+    /// <summary>The controller balances replicas, so it would change a last reassignment that leaves a broker out.</summary>
+    public bool IsBalanced { get; init; }
+}
 
 /// <summary>Creates and deletes topics, adds and reassigns partitions, changes configs, elects leaders and deletes records during
 /// the faults, with requests to any broker. At the end it reassigns every partition a last time.</summary>
@@ -47,9 +51,12 @@ internal sealed partial class Administrator(ClusterClient cluster, Recorder reco
         }
     }
 
-    /// <summary>Does a partition have the replicas of its last reassignment, in that order?</summary>
+    /// <summary>Does a partition have the replicas of its last reassignment, in that order? A balance may change the order.</summary>
     public bool HasLastReplicas(TopicPartition partition, IEnumerable<BrokerId> replicas) =>
-        !_final.TryGetValue(partition, out var asked) || asked.SequenceEqual(replicas);
+        !_final.TryGetValue(partition, out var asked) || AreSame(asked, replicas);
+
+    private bool AreSame(BrokerId[] asked, IEnumerable<BrokerId> replicas) =>
+        view.IsBalanced ? asked.Order().SequenceEqual(replicas.Order()) : asked.SequenceEqual(replicas);
 
     private static async Task TryAsync(Func<Link, Task> ask, Link link)
     {
@@ -70,6 +77,7 @@ internal sealed partial class Administrator(ClusterClient cluster, Recorder reco
 
     private Task ActAsync(Link link) => Random.Next(20) switch
     {
+        < 2 when view.IsBalanced => UnbalanceAsync(link),
         < 7 => MoveAsync(link, Any()),
         < 9 => ElectAsync(link),
         < 11 => AddPartitionAsync(link),
@@ -78,6 +86,14 @@ internal sealed partial class Administrator(ClusterClient cluster, Recorder reco
         < 18 => Random.Next(2) == 0 ? CreateAsync(link, Reused, isUsed: false) : DeleteTopicAsync(link, Reused),
         _ => DeleteRecordsAsync(Any(topic)),
     };
+
+    /// <summary>Takes one broker out of all partitions of some topics, so that it looks like a broker that has just joined.</summary>
+    private async Task UnbalanceAsync(Link link)
+    {
+        var others = Replicas(mayOmitOne: false)[..^1];
+        foreach (var name in view.OtherTopics.Append(topic))
+            for (var index = 0; index < cluster.PartitionsOf(name); index++) await MoveAsync(link, new(name, index), others);
+    }
 
     /// <summary>Cancels some reassignments.</summary>
     private async Task MoveAsync(Link link, TopicPartition partition)
@@ -91,11 +107,11 @@ internal sealed partial class Administrator(ClusterClient cluster, Recorder reco
     private TopicPartition Any(string of) => new(of, Random.Next(Math.Max(1, cluster.PartitionsOf(of))));
 
     /// <summary>All brokers or all but one, in random order.</summary>
-    private BrokerId[] Replicas()
+    private BrokerId[] Replicas(bool mayOmitOne = true)
     {
         BrokerId[] all = [.. Enumerable.Range(1, brokers).Select(id => new BrokerId(id))];
         Random.Shuffle(all);
-        return Random.Next(3) == 0 ? all[..^1] : all;
+        return Random.Next(3) == 0 && mayOmitOne ? all[..^1] : all;
     }
 
     /// <summary>Repeats the last reassignments that are not done.</summary>
@@ -107,8 +123,9 @@ internal sealed partial class Administrator(ClusterClient cluster, Recorder reco
             foreach (var partition in found.Partitions)
             {
                 var id = new TopicPartition(found.Name!, partition.Index);
-                if (!_final.TryGetValue(id, out var asked)) _final.Add(id, asked = Replicas());
-                if (asked.SequenceEqual(partition.ReplicaNodes)) continue;
+                // The controller gives an internal topic all its replicas again when a broker returns.
+                if (!_final.TryGetValue(id, out var asked)) _final.Add(id, asked = Replicas(!view.IsBalanced && !found.IsInternal));
+                if (AreSame(asked, partition.ReplicaNodes)) continue;
                 isDone = false;
                 await MoveAsync(link, id, asked);
             }

@@ -60,6 +60,7 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(DescribeQuorumRequest.OfMetadata());
         await EachVersionAsync(new AddRaftVoterRequest(null, 60_000, new(99), TopicId.None, [new("CONTROLLER", "h", 40_000)]));
         await EachVersionAsync(new RemoveRaftVoterRequest(null, new(99), TopicId.None));
+        await EachVersionAsync(new UnregisterBrokerRequest(new(99)));
         await EachVersionAsync(new DescribeGroupHistoryRequest(Group));
         await EachVersionAsync(new AddPartitionsToTxnRequest([new("x", 1, 0, [new("t", [0])])]));
         await EachVersionAsync(new AddOffsetsToTxnRequest("x", 1, 0, Group));

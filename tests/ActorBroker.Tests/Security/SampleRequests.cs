@@ -116,6 +116,7 @@ internal static class SampleRequests
         ApiKey.DescribeQuorum => FirstError(client, DescribeQuorumRequest.OfMetadata()),
         ApiKey.AddRaftVoter => FirstError(client, new AddRaftVoterRequest(null, 10_000, new(99), TopicId.None, [])),
         ApiKey.RemoveRaftVoter => FirstError(client, new RemoveRaftVoterRequest(null, new(99), TopicId.None)),
+        ApiKey.UnregisterBroker => FirstError(client, new UnregisterBrokerRequest(new(99))),
         ApiKey.DescribeGroupHistory => FirstError(client, new DescribeGroupHistoryRequest("g")),
         _ => throw new ArgumentOutOfRangeException(nameof(key), key, "Add a request of this API here."),
     };

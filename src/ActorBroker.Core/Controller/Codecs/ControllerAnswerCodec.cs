@@ -29,6 +29,7 @@ public static class ControllerAnswerCodec
         ControllerCommand.DeleteAcls.Answer => "delete-acls",
         ControllerCommand.AlterPartition.Answer => "alter-partition",
         ControllerCommand.ReportReplicas.Answer => "report-replicas",
+        ControllerCommand.ReportSizes.Answer => "report-sizes",
         ControllerCommand.ElectLeaders.Answer => "elect-leaders",
         ControllerCommand.AlterReassignments.Answer => "alter-reassignments",
         ControllerCommand.AllocateProducerIds.Answer => "allocate-producer-ids",
@@ -80,6 +81,7 @@ public static class ControllerAnswerCodec
                 wire.Items(a.Partitions, Write);
                 break;
             case ControllerCommand.ReportReplicas.Answer a: wire.ErrorCode(a.Error); break;
+            case ControllerCommand.ReportSizes.Answer a: wire.Verdict(a.Verdict); break;
             case ControllerCommand.ElectLeaders.Answer a: wire.Items(a.Partitions, Write); break;
             case ControllerCommand.AlterReassignments.Answer a: wire.Items(a.Partitions, Write); break;
             case ControllerCommand.AllocateProducerIds.Answer a:
@@ -118,6 +120,7 @@ public static class ControllerAnswerCodec
             "delete-acls" => new ControllerCommand.DeleteAcls.Answer(wire.Items(ReadDeleted)),
             "alter-partition" => new ControllerCommand.AlterPartition.Answer(wire.ErrorCode(), wire.Items(ReadIsr)),
             "report-replicas" => new ControllerCommand.ReportReplicas.Answer(wire.ErrorCode()),
+            "report-sizes" => new ControllerCommand.ReportSizes.Answer(wire.Verdict()),
             "elect-leaders" => new ControllerCommand.ElectLeaders.Answer(wire.Items(ReadPartition)),
             "alter-reassignments" => new ControllerCommand.AlterReassignments.Answer(wire.Items(ReadPartition)),
             "allocate-producer-ids" => new ControllerCommand.AllocateProducerIds.Answer(wire.Int64(), wire.Int32()),

@@ -122,6 +122,15 @@ public static partial class ControllerCommandCodec
 
     private static ReplicaStorage ReadReplicaStorage(ref WireReader wire) => new(wire.TopicId(), wire.Int32(), wire.Boolean());
 
+    private static void Write(WireWriter wire, PartitionSize size)
+    {
+        wire.TopicId(size.Topic);
+        wire.Int32(size.Partition);
+        wire.Int64(size.SizeBytes);
+    }
+
+    private static PartitionSize ReadPartitionSize(ref WireReader wire) => new(wire.TopicId(), wire.Int32(), wire.Int64());
+
     private static void Write(WireWriter wire, LostRange lost)
     {
         wire.TopicId(lost.Topic);

@@ -32,6 +32,7 @@ public static partial class ControllerCommandCodec
         DeleteAcls => "delete-acls",
         AlterPartition => "alter-partition",
         ReportReplicas => "report-replicas",
+        ReportSizes => "report-sizes",
         ElectLeaders => "elect-leaders",
         AlterReassignments => "alter-reassignments",
         AllocateProducerIds => "allocate-producer-ids",
@@ -97,6 +98,7 @@ public static partial class ControllerCommandCodec
                 wire.Items(c.Replicas, Write);
                 wire.Items(c.Losses, Write);
                 break;
+            case ReportSizes c: wire.Items(c.Partitions, Write); break;
             case ElectLeaders c:
                 wire.Int8((sbyte)c.Type);
                 wire.Items(c.Partitions, static (w, partition) => w.Partition(partition));
@@ -142,6 +144,7 @@ public static partial class ControllerCommandCodec
             "alter-partition" => new AlterPartition(wire.BrokerId(), wire.Int64(), wire.Items(ReadIsrChange)),
             "report-replicas" => new ReportReplicas(
                 wire.BrokerId(), wire.Int64(), wire.Items(ReadReplicaStorage), wire.Items(ReadLostRange)),
+            "report-sizes" => new ReportSizes(wire.Items(ReadPartitionSize)),
             "elect-leaders" => new ElectLeaders(
                 (ElectionType)wire.Int8(), wire.Items(static (ref WireReader w) => w.Partition())),
             "alter-reassignments" => new AlterReassignments(wire.Items(ReadReassignment), wire.Boolean()),

@@ -91,6 +91,12 @@ public sealed record DescribeClusterResponse : IWireValue<DescribeClusterRespons
     public readonly record struct Broker(BrokerId BrokerId, string Host, int Port, string? Rack, bool IsFenced = false)
         : IWireValue<Broker>
     {
+        /// <summary>Far above the tags that Kafka may add.</summary>
+        private const uint DrainingTag = 10_000;
+
+        /// <summary>Only in ActorBroker: the broker is being decommissioned.</summary>
+        public bool IsDraining { get; init; }
+
         public static Broker Read(ref WireReader wire, short version)
         {
             var broker = new Broker(
@@ -99,7 +105,8 @@ public sealed record DescribeClusterResponse : IWireValue<DescribeClusterRespons
                 Port: wire.Int32(),
                 Rack: wire.NullableString(flexible: true),
                 IsFenced: version >= 2 && wire.Boolean());
-            wire.SkipTags();
+            for (var tags = wire.Tags(); wire.Next(ref tags);)
+                if (tags.Number == DrainingTag) broker = broker with { IsDraining = wire.Boolean() };
             return broker;
         }
 
@@ -110,7 +117,11 @@ public sealed record DescribeClusterResponse : IWireValue<DescribeClusterRespons
             wire.Int32(Port);
             wire.NullableString(Rack, flexible: true);
             if (version >= 2) wire.Boolean(IsFenced);
-            wire.NoTags();
+            wire.TagCount(IsDraining ? 1 : 0);
+            if (!IsDraining) return;
+            var tag = wire.BeginTag(DrainingTag);
+            wire.Boolean(IsDraining);
+            wire.EndTag(tag);
         }
     }
 }

@@ -112,3 +112,16 @@ internal sealed class DecommissionBrokerHandler(MetadataCache metadata, IControl
         return new DecommissionBrokerResponse(answer.Verdict.Error, answer.Verdict.Message, answer.Moving);
     }
 }
+
+/// <summary>UnregisterBroker: key 64, version 0. Unlike Kafka, the controller refuses a broker that runs, has replicas or is a
+/// voter.</summary>
+internal sealed class UnregisterBrokerHandler(IController controller) : ApiHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>
+{
+    protected override async ValueTask<UnregisterBrokerResponse> HandleAsync(UnregisterBrokerRequest request, RequestContext context)
+    {
+        var answer = await controller.AskAsync(
+            context, new ControllerCommand.UnregisterBroker(request.BrokerId), timeoutMs: 0,
+            static verdict => new ControllerCommand.UnregisterBroker.Answer(verdict)).ConfigureAwait(false);
+        return new UnregisterBrokerResponse(answer.Verdict.Error, answer.Verdict.Message);
+    }
+}

@@ -32,7 +32,7 @@ internal sealed class DescribeClusterHandler(MetadataCache metadata, BrokerOptio
             Brokers = [.. (request.IncludeFencedBrokers ? image.Brokers.Values : image.ServingBrokers).Select(b =>
             {
                 var (host, port) = BrokerAddresses.Of(b, context.Client);
-                return new DescribeClusterResponse.Broker(b.Id, host, port, b.Rack, b.IsFenced);
+                return new DescribeClusterResponse.Broker(b.Id, host, port, b.Rack, b.IsFenced) { IsDraining = b.IsDraining };
             })],
             ClusterAuthorizedOperations = request.IncludeClusterAuthorizedOperations
                 ? AuthorizedOperations.AllOfCluster

@@ -71,6 +71,7 @@ internal static class ClusterRules
         new ApiRule<DescribeQuorumRequest, DescribeQuorumResponse>().Cluster(Describe, static (_, need) => new(need.Error, need.Message, [], [])),
         new ApiRule<AddRaftVoterRequest, RaftVoterResponse>().Cluster(Alter, static (_, need) => new(need.Error, need.Message)),
         new ApiRule<RemoveRaftVoterRequest, RaftVoterResponse>().Cluster(Alter, static (_, need) => new(need.Error, need.Message)),
+        new ApiRule<UnregisterBrokerRequest, UnregisterBrokerResponse>().Cluster(Alter, static (_, need) => new(need.Error, need.Message)),
         new ApiRule<DescribeClientQuotasRequest, DescribeClientQuotasResponse>().Cluster(
             DescribeConfigs, static (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message }),
         new ApiRule<AlterClientQuotasRequest, AlterClientQuotasResponse>().Cluster(AlterConfigs, static (request, need) => new(

@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Balancing;
+
+/// <summary>The brokers and partitions for which <see cref="ReplicaBalance"/> makes a plan.</summary>
+public sealed record ClusterLoad(ImmutableArray<ClusterLoad.Broker> Brokers, ImmutableArray<ClusterLoad.Partition> Partitions)
+{
+    /// <param name="Rack">Null: the broker is a rack of its own.</param>
+    public sealed record Broker(BrokerId Id, string? Rack, BrokerUse Use);
+
+    /// <param name="Replicas">The preferred leader comes first.</param>
+    /// <param name="Isr">Empty: the partition has no leader from which a new replica could copy.</param>
+    public sealed record Partition(TopicPartition Id, ImmutableArray<BrokerId> Replicas, ImmutableArray<BrokerId> Isr, long SizeBytes)
+    {
+        /// <summary>A partition with fewer replicas gets more, as far as there are brokers.</summary>
+        public int MinReplicas { get; init; }
+    }
+
+    /// <summary>The partitions for which a balance must wait, because a replica that could catch up is not in sync. Copying would slow
+    /// that replica down.</summary>
+    public IEnumerable<Partition> Lagging()
+    {
+        var leaving = Brokers.Where(b => b.Use == BrokerUse.Leaving).Select(b => b.Id).ToHashSet();
+        return Partitions.Where(p => p.Replicas.Any(r => !p.Isr.Contains(r) && !leaving.Contains(r)));
+    }
+}
+
+/// <summary>What a plan may do with a broker.</summary>
+public enum BrokerUse
+{
+    /// <summary>The broker gives and gets replicas.</summary>
+    Usable,
+
+    /// <summary>The broker keeps its replicas, and gets no others.</summary>
+    Away,
+
+    /// <summary>All replicas of the broker move to other brokers.</summary>
+    Leaving,
+}
+
+/// <summary>The change of one partition's replicas.</summary>
+public sealed record ReplicaMove(TopicPartition Partition, ImmutableArray<BrokerId> From, ImmutableArray<BrokerId> To, long SizeBytes)
+{
+    /// <summary>Empty: only the order of the replicas changes, or replicas are removed.</summary>
+    public ImmutableArray<BrokerId> Added => To.RemoveRange(From);
+
+    public long CopiedBytes => SizeBytes * Added.Length;
+}

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using ActorBroker.Core.Balancing;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
+
+namespace ActorBroker.Core.Controller;
+
+/// <summary>The configured replication of an internal topic.</summary>
+/// <param name="MinInSync">Null: the topic has the brokers' <c>min.insync.replicas</c>.</param>
+public sealed record InternalReplication(string Topic, int Replicas, int? MinInSync)
+{
+    public static ImmutableArray<InternalReplication> From(BrokerSettings settings) =>
+    [
+        new(TopicImage.ConsumerOffsets, settings.Int("offsets.topic.replication.factor"), null),
+        new(
+            TopicImage.TransactionState, settings.Int("transaction.state.log.replication.factor"),
+            settings.Int("transaction.state.log.min.isr")),
+        new(
+            TopicImage.ShareGroupState, settings.Int("share.coordinator.state.topic.replication.factor"),
+            settings.Int("share.coordinator.state.topic.min.isr")),
+    ];
+}
+
+/// <summary>An internal topic is created with the brokers that are there, so that its first client need not wait. These rules add
+/// the missing replicas when brokers arrive.</summary>
+internal static class InternalTopicRules
+{
+    /// <summary>Adds the reassignments to the decision that makes a broker usable or creates the topic.</summary>
+    public static Decision After(MetadataImage image, Decision decision, ControllerPolicy policy)
+    {
+        if (!decision.Events.Any(MayAllowGrowth)) return decision;
+        var after = decision.Events.Aggregate(image, (i, e) => i.Apply(e));
+        var brokers = Placement.UsableBrokers(after);
+        var growing = policy.InternalTopics
+            .Where(wanted => after.Topic(wanted.Topic)?.Partitions.Any(p => p.Target.Length < Math.Min(wanted.Replicas, brokers)) == true)
+            .ToDictionary(wanted => wanted.Topic, wanted => wanted with { Replicas = Math.Min(wanted.Replicas, brokers) });
+        if (growing.Count == 0) return decision;
+
+        var load = BalanceRules.LoadOf(after, leaving: []);
+        // A partition without a leader grows when a broker returns to lead it.
+        var partitions = load.Partitions.Select(p =>
+            !p.Isr.IsEmpty && growing.TryGetValue(p.Id.Topic, out var wanted) ? p with { MinReplicas = wanted.Replicas } : p);
+        var moves = ReplicaBalance.Repair(load with { Partitions = [.. partitions] }, BalanceRules.MaxSteps);
+        ImmutableArray<MetadataEvent> configs = [.. growing.Values.SelectMany(wanted => RaisedMinimum(after, wanted))];
+        var started = BalanceRules.Start(configs.Aggregate(after, (i, e) => i.Apply(e)), moves, policy);
+        return decision with { Events = [.. decision.Events, .. configs, .. started] };
+    }
+
+    private static bool MayAllowGrowth(MetadataEvent change) => change switch
+    {
+        MetadataEvent.BrokerRegistered e => Placement.IsUsable(e.Broker),
+        MetadataEvent.BrokerChanged e => e is { IsFenced: false, IsStopping: false, IsDraining: false },
+        MetadataEvent.TopicCreated e => e.Topic.IsInternal, // The broker that asked for the topic may have known fewer brokers.
+        _ => false,
+    };
+
+    /// <summary>The topic's <c>min.insync.replicas</c> was limited to its replicas. Any other value is an operator's, and stays.</summary>
+    private static IEnumerable<MetadataEvent> RaisedMinimum(MetadataImage image, InternalReplication wanted)
+    {
+        var resource = ConfigResource.Topic(wanted.Topic);
+        var replicas = image.Topic(wanted.Topic)!.Partitions.Min(p => p.Target.Length);
+        var raised = Math.Min(wanted.MinInSync ?? 0, wanted.Replicas);
+        if (raised > replicas && image.ConfigsOf(resource).GetValueOrDefault(TopicPolicy.MinInSyncKey) == Text(replicas))
+            yield return new MetadataEvent.ConfigChanged(
+                resource, ImmutableSortedDictionary<string, string?>.Empty.Add(TopicPolicy.MinInSyncKey, Text(raised)));
+    }
+
+    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,108 @@
+using System.Collections.Immutable;
+using System.CommandLine;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Core.Balancing;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>cluster balance</c>: prints the plan of <see cref="ReplicaBalance"/>, and runs it.</summary>
+internal static class ClusterBalance
+{
+    private const long DefaultBytesPerSecond = 50 << 20;
+
+    private static readonly string[] MoveColumns = ["TOPIC", "PARTITION", "REPLICAS", "NEW-REPLICAS", "COPIED"];
+    private static readonly string[] BrokerColumns = ["BROKER", "RACK", "REPLICAS", "PREFERRED-LEADERS", "SIZE"];
+
+    public static Command Create(CommandIo io)
+    {
+        var cluster = new ClusterFlags();
+        var execute = new Option<bool>("--execute") { Description = "Move the replicas, show the progress, and elect the new leaders" };
+        var throttle = Reassignments.Throttle($"Bytes per second that each broker may send, and receive; default: {DefaultBytesPerSecond}");
+        var command = new Command("balance", "Show how replicas would be spread evenly over racks and brokers, or move them")
+        {
+            execute, throttle,
+        };
+        cluster.AddTo(command);
+        command.SetAction(async (parsed, cancellation) =>
+        {
+            if (parsed.GetValue(throttle) is not null && !parsed.GetValue(execute)) throw new UsageException("--throttle needs --execute");
+            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
+            var (reassignments, output) = (new Reassignments(io, client), cluster.Output(parsed, io));
+            if (await reassignments.MovingAsync(cancellation) is { Count: > 0 and var moving })
+                throw new KafkaException(
+                    ErrorCode.ReassignmentInProgress,
+                    $"{moving} partitions are being reassigned. Wait until topics reassign --list is empty.");
+            var load = await ReadAsync(client, reassignments, cancellation);
+            if (load.Lagging().FirstOrDefault() is { } lagging)
+            {
+                io.Fail($"A balance needs all replicas in sync, and those of {lagging.Id} are not. actorbroker cluster status says why.");
+                return ExitCode.Failed;
+            }
+            var moves = ReplicaBalance.Plan(load);
+            if (output.IsJson) output.Json(ReassignmentJson.Of(moves));
+            else Write(output, load, moves, parsed.GetValue(execute));
+            if (moves.IsEmpty || !parsed.GetValue(execute)) return ExitCode.Ok;
+
+            var outcomes = await reassignments.StartAsync(moves, parsed.GetValue(throttle) ?? DefaultBytesPerSecond, cancellation);
+            if (outcomes.FindAll(o => o.Error != ErrorCode.None) is { Count: > 0 } refused)
+                return PartitionOutcomes.Write(output, refused, done: "");
+            await reassignments.WaitAsync(moves, cancellation);
+            if (await reassignments.UndoneAsync(moves, cancellation) is [var undone, ..])
+            {
+                io.Fail($"The reassignment of {undone.Partition} was cancelled or changed meanwhile. Run the command again.");
+                return ExitCode.Failed;
+            }
+            var elected = await new ClusterAdmin(client).ElectAsync(ElectLeadersRequest.Preferred, null, cancellation);
+            foreach (var outcome in elected.Where(o => o.Error != ErrorCode.None)) io.Warn($"{outcome.Partition}: {outcome.Message}");
+            if (!output.IsJson) output.Line("The cluster is balanced.");
+            return ExitCode.Ok;
+        });
+        return command;
+    }
+
+    private static async Task<ClusterLoad> ReadAsync(KafkaClient client, Reassignments reassignments, CancellationToken cancellation)
+    {
+        var brokers = (await new ClusterAdmin(client).DescribeAsync(cancellation)).Brokers;
+        var topics = (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics;
+        var sizes = await reassignments.SizesAsync(null, cancellation);
+        return new(
+            [.. brokers.Select(b => new ClusterLoad.Broker(
+                b.BrokerId, b.Rack, b.IsDraining ? BrokerUse.Leaving : b.IsFenced ? BrokerUse.Away : BrokerUse.Usable))],
+            [.. from topic in topics
+                from p in topic.Partitions
+                let id = new TopicPartition(topic.Name!, p.Index)
+                select new ClusterLoad.Partition(id, [.. p.ReplicaNodes], [.. p.IsrNodes], sizes[id].Max(size => (long?)size.Bytes) ?? 0)]);
+    }
+
+    private static void Write(Output output, ClusterLoad load, ImmutableArray<ReplicaMove> moves, bool isExecuted)
+    {
+        if (!moves.IsEmpty)
+        {
+            output.Table(MoveColumns, moves.Select(m => new object?[]
+            {
+                m.Partition.Topic, m.Partition.Partition, string.Join(',', m.From), string.Join(',', m.To), ByteSize.Text(m.CopiedBytes),
+            }));
+            output.Line("");
+        }
+        var targets = moves.ToDictionary(m => m.Partition, m => m.To);
+        var after = load.Partitions.Select(p => p with { Replicas = targets.GetValueOrDefault(p.Id, p.Replicas) }).ToList();
+        output.Table(BrokerColumns, load.Brokers.Select(b => new object?[]
+        {
+            b.Id, b.Rack,
+            Change(all => $"{all.Count(p => p.Replicas.Contains(b.Id))}"),
+            Change(all => $"{all.Count(p => p.Replicas[0] == b.Id)}"),
+            Change(all => ByteSize.Text(all.Where(p => p.Replicas.Contains(b.Id)).Sum(p => p.SizeBytes))),
+        }));
+        output.Line(moves.IsEmpty
+            ? "The cluster is balanced."
+            : $"The plan changes {moves.Length} partitions and copies {ByteSize.Text(moves.Sum(m => m.CopiedBytes))}. "
+                + (isExecuted ? "The moves go on if this command is stopped." : "Run it with --execute."));
+
+        string Change(Func<IEnumerable<ClusterLoad.Partition>, string> sum) =>
+            sum(load.Partitions) is var before && sum(after) is var planned && before != planned ? $"{before} -> {planned}" : before;
+    }
+}

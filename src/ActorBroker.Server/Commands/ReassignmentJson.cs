@@ -1,0 +1,61 @@
+using System.Text.Json;
+using ActorBroker.Core.Balancing;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>The file of kafka-reassign-partitions:
+/// <c>{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]}</c>.</summary>
+internal static class ReassignmentJson
+{
+    private const int Version = 1;
+
+    private static readonly JsonSerializerOptions Style = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        RespectNullableAnnotations = true,
+        RespectRequiredConstructorParameters = true,
+    };
+
+    public static object Of(IEnumerable<ReplicaMove> moves) => new
+    {
+        version = Version,
+        partitions = moves.Select(
+            m => new { topic = m.Partition.Topic, partition = m.Partition.Partition, replicas = m.To.Select(b => b.Value) }),
+    };
+
+    /// <exception cref="UsageException">The file can't be read, or is no such list; the message names the file.</exception>
+    public static Dictionary<TopicPartition, BrokerId[]> Read(string file)
+    {
+        try
+        {
+            return Parse(File.ReadAllText(file));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
+        {
+            throw new UsageException($"{file}: {e.Message}");
+        }
+    }
+
+    /// <exception cref="JsonException">The text is no such list.</exception>
+    public static Dictionary<TopicPartition, BrokerId[]> Parse(string text)
+    {
+        var content = JsonSerializer.Deserialize<Content>(text, Style) ?? throw new JsonException("The list of partitions is missing");
+        if (content.Version != Version) throw new JsonException($"The version is {content.Version}, and only {Version} is known");
+        var targets = new Dictionary<TopicPartition, BrokerId[]>();
+        foreach (var entry in content.Partitions)
+        {
+            if (entry is null) throw new JsonException("A partition is null");
+            var partition = new TopicPartition(entry.Topic, entry.Partition);
+            if (entry.LogDirs?.Any(directory => directory != "any") == true)
+                throw new JsonException($"log_dirs of {partition} may only be \"any\": a reassignment does not choose directories");
+            if (!targets.TryAdd(partition, Array.ConvertAll(entry.Replicas, id => new BrokerId(id))))
+                throw new JsonException($"{partition} is listed twice");
+        }
+        return targets;
+    }
+
+    internal sealed record Content(Entry?[] Partitions, int Version = Version);
+
+    internal sealed record Entry(string Topic, int Partition, int[] Replicas, string[]? LogDirs = null);
+}
