@@ -25,8 +25,8 @@ public sealed record BalancePolicy(TimeSpan Interval, TimeSpan DeadAfter, long B
 /// the next controller finishes it as any other reassignment.</remarks>
 internal static class BalanceRules
 {
-    /// <summary>The controller does nothing else while it plans. A larger balance takes several rounds.</summary>
-    public const int MaxSteps = 500;
+    /// <summary>Limits the steps of a plan times the partitions, because each step searches the partitions of a broker.</summary>
+    private const int MaxWork = 2_000_000;
 
     /// <summary>A broker has joined if a plan would give it more than this fraction of the average number of replicas.</summary>
     private const int JoinedFraction = 10;
@@ -52,6 +52,9 @@ internal static class BalanceRules
         [.. image.Topics.Values.SelectMany(t => t.Partitions, (t, p) => new ClusterLoad.Partition(
             new(t.Name, p.Index), p.Target, p.Leader.IsNone ? [] : p.Isr, sizes?.GetValueOrDefault((t.Id, p.Index)) ?? 0))]);
 
+    /// <summary>The controller does nothing else while it plans, so a large balance takes several rounds.</summary>
+    public static int MaxSteps(ClusterLoad load) => Math.Clamp(MaxWork / (load.Partitions.Length + 1), 20, 500);
+
     /// <summary>The events that start these moves.</summary>
     public static ImmutableArray<MetadataEvent> Start(MetadataImage image, ImmutableArray<ReplicaMove> moves, ControllerPolicy policy) =>
         ReassignmentRules.Alter(image, new([.. moves.Select(move => new Reassignment(move.Partition, move.To))]), policy).Events;
@@ -67,10 +70,10 @@ internal static class BalanceRules
         var tolerated = usable.Sum() / usable.Count / JoinedFraction;
         if (dead.Count == 0 && usable.Max() - usable.Min() <= Math.Max(tolerated, 1)) return []; // This saves the plan.
 
-        var moves = ReplicaBalance.Plan(load, MaxSteps);
+        var moves = ReplicaBalance.Plan(load, MaxSteps(load));
         var gains = moves.SelectMany(m => m.To.Select(b => (Broker: b, Gain: 1)).Concat(m.From.Select(b => (Broker: b, Gain: -1))))
             .AggregateBy(change => change.Broker, 0, (sum, change) => sum + change.Gain);
-        var toleratedGain = Math.Min(tolerated, MaxSteps / JoinedFraction); // One round gives a broker only a part of its share.
+        var toleratedGain = Math.Min(tolerated, MaxSteps(load) / JoinedFraction); // One round gives a broker only a part of its share.
         return gains.Any(g => g.Value > toleratedGain || (g.Value < 0 && dead.Contains(g.Key))) ? moves : [];
     }
 }

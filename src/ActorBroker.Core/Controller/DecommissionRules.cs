@@ -19,7 +19,7 @@ internal static class DecommissionRules
                     + $"actorbroker cluster remove-voter {command.Broker}"),
                 0));
         var load = BalanceRules.LoadOf(image, [command.Broker]);
-        var moves = ReplicaBalance.Repair(load, BalanceRules.MaxSteps);
+        var moves = ReplicaBalance.Repair(load, BalanceRules.MaxSteps(load));
         var stuck = load.Partitions.Count(p => p.Replicas.Contains(command.Broker)) - moves.Length;
         if (stuck > 0)
             return new Decision([], new ControllerCommand.DecommissionBroker.Answer(

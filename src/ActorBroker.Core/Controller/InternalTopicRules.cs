@@ -41,7 +41,7 @@ internal static class InternalTopicRules
         // A partition without a leader grows when a broker returns to lead it.
         var partitions = load.Partitions.Select(p =>
             !p.Isr.IsEmpty && growing.TryGetValue(p.Id.Topic, out var wanted) ? p with { MinReplicas = wanted.Replicas } : p);
-        var moves = ReplicaBalance.Repair(load with { Partitions = [.. partitions] }, BalanceRules.MaxSteps);
+        var moves = ReplicaBalance.Repair(load with { Partitions = [.. partitions] }, BalanceRules.MaxSteps(load));
         ImmutableArray<MetadataEvent> configs = [.. growing.Values.SelectMany(wanted => RaisedMinimum(after, wanted))];
         var started = BalanceRules.Start(configs.Aggregate(after, (i, e) => i.Apply(e)), moves, policy);
         return decision with { Events = [.. decision.Events, .. configs, .. started] };
