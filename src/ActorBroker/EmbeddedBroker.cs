@@ -1,3 +1,4 @@
+using ActorBroker.Client.Connections;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
@@ -7,11 +8,18 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker;
 
 /// <summary>A broker in this process, for tests and for programs with their own broker. The executable runs the same code.</summary>
+/// <remarks>If a cluster has removed the broker while it was away, the broker joins again by itself, with a new <see cref="System"/> and
+/// <see cref="Gateway"/>. Clients that have the old gateway go on with the new one.</remarks>
 public sealed class EmbeddedBroker : IAsyncDisposable
 {
-    private readonly BrokerHost _host;
+    private readonly CancellationTokenSource _stop = new();
+    private volatile BrokerHost _host;
 
-    private EmbeddedBroker(BrokerHost host) => _host = host;
+    private EmbeddedBroker(BrokerHost host, BrokerEnvironment environment)
+    {
+        _host = host;
+        Stopped = RunAsync(environment);
+    }
 
     /// <summary><c>broker.id</c>.</summary>
     public int Id => _host.Id.Value;
@@ -26,7 +34,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
     public ActorSystem System => _host.System;
 
     /// <summary>Completes when the broker has stopped, for any reason.</summary>
-    public Task Stopped => _host.Stopped;
+    public Task Stopped { get; }
 
     internal BrokerHost Host => _host;
 
@@ -58,7 +66,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
 
     internal static async Task<EmbeddedBroker> StartAsync(
         BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation = default) =>
-        new(await BrokerHost.StartAsync(options, environment, cancellation).ConfigureAwait(false));
+        new(await BrokerHost.StartAsync(options, environment, cancellation).ConfigureAwait(false), environment);
 
     /// <summary>The broker that runs in a program's own actor system, see <see cref="EmbeddedBrokerOptions.ActorSystem"/>.</summary>
     /// <exception cref="InvalidOperationException">No broker runs there.</exception>
@@ -67,5 +75,29 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         ?? throw new InvalidOperationException($"No broker runs in the actor system {system.Name}.");
 
     /// <summary>Stops the broker: disconnects clients and closes the logs.</summary>
-    public ValueTask DisposeAsync() => _host.DisposeAsync();
+    public async ValueTask DisposeAsync()
+    {
+        _stop.Cancel();
+        await Stopped.ConfigureAwait(false);
+    }
+
+    private async Task RunAsync(BrokerEnvironment environment)
+    {
+        while (true)
+        {
+            var host = _host;
+            using (_stop.Token.Register(host.BeginStop)) await host.Stopped.ConfigureAwait(false);
+            if (!host.Rejoins) return;
+            try
+            {
+                _host = await BrokerHost.StartAsync(host.Options, environment, _stop.Token).ConfigureAwait(false);
+                InProcessConnector.Replace(host.Gateway, _host.Gateway);
+            }
+            catch (Exception e) // No caller waits for this start, so the log has the cause, whatever it is.
+            {
+                if (!_stop.IsCancellationRequested) Log.RejoinFailed(environment.Logging.CreateLogger<BrokerHost>(), e, host.Id);
+                return;
+            }
+        }
+    }
 }

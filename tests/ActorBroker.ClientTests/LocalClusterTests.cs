@@ -131,7 +131,7 @@ public sealed class LocalClusterTests(LocalClusterTests.LocalCluster cluster) : 
                 ["ACTORBROKER_CLUSTER_REMOTE_PORT"] = $"{_port + Count}",
                 ["ACTORBROKER_CLUSTER_WAIT_SECONDS"] = "150",
                 // On a busy machine, heartbeats may be late.
-                ["ACTORBROKER_CLUSTER_ARGS"] = "--set akka.cluster.failure-detector.acceptable-heartbeat-pause=8s",
+                ["ACTORBROKER_CLUSTER_ARGS"] = "--set broker.session.timeout.ms=8000",
                 ["ACTORBROKER_SERVER"] = Repository.Broker,
             });
     }

@@ -14,7 +14,7 @@ public sealed class ProducerConnectionsTests
         ExternalClient.Confluent.OrSkip();
         using var folder = new TempFolder();
         await using var cluster = await ChaosCluster.StartAsync(
-            folder, "akka.cluster.failure-detector.acceptable-heartbeat-pause=60s"); // No failover on a busy machine.
+            folder, "broker.session.timeout.ms=60000"); // No failover on a busy machine.
         Assert.Equal([1, 2, 3], await ConnectedToAsync(cluster, "all", [1, 2, 3, 1, 2, 3], bootstrap: 1));
         Assert.Equal([1, 3], await ConnectedToAsync(cluster, "two", [1, 3, 3], bootstrap: 1));
         Assert.Equal([1, 2], await ConnectedToAsync(cluster, "elsewhere", [2, 2], bootstrap: 1));

@@ -30,6 +30,7 @@ internal sealed partial class ClusterRun
     {
         try
         {
+            if (number == 0) await CreateTopicAsync(client, ProbeTopic, BrokerCount);
             if (number == 0) await CreateTopicAsync(client, Topic, Partitions);
             for (var i = number; i < _features.Members; i += ClientHosts.Length) StartMember(client, i);
             var partitions = Enumerable.Range(0, Partitions).Select(i => new TopicPartition(Topic, i)).ToArray();

@@ -15,6 +15,9 @@ internal sealed partial class ClusterRun
     /// records or stop uncleanly.</summary>
     private SimulatedBroker? _replaced;
 
+    /// <summary>The broker that neither starts nor continues, because its fault lasts.</summary>
+    private SimulatedBroker? _broken;
+
     private void Inflict(Fault fault)
     {
         World.Trace?.Invoke($"### {fault}");
@@ -58,7 +61,10 @@ internal sealed partial class ClusterRun
                 break;
             case FaultKind.Pause:
                 World.Pause(node);
-                World.Schedule(TimeSpan.FromSeconds(fault.Seconds), () => World.Resume(node));
+                World.Schedule(TimeSpan.FromSeconds(fault.Seconds), () =>
+                {
+                    if (broker != _broken) World.Resume(node);
+                });
                 break;
             case FaultKind.Stop:
                 broker.Stop();

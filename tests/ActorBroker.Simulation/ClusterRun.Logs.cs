@@ -11,7 +11,7 @@ internal sealed partial class ClusterRun
 {
     private static readonly string[] BoundTopics = ["bound-a", "bound-b"];
     private static readonly string[] CheckedInOtherWays =
-        [Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, .. BoundTopics];
+        [Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, ProbeTopic, .. BoundTopics];
 
     /// <summary>Describes a replica of a compacted topic from which a consumer reads another table than from the first replica, or than
     /// the producers wrote. Returns null if there is none.</summary>

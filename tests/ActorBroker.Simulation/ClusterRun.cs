@@ -12,8 +12,8 @@ using ActorBroker.Simulation.World;
 namespace ActorBroker.Simulation;
 
 /// <summary>
-/// Runs three brokers, producers and consumers under the faults of one seed. Then all faults end, stopped brokers start again,
-/// and the cluster must recover with all replicas in sync and all acknowledged records.
+/// Runs three brokers, producers and consumers under the faults of one seed. Then the faults of a majority end, which must
+/// serve while the other broker stays broken. Then all faults end, and the cluster must recover with all replicas in sync and all acknowledged records.
 /// </summary>
 internal sealed partial class ClusterRun : IDisposable
 {
@@ -110,13 +110,8 @@ internal sealed partial class ClusterRun : IDisposable
             Inflict(fault);
         }
         Run(begin + TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds) - World.Now);
-        World.Network.HealAll();
-        foreach (var broker in Brokers)
-        {
-            if (broker.Node is { } node) World.Resume(node);
-            broker.Disk.PowerFails = null;
-            Repair(broker);
-        }
+        if (ServesWithLastingFault() is { } stuck) return Failed(Violation() ?? stuck);
+        Heal(Brokers);
         _recorder.IsEnding = true;
         var isHealthy = RunUntil(() => IsHealthy() && Undone() is null, SettleLimit);
         if (Violation() is { } violation) return Failed(violation);
@@ -180,14 +175,15 @@ internal sealed partial class ClusterRun : IDisposable
         : _administrator is { IsDone: false } ? "the last reassignments are not done"
         : NotForwarded();
 
-    private string? Violation() => _recorder.Violations.FirstOrDefault() ?? _leaders.Violation;
+    private string? Violation() => _recorder.Violations.FirstOrDefault() ?? _leaders.Violation
+        ?? Brokers.Where(b => b.EndedByItself > 0).Select(b => $"the process of {b.Host} has ended by itself").FirstOrDefault();
 
     /// <summary>Restarts stopped brokers after a delay, and updates <see cref="_unclean"/>.</summary>
     private void RestartBrokers()
     {
         foreach (var broker in Brokers)
         {
-            if (broker.IsRunning) continue;
+            if (broker.IsRunning || broker == _broken) continue;
             if (!_startAt.TryGetValue(broker, out var at)) _startAt[broker] = at = World.Now + TimeSpan.FromSeconds(1);
             if (World.Now < at) continue;
             _startAt.Remove(broker);

@@ -93,21 +93,25 @@ internal static class Regressions
     /// <summary>In seed 2930 the cluster never recovered: a node joined the Akka cluster, but lost its connections before it
     /// received the welcome, so the others downed it. It tried to join again and again, which Akka refuses to that
     /// incarnation.</summary>
-    public static void A_broker_that_was_let_in_and_given_up_before_it_heard_of_it_ends()
+    public static void A_broker_that_was_let_in_and_given_up_before_it_heard_of_it_joins_again()
     {
         using var run = new ClusterRun(1, features: Features.None);
         Assert.Null(run.Begin());
         var late = run.Brokers[2];
         SimulatedBroker[] others = [.. run.Brokers[..2]];
+        var first = UidOf(late);
         late.Crash();
-        Assert.True(run.World.RunUntil(() => others.All(b => MembersAt(b) == 2), Limit));
         late.Start();
-        Assert.True(run.World.RunUntil(() => others.Any(b => MembersAt(b) == 3), Limit));
+        Assert.True(run.World.RunUntil(() => others.Any(b => !MembersAt(b).Contains(first) && MembersAt(b).Length == 3), Limit));
         run.World.Network.Split([late.Host], [.. others.Select(b => b.Host)]);
-        Assert.True(run.World.RunUntil(() => others.All(b => MembersAt(b) == 2), Limit));
         Assert.False(late.IsMember);
+        run.World.RunFor(TimeSpan.FromSeconds(5));
+        Akka.Cluster.Cluster.Get(others[0].Node!.System).Down(Akka.Cluster.Cluster.Get(late.Node!.System).SelfAddress);
+        Assert.True(run.World.RunUntil(() => others.All(b => MembersAt(b).Length == 2), Limit));
+        var process = late.Node;
         run.World.Network.HealAll();
-        Assert.True(run.World.RunUntil(() => !late.IsRunning, Limit));
+        Assert.True(run.World.RunUntil(() => late.IsServing, Limit));
+        Assert.Same(process, late.Node);
     }
 
     /// <summary>The leader removed tombstones and abort markers that the follower had not copied, so deleted keys returned with the
@@ -182,7 +186,10 @@ internal static class Regressions
         }
     }
 
-    private static int MembersAt(SimulatedBroker broker) => Akka.Cluster.Cluster.Get(broker.Node!.System).State.Members.Count;
+    private static long[] MembersAt(SimulatedBroker broker) =>
+        [.. Akka.Cluster.Cluster.Get(broker.Node!.System).State.Members.Select(member => (long)member.UniqueAddress.Uid)];
+
+    private static long UidOf(SimulatedBroker broker) => Akka.Cluster.Cluster.Get(broker.Node!.System).SelfUniqueAddress.Uid;
 
     private static long EpochAt(SimulatedBroker watcher, BrokerId id) =>
         watcher.Metadata.Brokers.TryGetValue(id, out var known) ? known.Epoch : -1;

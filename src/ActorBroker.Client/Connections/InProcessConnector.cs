@@ -7,7 +7,7 @@ namespace ActorBroker.Client.Connections;
 /// <summary>Connects to the broker in this process by its gateway, and to the other brokers of its cluster over TCP.</summary>
 /// <param name="user">The broker gives the client the rights of this user; null: it is anonymous.</param>
 /// <param name="address">The address of the user, if it is not this process.</param>
-internal sealed class InProcessConnector(IActorRef gateway, Connect toOthers, string? user = null, string? address = null)
+internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOthers, string? user = null, string? address = null)
 {
     /// <summary>The bootstrap server of such a client: the broker in this process.</summary>
     public static readonly HostAndPort Address = new("in-process", 0);
@@ -15,8 +15,16 @@ internal sealed class InProcessConnector(IActorRef gateway, Connect toOthers, st
     /// <summary>All clients share the watcher of a gateway, because Akka keeps it until the gateway stops.</summary>
     private static readonly ConditionalWeakTable<IActorRef, Task> Stopped = new();
 
-    private readonly Task _stopped = Stopped.GetValue(gateway, static actor => actor.WatchAsync());
+    private static readonly ConditionalWeakTable<IActorRef, IActorRef> Successors = new();
+
+    private IActorRef _gateway = firstGateway;
     private HostAndPort _inMetadata = Address;
+
+    /// <summary>The broker has a new actor system. Clients of its old gateway use the new one from now on.</summary>
+    public static void Replace(IActorRef old, IActorRef gateway)
+    {
+        if (!old.IsNobody()) Successors.AddOrUpdate(old, gateway);
+    }
 
     public static ClientOptions OptionsFor(IActorRef gateway, ClientSettings settings) => OptionsFor(gateway, settings, TlsTransport.ConnectorOf(settings));
 
@@ -28,11 +36,14 @@ internal sealed class InProcessConnector(IActorRef gateway, Connect toOthers, st
     public async Task<DuplexStream> ConnectAsync(HostAndPort broker, CancellationToken cancellation)
     {
         if (broker != Address && broker != _inMetadata) return await toOthers(broker, cancellation).ConfigureAwait(false);
+        var gateway = _gateway;
+        while (Successors.TryGetValue(gateway, out var next)) _gateway = gateway = next;
+        var stopped = Stopped.GetValue(gateway, static actor => actor.WatchAsync());
         var (client, served) = InProcessStream.Create();
         try
         {
             var answer = gateway.Ask(new Session.OpenInProcess(served, user, address), cancellation);
-            if (await Task.WhenAny(answer, _stopped).ConfigureAwait(false) == _stopped) throw new IOException("The broker in this process has stopped");
+            if (await Task.WhenAny(answer, stopped).ConfigureAwait(false) == stopped) throw new IOException("The broker in this process has stopped");
             switch (await answer.ConfigureAwait(false))
             {
                 case Session.OpenedInProcess opened:

@@ -16,7 +16,7 @@ public sealed record ControllerPolicy(
     /// <summary>See <see cref="ElectionRules.IsImbalanced"/>.</summary>
     public int ImbalancePercentage { get; init; }
 
-    /// <summary>For how long a new controller waits for a broker that it has not seen, before it fences the broker.</summary>
+    /// <summary>For how long the controller waits for a heartbeat of a broker, before it fences the broker.</summary>
     public TimeSpan BrokerSessionTimeout { get; init; }
 
     /// <summary><c>controller.quorum.voters</c>, until the controller has read those of the journal; empty without a cluster.</summary>

@@ -39,9 +39,6 @@ public sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
 
     public bool IsHeld(TimeSpan now) => now <= HeldUntil;
 
-    /// <summary>The controller has answered within the limit.</summary>
-    public bool HasController(TimeSpan now) => IsFresh(_controller.Asked, now, limit);
-
     /// <summary>Ping the other brokers: the controller's answers are not enough, or it is silent.</summary>
     public bool NeedsOthers(TimeSpan now) =>
         _others.Count > 0 && (_controller.IsHere || !IsFresh(_controller.Asked, now, limit / 4));

@@ -36,17 +36,24 @@ public readonly record struct MetadataVersions(MetadataVersion Min, MetadataVers
     {
         wire.TagCount(1);
         var tag = wire.BeginTag(Tag);
-        wire.Int16((short)Min);
-        wire.Int16((short)Max);
+        Write(wire);
         wire.EndTag(tag);
     }
+
+    public void Write(WireWriter wire)
+    {
+        wire.Int16((short)Min);
+        wire.Int16((short)Max);
+    }
+
+    public static MetadataVersions Read(ref WireReader wire) => new((MetadataVersion)wire.Int16(), (MetadataVersion)wire.Int16());
 
     /// <summary>Reads the tagged fields that end a message.</summary>
     public static MetadataVersions ReadTags(ref WireReader wire)
     {
         var versions = Unreported;
         for (var tags = wire.Tags(); wire.Next(ref tags);)
-            if (tags.Number == Tag) versions = new((MetadataVersion)wire.Int16(), (MetadataVersion)wire.Int16());
+            if (tags.Number == Tag) versions = Read(ref wire);
         return versions;
     }
 }

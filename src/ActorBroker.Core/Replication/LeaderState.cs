@@ -132,7 +132,8 @@ public sealed class LeaderState : ReplicaState
     /// right.</summary>
     /// <param name="maxLag"><c>replica.lag.time.max.ms</c>.</param>
     /// <param name="isActive">Whether the broker is registered and not fenced. The controller refuses others.</param>
-    public IsrProposal? ProposeIsr(TimeSpan now, TimeSpan maxLag, Func<BrokerId, bool> isActive)
+    /// <param name="isSilent">Whether the broker has stopped sending fetches. Such a follower may not lag at all.</param>
+    public IsrProposal? ProposeIsr(TimeSpan now, TimeSpan maxLag, Func<BrokerId, bool> isActive, Func<BrokerId, bool>? isSilent = null)
     {
         if (PendingProposal is not null) return null;
         var isOther = false;
@@ -140,7 +141,7 @@ public sealed class LeaderState : ReplicaState
         {
             follower.IsProposed = follower is { InSync: false, IsOffline: false }
                 && follower.HasCaughtUp(HighWatermark, EpochStart) && isActive(follower.Id);
-            isOther |= follower.IsProposed || (follower.InSync && follower.Lags(LogEnd, now, maxLag));
+            isOther |= follower.IsProposed || (follower.InSync && Lags(follower));
         }
         if (!isOther) return null;
         var isr = ImmutableArray.CreateBuilder<InSyncReplica>();
@@ -149,9 +150,12 @@ public sealed class LeaderState : ReplicaState
         {
             if (follower.IsProposed) isr.Add(new InSyncReplica(follower.Id, follower.BrokerEpoch));
             // Without the broker epoch: if this follower has restarted meanwhile, the controller still accepts the other changes.
-            else if (follower.InSync && !follower.Lags(LogEnd, now, maxLag)) isr.Add(new InSyncReplica(follower.Id, -1));
+            else if (follower.InSync && !Lags(follower)) isr.Add(new InSyncReplica(follower.Id, -1));
         }
         return PendingProposal = new IsrProposal(LeaderEpoch, PartitionEpoch, isr.DrainToImmutable());
+
+        bool Lags(FollowerProgress follower) =>
+            follower.Lags(LogEnd, now, maxLag) || (follower.LogEnd < LogEnd && isSilent?.Invoke(follower.Id) == true);
     }
 
     /// <summary>The controller has answered a proposal. The new ISR itself comes with <see cref="Update"/>.</summary>

@@ -28,8 +28,8 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
         var options = broker.Host.Options;
         return options.Http.Sasl is { } sasl
             ? new(
-                sasl, new UserDirectory(sasl.Passwords, broker.Host.Metadata), AclPolicy.From(options.Settings), TimeProvider.System,
-                logging.CreateLogger(AuditLog.Category))
+                sasl, new UserDirectory(sasl.Passwords, () => broker.Host.Metadata.Current), AclPolicy.From(options.Settings),
+                TimeProvider.System, logging.CreateLogger(AuditLog.Category))
             : null;
     }
 

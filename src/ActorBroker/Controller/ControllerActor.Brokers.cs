@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Membership;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using Akka.Actor;
@@ -14,42 +16,39 @@ internal sealed partial class ControllerActor
 
     private readonly MetadataHistory _history = new(RememberedEvents);
 
-    /// <summary>The brokers' <see cref="Metadata.MetadataFollower"/>s, and the version that each had at its last heartbeat.</summary>
-    private readonly Dictionary<IActorRef, long> _followers = [];
-
-    /// <summary>The node of the process that is registered with an id, from registrations and heartbeats.</summary>
-    private readonly Dictionary<BrokerId, Address> _nodes = [];
+    /// <summary>The <see cref="Metadata.MetadataFollower"/> of each node, and the version that it had at its last heartbeat.</summary>
+    private readonly Dictionary<string, (IActorRef Actor, long Version)> _followers = [];
 
     /// <summary>The version at which a broker was registered or fenced last. It is unfenced when it has published that
     /// version.</summary>
     private readonly Dictionary<BrokerId, long> _changedAt = [];
 
-    /// <summary>Brokers that this controller has seen reachable or unreachable since it started.</summary>
-    private readonly HashSet<BrokerId> _seen = [];
-
     /// <summary>The process that was refused an id last, as another one has it.</summary>
     private readonly Dictionary<BrokerId, UInt128> _rivals = [];
 
     /// <summary>Null: the broker is alone.</summary>
-    private ReachableBrokers? _reachable;
+    private readonly (BrokerSessions Sessions, NodeRules Nodes)? _cluster;
 
-    /// <summary>From now on, a broker that was never seen counts as unreachable.</summary>
-    private bool _graceIsOver;
+    /// <summary>From the parent: the first heartbeats of these brokers need not be waited for.</summary>
+    /// <param name="Ended">Not null: no process listens at that address.</param>
+    public sealed record Absent(ImmutableArray<BrokerId> Brokers, Address? Ended = null);
+
+    /// <summary>So much time has passed for the sessions.</summary>
+    public sealed record SessionsAge(TimeSpan Time);
 
     private void Heartbeat(BrokerHeartbeat heartbeat)
     {
         if (!AcceptVersions(heartbeat)) return;
-        if (!_followers.TryGetValue(Sender, out var before))
-        {
-            before = -1;
-            Context.Watch(Sender);
-        }
-        _followers[Sender] = heartbeat.Version;
+        var node = NodeOf(Sender).ToString();
+        var before = _followers.TryGetValue(node, out var follower) && follower.Actor.Equals(Sender) ? follower.Version : -1;
+        _followers[node] = (Sender, heartbeat.Version);
         // The last changes may still be on their way: they are lost only if the broker lacks them at two heartbeats.
         var isBehind = heartbeat.Version < _state.Image.Version;
         if (isBehind && (heartbeat.HasGap || before < 0 || before == heartbeat.Version)) SendChangesSince(heartbeat.Version, Sender);
-        Sender.Tell(new BrokerHeartbeatResponse(_state.Image.Version) { SentAt = heartbeat.SentAt });
-        UnfenceIfReady(heartbeat);
+        var session = _cluster?.Sessions.Heard(node, heartbeat.Broker, heartbeat.Incarnation, heartbeat.Node);
+        var orders = session?.Report is null ? null : _cluster?.Nodes.OrdersFor(session, _state.Image);
+        Sender.Tell(new BrokerHeartbeatResponse(_state.Image.Version) { SentAt = heartbeat.SentAt, Orders = orders });
+        if (session is not null) UnfenceIfReady(heartbeat);
     }
 
     private void SendChangesSince(long version, IActorRef follower)
@@ -67,7 +66,7 @@ internal sealed partial class ControllerActor
     private void Publish(MetadataDelta delta)
     {
         foreach (var part in Split(delta))
-            foreach (var follower in _followers.Keys) follower.Tell(part);
+            foreach (var (follower, _) in _followers.Values) follower.Tell(part);
     }
 
     private static IEnumerable<MetadataDelta> Split(MetadataDelta delta)
@@ -82,34 +81,36 @@ internal sealed partial class ControllerActor
 
     private void UnfenceIfReady(BrokerHeartbeat heartbeat)
     {
-        if (_reachable is null || !_state.Image.Brokers.TryGetValue(heartbeat.Broker, out var broker)) return;
-        if (broker.Incarnation != heartbeat.Incarnation) return;
-        var node = NodeOf(Sender);
-        _nodes[heartbeat.Broker] = node;
-        if (!broker.IsFenced || !IsReachable(heartbeat.Broker, node)) return;
+        if (!_state.Image.Brokers.TryGetValue(heartbeat.Broker, out var broker) || broker.Incarnation != heartbeat.Incarnation) return;
+        // Replicas are entities of cluster sharding, which runs only on a member.
+        if (!broker.IsFenced || heartbeat.Node is { Status: not NodeStatus.Up }) return;
         if (heartbeat.PublishedVersion < _changedAt[heartbeat.Broker]) return;
         if (Handle(new ControllerCommand.ChangeBroker(broker.Id, broker.Epoch, BrokerChange.Unfence)))
             Log.Unfences(_log, heartbeat.Broker);
     }
 
-    private void Update(ReachableBrokers reachable)
+    /// <summary>Draws the consequences of sessions that have ended.</summary>
+    private void ChangeSessions(Action<BrokerSessions> change)
     {
-        _reachable = reachable;
-        _seen.UnionWith(reachable.Nodes.Keys);
-        _seen.UnionWith(reachable.Unreachable);
-        FenceMissing();
+        if (_cluster is not var (sessions, _)) return;
+        change(sessions);
+        foreach (var node in _followers.Keys)
+            if (!sessions.Has(node)) _followers.Remove(node);
+        if (sessions.HasQuorum(_policy.Voters)) FenceMissing();
+        else
+        {
+            Log.Resigns(_log, _quorum.Epoch);
+            Context.Stop(Self);
+        }
     }
 
-    /// <summary>Fences unreachable brokers. Those that were decommissioned and have stopped are removed when they have no replicas left.</summary>
+    /// <summary>Fences brokers without a session. Those that were decommissioned and have stopped are removed when they have no replicas left.</summary>
     private void FenceMissing()
     {
-        if (_reachable is null) return;
+        if (_cluster is not var (sessions, _)) return;
         foreach (var broker in _state.Image.Brokers.Values)
         {
-            var isThere = _nodes.TryGetValue(broker.Id, out var node)
-                ? IsReachable(broker.Id, node)
-                : _reachable.Nodes.ContainsKey(broker.Id) || !(_graceIsOver || _seen.Contains(broker.Id));
-            if (isThere) continue;
+            if (sessions.Of(broker) is not null || sessions.IsAwaited(broker.Id)) continue;
             if (broker.IsFenced)
             {
                 // A broker that has not announced its stop may only be paused, and continue later.
@@ -120,12 +121,10 @@ internal sealed partial class ControllerActor
         }
     }
 
-    private bool IsReachable(BrokerId broker, Address node) =>
-        _reachable is not null && _reachable.Nodes.TryGetValue(broker, out var nodes) && nodes.Contains(node);
-
-    /// <summary>Another process, which is reachable, has this broker id.</summary>
+    /// <summary>Another process, which is alive, has this broker id.</summary>
     private bool RivalIsAlive(ControllerCommand.RegisterBroker registration, Address sender) =>
-        _nodes.TryGetValue(registration.Broker, out var node) && node != sender && IsReachable(registration.Broker, node);
+        _state.Image.Brokers.TryGetValue(registration.Broker, out var registered)
+        && _cluster?.Sessions.Of(registered) is { } session && session.Node != sender.ToString();
 
     /// <summary>The process was refused the id before, and is logged only once.</summary>
     private bool IsKnownRival(ControllerCommand command, ControllerAnswer answer)
@@ -138,9 +137,5 @@ internal sealed partial class ControllerActor
         return isKnown;
     }
 
-    private Address NodeOf(IActorRef actor)
-    {
-        var address = actor.Path.Address;
-        return address.HasLocalScope && _reachable is not null ? _reachable.Self : address;
-    }
+    private Address NodeOf(IActorRef actor) => actor.Path.Address.HasLocalScope && _parts.Node is { } here ? here : actor.Path.Address;
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Membership;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol;
@@ -22,7 +23,11 @@ namespace ActorBroker.Controller;
 internal sealed record ControllerParts(
     BrokerId Self, ControllerPolicy Policy, Func<long> NewRun, Func<ImmutableArray<VoterAddress>> Voters, Func<VoterAddress, ICanTell> VoterAt,
     TimeSpan Retry, TimeSpan RequestTimeout, TimeSpan ElectionTimeout, QuorumLimits Limits, TimeProvider Time, Action<Exception> RecoveryFailed,
-    ILogger Log);
+    ILogger Log)
+{
+    /// <summary>The address of this broker's actor system; null: the broker is alone.</summary>
+    public Address? Node { get; init; }
+}
 
 /// <summary>
 /// The controller, or a candidate for it: runs <see cref="QuorumCandidate"/> until it wins the voters, restores
@@ -34,7 +39,8 @@ internal sealed record ControllerParts(
 /// <listheader><term>state</term><description>transitions</description></listheader>
 /// <item><term>candidate</term><description>elected → <b>controller</b>, and <see cref="Elected"/> to the parent. Another candidate has
 /// a higher epoch → campaigns again after a pause</description></item>
-/// <item><term>controller</term><description>another candidate has a higher epoch → <b>stopped</b></description></item>
+/// <item><term>controller</term><description>another candidate has a higher epoch, or no majority of the voters sends
+/// heartbeats → <b>stopped</b></description></item>
 /// <item><term>stopped</term><description>the parent starts a new actor, which reads the journal: this one can't know what others have
 /// written</description></item>
 /// </list>
@@ -49,6 +55,9 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 
     /// <summary>Of one command, which may name thousands of partitions.</summary>
     private const int LoggedRefusals = 10;
+
+    /// <summary>A silent broker is fenced at most so much after its session's end.</summary>
+    private static readonly SessionsAge SessionsTick = new(TimeSpan.FromMilliseconds(250));
 
     private readonly ControllerParts _parts;
     private readonly ILogger _log;
@@ -73,11 +82,6 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     /// <param name="End">Offset of the journal behind the decision's events.</param>
     private sealed record Decided(Work Work, Decision Decision, Offset End);
 
-    private sealed record GraceIsOver
-    {
-        public static readonly GraceIsOver Instance = new();
-    }
-
     private sealed record CheckLeaders
     {
         public static readonly CheckLeaders Instance = new();
@@ -91,6 +95,8 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         _started = parts.Time.GetTimestamp();
         _requests = new WaitingRequests(parts.Retry, parts.Time);
         _quorum = new QuorumCandidate(new CandidateId(parts.Self, parts.NewRun()), parts.RequestTimeout, parts.Limits);
+        if (parts.Node is { } here && new BrokerSessions(_policy.BrokerSessionTimeout) is var ofBrokers)
+            _cluster = (ofBrokers, new NodeRules(ofBrokers, here.ToString()));
         Receive<QuorumAnswer>(answer => _quorum.Receive(answer, Now));
         Receive<Tick>(_ => CampaignAgainOrTick());
         Receive<Campaign>(_ => StartCampaign());
@@ -100,13 +106,8 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             HandleWaiting();
         });
         Receive<BrokerHeartbeat>(Heartbeat);
-        Receive<Terminated>(gone => _followers.Remove(gone.ActorRef));
-        Receive<ReachableBrokers>(Update);
-        Receive<GraceIsOver>(_ =>
-        {
-            _graceIsOver = true;
-            FenceMissing();
-        });
+        Receive<SessionsAge>(age => ChangeSessions(sessions => sessions.Advance(age.Time)));
+        Receive<Absent>(absent => ChangeSessions(sessions => sessions.Absent(absent.Brokers, absent.Ended?.ToString())));
         Receive<CheckBalance>(Balance);
         Receive<CheckLeaders>(_ =>
         {
@@ -149,12 +150,11 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             throw;
         }
         Log.Recovered(_log, _state.Image.Version, _state.Image.Topics.Count);
-        Timers.StartSingleTimer(GraceIsOver.Instance, GraceIsOver.Instance, _policy.BrokerSessionTimeout);
+        if (_cluster is not null) Timers.StartPeriodicTimer(SessionsTick, SessionsTick, SessionsTick.Time);
         StartBalancing();
         if (_policy.RebalanceInterval is { } interval)
             Timers.StartPeriodicTimer(CheckLeaders.Instance, CheckLeaders.Instance, interval);
         FollowVoters();
-        FenceMissing();
     }
 
     /// <summary>Handles a command of the controller itself.</summary>
@@ -186,12 +186,9 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             return;
         }
         if (DecideVoters(work)) return;
-        var registration = command as ControllerCommand.RegisterBroker;
-        if (registration is not null)
+        if (command is ControllerCommand.RegisterBroker registration)
             command = registration with { RivalIsAlive = RivalIsAlive(registration, NodeOf(sender)) };
         var decision = _state.Handle(command, _policy);
-        if (registration is not null && decision.Answer is ControllerCommand.RegisterBroker.Answer { Verdict.IsOk: true })
-            _nodes[registration.Broker] = NodeOf(sender);
         if (decision.Events.IsEmpty)
         {
             Respond(work, decision.Answer);

@@ -43,8 +43,9 @@ internal sealed class ControllerClient(
     }
 
     /// <summary>As <see cref="AskAsync"/>, but does not wait until this broker has published the changes.</summary>
+    /// <param name="stopped">Ends the attempts before the timeout.</param>
     /// <inheritdoc cref="IController.AskAsync(ControllerCommand, TimeSpan)"/>
-    public async Task<Response> SendAsync(ControllerCommand command, TimeSpan timeout)
+    public async Task<Response> SendAsync(ControllerCommand command, TimeSpan timeout, Task? stopped = null)
     {
         var started = time.GetTimestamp();
         // Before the first image, the cluster's level is not known, and only the controller checks it.
@@ -57,6 +58,7 @@ internal sealed class ControllerClient(
             var left = timeout - time.GetElapsedTime(started);
             if (left <= TimeSpan.Zero)
                 throw new TimeoutException($"The controller did not answer within {timeout.TotalSeconds:F1} s.{reason}");
+            if (stopped is { IsCompleted: true }) throw new OperationCanceledException("The broker has stopped.");
             var pause = retry < left ? retry : left;
             switch (await TryAskAsync(request, pause).ConfigureAwait(false))
             {

@@ -1,8 +1,7 @@
-using System.Collections.Immutable;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Membership;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
-using Akka.Actor;
 
 namespace ActorBroker.Controller;
 
@@ -38,6 +37,9 @@ internal static class ControllerMessages
 
         /// <summary>The levels that the broker's program supports.</summary>
         public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
+
+        /// <summary>Null: the broker is alone, or of the last release.</summary>
+        public NodeReport? Node { get; init; }
     }
 
     /// <param name="Version">Of the controller's image.</param>
@@ -45,6 +47,9 @@ internal static class ControllerMessages
     {
         /// <summary>Of the heartbeat.</summary>
         public long SentAt { get; init; }
+
+        /// <summary>Null: the heartbeat had no report, or the controller is of the last release.</summary>
+        public NodeOrders? Orders { get; init; }
     }
 
     /// <summary>From broker to broker. Answered by <see cref="Pong"/>.</summary>
@@ -54,32 +59,18 @@ internal static class ControllerMessages
     /// <param name="Version">Of the newest image that the broker has.</param>
     public sealed record Pong(BrokerId Broker, long SentAt, long Version);
 
-    /// <summary>The brokers whose nodes this node reaches. To the controller when that changes; not sent between processes.</summary>
-    /// <param name="Self">The controller's node.</param>
-    /// <param name="Nodes">The reachable nodes of each broker; brokers without one are left out.</param>
-    /// <param name="Unreachable">Brokers whose nodes have stopped or don't answer. Of other brokers without a node, nothing is
-    /// known.</param>
-    public sealed record ReachableBrokers(
-        Address Self, ImmutableDictionary<BrokerId, ImmutableHashSet<Address>> Nodes, ImmutableHashSet<BrokerId> Unreachable);
-
-    /// <summary>From a cluster that has no controller, as it lacks a majority of the voters, to the nodes of the missing voters. Answered
-    /// by <see cref="OtherCluster"/> if they are in another cluster that goes on.</summary>
-    /// <param name="Voters">In the sender's cluster.</param>
-    /// <param name="HasReceiver">The receiver's node is a member of the sender's cluster too, perhaps an unreachable one.</param>
-    public sealed record SeekCluster(ImmutableArray<BrokerId> Voters, bool HasReceiver);
-
-    /// <summary>The receiver's cluster has to stop; see <see cref="Core.Quorum.ClusterFormation.MustStop"/>.</summary>
-    /// <param name="Broker">The sender, in the cluster that goes on.</param>
-    public sealed record OtherCluster(BrokerId Broker);
-
-    /// <summary>From a broker in no cluster. Answered by <see cref="FoundBroker"/>.</summary>
-    public sealed record FindCluster(BrokerId Broker);
+    /// <summary>From a broker without a controller to the voters, periodically. Answered by <see cref="ControllerElected"/> or
+    /// <see cref="FoundController"/>.</summary>
+    public sealed record FindController(BrokerId Broker, ControllerSight Sight);
 
     /// <param name="Broker">The sender.</param>
-    /// <param name="IsInCluster">The receiver can join its cluster.</param>
-    public sealed record FoundBroker(BrokerId Broker, bool IsInCluster);
+    /// <param name="Controller">The address of the controller's node; null: there is none, or it is of the last release.</param>
+    public sealed record FoundController(BrokerId Broker, ControllerSight Sight, string? Controller);
 
-    /// <summary>The sender was elected controller in this epoch. To all brokers, periodically. A higher epoch replaces a lower
-    /// one.</summary>
-    public sealed record ControllerElected(Epoch Epoch);
+    /// <summary>The sender was elected controller in this epoch. A higher epoch replaces a lower one.</summary>
+    public sealed record ControllerElected(Epoch Epoch)
+    {
+        /// <summary>The sender's broker; none: it is of the last release.</summary>
+        public BrokerId Broker { get; init; } = BrokerId.None;
+    }
 }

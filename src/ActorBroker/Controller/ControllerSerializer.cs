@@ -1,5 +1,7 @@
 using ActorBroker.Core.Controller.Codecs;
+using ActorBroker.Core.Membership;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Membership;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Serialization;
 using Akka.Actor;
@@ -46,32 +48,25 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system) : Message
                 wire.String(m.Reason, Flexible);
             },
             static (ref wire) => new(wire.Int64(), wire.String(Flexible))),
-        new MessageCodec<BrokerHeartbeat>(
-            "heartbeat",
+        new MessageCodec<BrokerHeartbeat>("heartbeat", HeartbeatCodec.Write, HeartbeatCodec.Read) { HasOwnTags = true },
+        new MessageCodec<BrokerHeartbeatResponse>("heartbeat-response", HeartbeatCodec.Write, HeartbeatCodec.ReadResponse) { HasOwnTags = true },
+        new MessageCodec<ControllerElected>(
+            "controller-elected",
             static (wire, m) =>
             {
+                wire.Epoch(m.Epoch);
+                wire.TagCount(1);
+                var tag = wire.BeginTag(0);
                 wire.BrokerId(m.Broker);
-                wire.UInt128(m.Incarnation);
-                wire.Int64(m.Version);
-                wire.Int64(m.PublishedVersion);
-                wire.Boolean(m.HasGap);
-                wire.Int64(m.SentAt);
-                m.Versions.WriteAsTags(wire);
+                wire.EndTag(tag);
             },
-            static (ref wire) => new(wire.BrokerId(), wire.UInt128(), wire.Int64(), wire.Int64(), wire.Boolean())
+            static (ref wire) =>
             {
-                SentAt = wire.Int64(),
-                Versions = MetadataVersions.ReadTags(ref wire),
+                var elected = new ControllerElected(wire.Epoch());
+                for (var tags = wire.Tags(); wire.Next(ref tags);)
+                    if (tags.Number == 0) elected = elected with { Broker = wire.BrokerId() };
+                return elected;
             }) { HasOwnTags = true },
-        new MessageCodec<BrokerHeartbeatResponse>(
-            "heartbeat-response",
-            static (wire, m) =>
-            {
-                wire.Int64(m.Version);
-                wire.Int64(m.SentAt);
-            },
-            static (ref wire) => new(wire.Int64()) { SentAt = wire.Int64() }),
-        new MessageCodec<ControllerElected>("controller-elected", static (wire, m) => wire.Epoch(m.Epoch), static (ref wire) => new(wire.Epoch())),
         new MessageCodec<Ping>("ping", static (wire, m) => wire.Int64(m.SentAt), static (ref wire) => new(wire.Int64())),
         new MessageCodec<Pong>(
             "pong",
@@ -82,17 +77,25 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system) : Message
                 wire.Int64(m.Version);
             },
             static (ref wire) => new(wire.BrokerId(), wire.Int64(), wire.Int64())),
-        new MessageCodec<SeekCluster>(
-            "seek-cluster",
+        new MessageCodec<FindController>(
+            "find-controller",
             static (wire, m) =>
             {
-                wire.Items(m.Voters, static (w, voter) => w.BrokerId(voter));
-                wire.Boolean(m.HasReceiver);
+                wire.BrokerId(m.Broker);
+                wire.Int8((sbyte)m.Sight);
             },
-            static (ref wire) => new(wire.Items(static (ref w) => w.BrokerId()), wire.Boolean())),
-        new MessageCodec<OtherCluster>("other-cluster", static (wire, m) => wire.BrokerId(m.Broker), static (ref wire) => new(wire.BrokerId())),
-        new MessageCodec<FindCluster>("find-cluster", static (wire, m) => wire.BrokerId(m.Broker), static (ref wire) => new(wire.BrokerId())),
-        new MessageCodec<FoundBroker>(
+            static (ref wire) => new(wire.BrokerId(), (ControllerSight)wire.Int8())),
+        new MessageCodec<FoundController>(
+            "found-controller",
+            static (wire, m) =>
+            {
+                wire.BrokerId(m.Broker);
+                wire.Int8((sbyte)m.Sight);
+                wire.OptionalText(m.Controller);
+            },
+            static (ref wire) => new(wire.BrokerId(), (ControllerSight)wire.Int8(), wire.OptionalText())),
+        new MessageCodec<LastRelease.FindCluster>("find-cluster", static (wire, m) => wire.BrokerId(m.Broker), static (ref wire) => new(wire.BrokerId())),
+        new MessageCodec<LastRelease.FoundBroker>(
             "found-broker",
             static (wire, m) =>
             {

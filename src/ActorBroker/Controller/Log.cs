@@ -33,22 +33,17 @@ internal static partial class Log
     public static partial void RefusesMore(ILogger log, int count);
 
     [LoggerMessage(4010, LogLevel.Warning,
-        "There can be no controller: of controller.quorum.voters this cluster reaches only [{Reachable}], not [{Missing}]")]
-    public static partial void LacksMajority(ILogger log, string reachable, string missing);
+        "This broker reaches no controller. One is elected when a majority of the voters reach each other; of them, [{Silent}] don't answer")]
+    public static partial void HasNoController(ILogger log, string silent);
 
-    [LoggerMessage(4011, LogLevel.Information, "Starts the cluster. Of controller.quorum.voters, [{Answering}] answer")]
-    public static partial void StartsCluster(ILogger log, string answering);
+    [LoggerMessage(4012, LogLevel.Warning, "The controller of epoch {Epoch} resigns, because no majority of the voters reaches it")]
+    public static partial void Resigns(ILogger log, Epoch epoch);
 
-    [LoggerMessage(4012, LogLevel.Warning,
-        "{Self} is in no cluster yet: a cluster starts when a majority of controller.quorum.voters answers. Of them, [{Answering}] do, and"
-        + " [{Missing}] don't")]
-    public static partial void WaitsForCluster(ILogger log, Address self, string answering, string missing);
+    [LoggerMessage(4013, LogLevel.Warning, "The controller on broker {Broker} has not answered for {Timeout}")]
+    public static partial void ControllerIsSilent(ILogger log, BrokerId broker, TimeSpan timeout);
 
-    [LoggerMessage(4013, LogLevel.Warning, "Broker {Broker} at {Node} has stopped or is unreachable")]
-    public static partial void Unreachable(ILogger log, BrokerId broker, Address node);
-
-    [LoggerMessage(4014, LogLevel.Information, "Broker {Broker} at {Node} is reachable again")]
-    public static partial void ReachableAgain(ILogger log, BrokerId broker, Address node);
+    [LoggerMessage(4014, LogLevel.Warning, "Broker {Broker}, which ran the controller, has stopped")]
+    public static partial void ControllerHasEnded(ILogger log, BrokerId broker);
 
     [LoggerMessage(4015, LogLevel.Warning,
         "{Count} partitions have no leader now. One of them is {Partition}: start broker {Complete} again, which has all committed "

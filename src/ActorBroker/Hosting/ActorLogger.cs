@@ -35,8 +35,8 @@ internal sealed class ActorLogger : ReceiveActor
     }
 
     /// <summary>
-    /// Remoting logs several lines for each attempt to reach a node, and there are two attempts a second while a node is
-    /// lost. <see cref="Controller.ReachabilityLog"/> logs the loss itself. Errors other than a closed connection, which a
+    /// Remoting logs several lines for each attempt to reach a node, and there are several attempts a second while a node is
+    /// lost. The controller logs the loss itself. Errors other than a closed connection, which a
     /// supervisor logs, concern messages and stay errors.
     /// </summary>
     private static bool IsConnectionAttempt(LogEvent logged) =>

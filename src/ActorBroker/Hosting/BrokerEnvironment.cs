@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
-using ActorBroker.Controller;
 using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
+using ActorBroker.Membership;
 using ActorBroker.Metrics;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Threads;

@@ -10,6 +10,7 @@ using ActorBroker.Exchanges;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Logs;
+using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
@@ -63,6 +64,7 @@ internal sealed class BrokerGuardian : ReceiveActor
             Transactions = transactions,
         };
         Start(UndeliveredRequests.Props(), "undelivered");
+        if (parts.Options.Cluster.IsClustered) Start(SilentFollowersOf(parts), "silent-followers");
         IReplicaRegion region = parts.Options.Cluster.IsClustered
             ? ShardedReplicaRegion.Start(Context.System, replicas)
             : new LocalReplicaRegion(Start(LocalReplicaRegion.Props(replicas), "replicas"));
@@ -153,6 +155,10 @@ internal sealed class BrokerGuardian : ReceiveActor
     private static Props AlterPartitionOf(BrokerParts parts) => AlterPartitionManager.Props(
         parts.Options.Id, MaxLagOf(parts), parts.Replicas, parts.Environment.Logging.CreateLogger<AlterPartitionManager>());
 
+    /// <summary>The limit is longer than a session, so that the controller fences a broker that is dead.</summary>
+    private static Props SilentFollowersOf(BrokerParts parts) => SilentFollowers.Props(
+        parts.Options.Id, parts.Options.Cluster.SessionTimeout + parts.Options.Settings.Time("replica.fetch.wait.max.ms"), parts.Replicas);
+
     private static Props FetchersOf(BrokerParts parts)
     {
         var options = FetchOptions.From(parts.Options.Settings, parts.Options.InterBroker);
@@ -174,8 +180,6 @@ internal sealed class BrokerGuardian : ReceiveActor
         return new FollowerParts(
             parts.Options.Id, parts.Incarnation, controller, _metadata, parts.Options.Cluster.HeartbeatInterval,
             image => parts.FirstImage.Set(image),
-            address => parts.Metadata.Controller =
-                address.HasLocalScope ? parts.Options.Id : BrokerRole.At(system, address) ?? parts.Metadata.Controller,
             other =>
             {
                 Log.Replaced(log, other.Id, string.Join(", ", other.Endpoints.Select(e => $"{e.Host}:{e.Port}")));
@@ -185,12 +189,11 @@ internal sealed class BrokerGuardian : ReceiveActor
         {
             Lease = parts.Metadata.Lease,
             Voters = [.. parts.Options.Cluster.Voters.Select(v => v.Id)],
-            ControllerIsSilent = () => parts.Metadata.Controller = BrokerId.None,
             LeaseEnded = () =>
             {
                 foreach (var replica in parts.Replicas.All) replica.Actor.Tell(Replica.EndDelayedRequests.Instance, ActorRefs.NoSender);
             },
-            Others = () => BrokerRole.Others(system, $"/user/broker/{FollowerName}"),
+            Others = () => parts.Nodes.Others(system, $"/user/broker/{FollowerName}"),
         };
     }
 
@@ -225,8 +228,7 @@ internal sealed class BrokerGuardian : ReceiveActor
     {
         var (system, self) = (Context.System, Context.Self);
         return broker => broker == parts.Options.Id ? system.ActorSelection(self.Path / name)
-            : parts.Options.Cluster.IsClustered ? BrokerRole.Find(system, broker, $"/user/broker/{name}")
-            : null;
+            : parts.Nodes.Find(system, broker, $"/user/broker/{name}");
     }
 
     private static Props ScheduledOf(BrokerParts parts) => ScheduledRecords.Props(new SchedulingEnvironment(
@@ -292,9 +294,10 @@ internal sealed record BrokerParts(
     /// <summary>Completes with the first image from a controller.</summary>
     public Promise<MetadataImage> FirstImage { get; } = new(Environment.Pool);
 
-    /// <summary>Completes when this node is a member of the Akka cluster with status Up. Before, the split brain resolver would not count this
-    /// node, and could stop it if other nodes crash.</summary>
-    public Promise<Done> MemberUp { get; } = new(Environment.Pool);
+    public BrokerNodes Nodes { get; } = new();
+
+    /// <summary>Completes when the broker stops in order to join the cluster again, with a new actor system.</summary>
+    public Promise<Done> Rejoins { get; } = new(Environment.Pool);
 
     /// <summary>Completes if the controller's journal can't be read. Then the start of the broker fails.</summary>
     public Promise<Exception> StartFailed { get; } = new(Environment.Pool);

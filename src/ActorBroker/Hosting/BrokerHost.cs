@@ -8,6 +8,7 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Kafka.Groups;
 using ActorBroker.Kafka.Shares;
 using ActorBroker.Logs;
+using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Metrics;
 using ActorBroker.Protocol;
@@ -16,7 +17,6 @@ using ActorBroker.Threads;
 using Akka;
 using Akka.Actor;
 using Akka.Actor.Setup;
-using Akka.Cluster;
 using Akka.Configuration;
 using Microsoft.Extensions.Logging;
 
@@ -30,6 +30,10 @@ namespace ActorBroker.Hosting;
 internal sealed class BrokerHost : IAsyncDisposable
 {
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromMinutes(5);
+
+    /// <summary>By Akka's own use of seed nodes, only the first one could start a cluster, and it would start a second one if it restarts
+    /// while it is cut off. The broker asks them for the controller instead, which says where to join.</summary>
+    private static readonly Config WithoutSeedNodes = ConfigurationFactory.ParseString("akka.cluster.seed-nodes = []");
 
     private readonly BrokerParts _parts;
     private readonly IKafkaListeners _listeners;
@@ -48,7 +52,6 @@ internal sealed class BrokerHost : IAsyncDisposable
         _parts = parts;
         _log = parts.Environment.Logging.CreateLogger<BrokerHost>();
         var controller = ControllerStart.Start(parts, metadataFolder);
-        ControllerStart.StartFormation(parts);
         _controller = new ControllerClient(
             controller, parts.Incarnation, parts.Metadata, parts.Options.Cluster.ControllerRetry, parts.Environment.Time);
         var gateways = KafkaHandlers.GatewaysOf(parts, Controller);
@@ -92,6 +95,9 @@ internal sealed class BrokerHost : IAsyncDisposable
     /// <summary>Completes when the broker has stopped, for any reason.</summary>
     public Task Stopped => _parts.System.Stopped;
 
+    /// <summary>The broker stops in order to start again, because it needs a new actor system to join its cluster.</summary>
+    public bool Rejoins => _parts.Rejoins.Task.IsCompleted;
+
     /// <summary>Starts a broker, and returns when it serves clients.</summary>
     /// <exception cref="BrokerConfigException">The configuration is invalid.</exception>
     /// <exception cref="LogStorageException">A data directory can't be used.</exception>
@@ -99,6 +105,16 @@ internal sealed class BrokerHost : IAsyncDisposable
     /// <exception cref="OperationCanceledException">The broker was stopped, or had to stop, before it served.</exception>
     public static async Task<BrokerHost> StartAsync(
         BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation = default)
+    {
+        while (true)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (await TryStartAsync(options, environment, cancellation).ConfigureAwait(false) is { } host) return host;
+        }
+    }
+
+    /// <returns>Null: the broker has stopped before it served, and <see cref="Rejoins"/>.</returns>
+    private static async Task<BrokerHost?> TryStartAsync(BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation)
     {
         var started = environment.Time.GetTimestamp();
         environment = environment with { Logging = LoggerLevels.Of(environment.Logging) };
@@ -122,7 +138,7 @@ internal sealed class BrokerHost : IAsyncDisposable
                 ? SharedSystem.Join(shared, options)
                 : new OwnSystem(CreateSystem(options, Setup(options, environment), environment.Time));
             var lease = options.Cluster.IsClustered
-                ? new ServingLease(options.Id, options.Cluster.LeaseTimeout, environment.Time, environment.Pool)
+                ? new ServingLease(options.Id, options.Cluster.SessionTimeout, environment.Time, environment.Pool)
                 : ServingLease.Always;
             var metadata = new MetadataCache(environment.Pool) { Lease = lease };
             var parts = new BrokerParts(
@@ -130,10 +146,7 @@ internal sealed class BrokerHost : IAsyncDisposable
                 new LocalCoordinators(TopicImage.ConsumerOffsets), system);
             host = new BrokerHost(parts, metadataFolder);
             host.PlanStop();
-            if (options.Cluster.IsClustered) Cluster.Get(system.ActorSystem).RegisterOnMemberUp(() => parts.MemberUp.Set(Done.Instance));
-            else parts.MemberUp.Set(Done.Instance);
-            using var stop = cancellation.Register(
-                () => system.StopAsync(CoordinatedShutdown.ActorSystemTerminateReason.Instance));
+            using var stop = cancellation.Register(host.BeginStop);
             var joining = new BrokerJoining(parts, host._controller, host._listeners.Endpoints);
             var stopped = Task.WhenAny(system.Stopped, host._guardianEnded); // The guardian stops at once if it can't start.
             var clusterId = await joining.RunAsync(foundId, newId, stopped, epoch => host._brokerEpoch = epoch).ConfigureAwait(false);
@@ -145,6 +158,11 @@ internal sealed class BrokerHost : IAsyncDisposable
                     Log.NoUsers(log, listener.Name);
             return host;
         }
+        catch (OperationCanceledException) when (host is { Rejoins: true })
+        {
+            await host.DisposeAsync().ConfigureAwait(false);
+            return null;
+        }
         catch
         {
             if (host is not null) await host.DisposeAsync().ConfigureAwait(false);
@@ -154,10 +172,13 @@ internal sealed class BrokerHost : IAsyncDisposable
         }
     }
 
+    /// <summary>Stops the broker, until <see cref="Stopped"/>.</summary>
+    public void BeginStop() => _parts.System.StopAsync(CoordinatedShutdown.ActorSystemTerminateReason.Instance);
+
     /// <summary>Stops the broker, and returns when all its files are closed.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _parts.System.StopAsync(CoordinatedShutdown.ActorSystemTerminateReason.Instance).ConfigureAwait(false);
+        BeginStop();
         await Stopped.ConfigureAwait(false);
     }
 
@@ -184,30 +205,25 @@ internal sealed class BrokerHost : IAsyncDisposable
     {
         var config = ReplicaDispatchers.ConfigOf(options.Logs)
             .WithFallback(RolesOf(options))
-            .WithFallback(WithoutSeedNodes(options))
+            .WithFallback(WithoutSeedNodes)
             .WithFallback(options.Config);
         return BootstrapSetup.Create().WithConfig(config)
             .And(new LoggingSetup(environment.Logging)).And(new WorkPoolSetup(environment.Pool)).WithClusterTls(options, environment.Logging.CreateLogger<BrokerHost>());
     }
 
-    /// <summary>Akka gets no seed nodes, because only the first of them could start a cluster. See
-    /// <see cref="ClusterFormationActor"/>.</summary>
-    private static Config WithoutSeedNodes(BrokerOptions options) =>
-        options.Cluster.UsesClusterFormation ? ConfigurationFactory.ParseString("akka.cluster.seed-nodes = []") : Config.Empty;
-
-    /// <summary>The roles of a node contain the id of its broker.</summary>
+    /// <summary>The roles of a node contain the id of its broker. The configuration may be that of the last release.</summary>
     private static Config RolesOf(BrokerOptions options)
     {
-        var roles = options.Config.GetStringList("akka.cluster.roles", [])
-            .Union([BrokerRole.Any, BrokerRole.Of(options.Id)], StringComparer.Ordinal);
+        var roles = options.Config.GetStringList("akka.cluster.roles", []).Where(role => role != LastRelease.Role)
+            .Union([BrokerRole.Of(options.Id)], StringComparer.Ordinal);
         return ConfigurationFactory.ParseString($"akka.cluster.roles = [{string.Join(", ", roles.Select(r => $"\"{r}\""))}]");
     }
 
     private void PlanStop() => _parts.System.PlanStop(new StopSteps(
         MoveLeaders: async () =>
         {
-            if (_brokerEpoch >= 0)
-                await new ControlledShutdown(_parts, Controller, _log).RunAsync(System, _brokerEpoch).ConfigureAwait(false);
+            if (_brokerEpoch >= 0 && !Rejoins)
+                await new ControlledShutdown(_parts, Controller, _log).RunAsync(_brokerEpoch).ConfigureAwait(false);
             return Done.Instance;
         },
         CloseListeners: async () =>

@@ -12,7 +12,8 @@ namespace ActorBroker.Hosting;
 /// <summary>Starts a broker in its cluster: finds the controller, registers, and waits until the broker is unfenced.</summary>
 internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controller, ImmutableArray<BrokerEndpoint> endpoints)
 {
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10); // Recovery reads logs, which may be large.
+    /// <summary>A broker waits for a controller until it is stopped, so that no operator has to start it again after an outage.</summary>
+    private static readonly TimeSpan Forever = TimeSpan.MaxValue;
 
     private readonly BrokerOptions _options = parts.Options;
     private readonly ILogger _log = parts.Environment.Logging.CreateLogger<BrokerJoining>();
@@ -52,21 +53,21 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
     {
         var time = parts.Environment.Time;
         var started = time.GetTimestamp();
-        var hasLogged = false;
+        var (limit, hasLogged) = (2 * _options.Cluster.SessionTimeout, false);
         while (true)
         {
             var command = new ControllerCommand.RegisterBroker(
                 _options.Id, endpoints, _options.Rack, newId, parts.Incarnation, parts.Directories.ClosedInEpoch,
                 IsFenced: _options.Cluster.IsClustered) { Versions = MetadataVersions.Supported };
             // Not AskAsync, which also waits until this broker has the metadata: if the registration is refused, it never gets them.
-            var response = await UnlessStopped(controller.SendAsync(command, StartTimeout), stopped).ConfigureAwait(false);
+            var response = await UnlessStopped(controller.SendAsync(command, Forever, stopped), stopped).ConfigureAwait(false);
             var answer = (ControllerCommand.RegisterBroker.Answer)response.Answer;
             if (answer.Verdict.IsOk) return answer;
             if (answer.Verdict.Error != ErrorCode.DuplicateBrokerRegistration
-                || time.GetElapsedTime(started) > _options.Cluster.SessionTimeout)
+                || time.GetElapsedTime(started) > limit)
                 throw new BrokerConfigException([$"broker.id = {_options.Id}: {answer.Verdict.Message}"]);
             // It may be the last process of this broker, whose end the controller has not noticed yet.
-            if (!hasLogged) Log.WaitsForOtherProcess(_log, _options.Id, _options.Cluster.SessionTimeout);
+            if (!hasLogged) Log.WaitsForOtherProcess(_log, _options.Id, limit);
             hasLogged = true;
             await Task.Delay(_options.Cluster.HeartbeatInterval, time).ConfigureAwait(false);
         }
@@ -80,12 +81,10 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
             var image = parts.Metadata.Current;
             if (image.Brokers.TryGetValue(_options.Id, out var self) && self.Incarnation == parts.Incarnation && !self.IsFenced)
             {
-                await parts.MemberUp.Task.WaitAsync(StartTimeout, parts.Environment.Time).ConfigureAwait(false);
-                await parts.Metadata.Lease.Begun.WaitAsync(StartTimeout, parts.Environment.Time).ConfigureAwait(false);
+                await parts.Metadata.Lease.Begun.ConfigureAwait(false);
                 return true;
             }
-            await parts.Metadata.WhenAtLeastAsync(image.Version + 1).WaitAsync(StartTimeout, parts.Environment.Time)
-                .ConfigureAwait(false);
+            await parts.Metadata.WhenAtLeastAsync(image.Version + 1).ConfigureAwait(false);
         }
     }
 

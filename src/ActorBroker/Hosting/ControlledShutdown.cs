@@ -1,7 +1,5 @@
 using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
-using Akka.Actor;
-using Akka.Cluster;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
@@ -10,19 +8,19 @@ namespace ActorBroker.Hosting;
 /// fenced.</summary>
 internal sealed class ControlledShutdown(BrokerParts parts, IController controller, ILogger log)
 {
-    /// <summary>How often the broker checks if there can be a controller.</summary>
+    /// <summary>How often the broker checks if there is a controller.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(200);
 
-    public async Task RunAsync(ActorSystem system, long brokerEpoch)
+    public async Task RunAsync(long brokerEpoch)
     {
         var options = parts.Options.Cluster;
         if (!options.IsClustered || options.ShutdownRetries is not { } retries) return;
-        var (id, cluster) = (parts.Options.Id, Cluster.Get(system));
+        var id = parts.Options.Id;
         var command = new ControllerCommand.ChangeBroker(id, brokerEpoch, BrokerChange.Stop);
         for (var attempt = 0; ; attempt++)
         {
             var asked = controller.AskAsync<ControllerCommand.ChangeBroker.Answer>(command, options.ShutdownBackoff);
-            if (!await WhileAnswerableAsync(asked, cluster).ConfigureAwait(false)) return;
+            if (!await WhileAnswerableAsync(asked).ConfigureAwait(false)) return;
             try
             {
                 var answer = await asked.ConfigureAwait(false);
@@ -37,35 +35,25 @@ internal sealed class ControlledShutdown(BrokerParts parts, IController controll
             }
             if (attempt >= retries) return;
             var pause = Task.Delay(options.ShutdownBackoff, parts.Environment.Time);
-            if (!await WhileAnswerableAsync(pause, cluster).ConfigureAwait(false)) return;
+            if (!await WhileAnswerableAsync(pause).ConfigureAwait(false)) return;
         }
     }
 
-    /// <summary>Waits for a task as long as there can be a controller. When a whole cluster stops, the last brokers have none.</summary>
+    /// <summary>Waits for a task unless there is no controller for longer than an election takes. When a whole cluster stops, the last brokers
+    /// have none.</summary>
     /// <returns><c>false</c>: there is no controller.</returns>
-    private async Task<bool> WhileAnswerableAsync(Task task, Cluster cluster)
+    private async Task<bool> WhileAnswerableAsync(Task task)
     {
         using var checks = new PeriodicTimer(CheckInterval, parts.Environment.Time);
-        while (!task.IsCompleted)
+        for (var without = TimeSpan.Zero; !task.IsCompleted; without = parts.Metadata.Controller.IsNone ? without + CheckInterval : TimeSpan.Zero)
         {
-            if (IsAlone(cluster))
+            if (without > parts.Options.Cluster.QuorumElectionTimeout)
             {
-                Log.StopsAsLeader(log, parts.Options.Id, "a majority of the voters is unreachable.");
+                Log.StopsAsLeader(log, parts.Options.Id, "it reaches no controller.");
                 return false;
             }
             await Task.WhenAny(task, checks.WaitForNextTickAsync().AsTask()).ConfigureAwait(false);
         }
         return true;
-    }
-
-    /// <summary>The cluster has downed this node, or the node reaches no majority of the voters.</summary>
-    private bool IsAlone(Cluster cluster)
-    {
-        if (cluster.IsTerminated || cluster.SelfMember.Status is MemberStatus.Down or MemberStatus.Removed) return true;
-        var state = cluster.State;
-        var inReach = state.Members.Except(state.Unreachable).Where(member => member.Status != MemberStatus.Exiting)
-            .Select(BrokerRole.Of).ToHashSet();
-        var voters = parts.Voters.Current;
-        return voters.Count(voter => inReach.Contains(voter.Id)) <= voters.Length / 2;
     }
 }

@@ -4,7 +4,9 @@ using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Quorum;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Membership;
 using ActorBroker.Protocol;
+using Akka;
 using Akka.Actor;
 using Akka.Cluster;
 using Microsoft.Extensions.Logging;
@@ -30,41 +32,47 @@ internal static class ControllerStart
         var cluster = options.Cluster;
         var ownVoter = StartVoter(parts, metadataFolder);
         var controller = ControllerActor.Props(new ControllerParts(
-            options.Id, ControllerPolicy.From(options.Settings) with { Voters = [.. cluster.Voters.Select(v => v.Id)] },
+            options.Id, ControllerPolicy.From(options.Settings) with
+            {
+                Voters = [.. cluster.Voters.Select(v => v.Id)],
+                BrokerSessionTimeout = cluster.SessionTimeout,
+            },
             () => (long)(ulong)environment.NewId(), () => parts.Voters.Current,
             voter => voter.Id == options.Id ? ownVoter ?? ActorRefs.Nobody
                 : voter.IsKnown ? system.ActorSelection(PathOf(system, voter, QuorumVoterActor.Name)) : (ICanTell)ActorRefs.Nobody,
             cluster.ControllerRetry, cluster.QuorumRequestTimeout, cluster.QuorumElectionTimeout,
-            cluster.QuorumLimits, environment.Time, cause => StartFailed(parts, cause), environment.Logging.CreateLogger<ControllerActor>()));
+            cluster.QuorumLimits, environment.Time, cause => StartFailed(parts, cause), environment.Logging.CreateLogger<ControllerActor>())
+        {
+            Node = cluster.IsClustered ? Cluster.Get(system).SelfAddress : null,
+        });
         return parts.System.Start(
             ControllerNode.Props(new ControllerNodeParts(
-                controller, RestartDelay + (options.Id.Value % RestartSteps * RestartStep),
-                cluster.IsClustered
-                    ? new ControllerCluster(
-                        BrokerWatch.Props(environment.IsRefused, cluster.LeaseTimeout), [.. cluster.Voters.Select(v => v.Id)],
-                        cluster.HeartbeatInterval,
-                        cluster.Voters.ToImmutableDictionary(v => v.Id, v => PathOf(system, v, ControllerNode.Name)),
-                        other => StopForOtherCluster(parts, other), cluster.SessionTimeout, node => Remove(parts, node))
-                    : null,
-                cluster.ControllerRetry, environment.Time, environment.Logging.CreateLogger<ControllerNode>())),
+                options.Id, controller, RestartDelay + (options.Id.Value % RestartSteps * RestartStep),
+                cluster.IsClustered ? ClusterOf(parts) : null, cluster.ControllerRetry, broker => parts.Metadata.Controller = broker,
+                environment.Time, environment.Logging.CreateLogger<ControllerNode>())),
             ControllerNode.Name);
     }
 
-    /// <summary>Lets this broker's node join its cluster, or start it.</summary>
-    public static void StartFormation(BrokerParts parts)
+    private static ControllerCluster ClusterOf(BrokerParts parts)
     {
-        var (options, system) = (parts.Options.Cluster, parts.System.ActorSystem);
-        if (!options.IsClustered || !options.UsesClusterFormation) return;
-        var cluster = Cluster.Get(system);
-        // By the address, because another process may have a voter's id.
-        var self = options.Voters.FirstOrDefault(v => AddressOf(system, v) == cluster.SelfAddress)?.Id ?? BrokerId.None;
-        var nodes = options.Voters.Concat(options.BootstrapServers).Select(v => AddressOf(system, v)).Union(options.SeedNodes)
-            .Where(node => node != cluster.SelfAddress);
-        system.ActorOf(
-            ClusterFormationActor.Props(new ClusterFormationParts(
-                self, options.Voters, [.. nodes], cluster.Settings.SeedNodeTimeout, parts.Environment.Time,
-                parts.Environment.Logging.CreateLogger<ClusterFormationActor>())),
-            ClusterFormationActor.Name);
+        var (options, environment, system) = (parts.Options.Cluster, parts.Environment, parts.System.ActorSystem);
+        var self = Cluster.Get(system).SelfAddress;
+        parts.System.Start(LastRelease.Props(parts.Options.Id), LastRelease.Name);
+        var member = ClusterMember.Props(new ClusterMemberParts(
+            parts.Options.Id, parts.Nodes, Seeds, why => Rejoin(parts, why), environment.Logging.CreateLogger<ClusterMember>()));
+        return new ControllerCluster(
+            Voters, Seeds, parts.Nodes, options.SessionTimeout, options.QuorumElectionTimeout, member, PortWatch.Props(environment.IsRefused),
+            node => system.ActorSelection(new RootActorPath(node) / "user" / ControllerNode.Name));
+
+        // A broker that was alone is a voter without an address.
+        ImmutableSortedDictionary<BrokerId, Address> Voters() =>
+            parts.Voters.Current.ToImmutableSortedDictionary(v => v.Id, v => v.IsKnown ? AddressOf(system, v) : self);
+
+        ImmutableArray<Address> Seeds() =>
+        [
+            .. Voters().Values.Union(options.Voters.Concat(options.BootstrapServers).Select(v => AddressOf(system, v))).Union(options.SeedNodes)
+                .Where(node => node != self),
+        ];
     }
 
     /// <returns>Null: the disk with this broker's journal may have failed.</returns>
@@ -105,20 +113,18 @@ internal static class ControllerStart
         return new Address(self.Protocol, self.System, voter.Host, voter.Port);
     }
 
-    /// <summary>Stops this broker. After a restart it joins the other cluster.</summary>
-    private static void StopForOtherCluster(BrokerParts parts, string other)
+    /// <summary>Akka admits an actor system to a cluster only once. So the broker stops, and <see cref="EmbeddedBroker"/> starts it again.</summary>
+    private static void Rejoin(BrokerParts parts, string why)
     {
-        Log.OtherClusterFound(parts.Environment.Logging.CreateLogger<BrokerHost>(), parts.Options.Id, other);
-        // Otherwise the node would wait until the others confirm that it leaves, but they drop its messages.
-        var cluster = Cluster.Get(parts.System.ActorSystem);
+        var system = parts.System.ActorSystem;
+        // Akka itself begins to stop the system of a downed node. A stop for any other reason is final.
+        if (parts.Rejoins.Task.IsCompleted
+            || CoordinatedShutdown.Get(system).ShutdownReason is not (null or CoordinatedShutdown.ClusterDowningReason)) return;
+        Log.Rejoins(parts.Environment.Logging.CreateLogger<BrokerHost>(), parts.Options.Id, why);
+        parts.Rejoins.Set(Done.Instance);
+        // Otherwise the node would wait until the others confirm that it leaves, but they may drop its messages.
+        var cluster = Cluster.Get(system);
         cluster.Down(cluster.SelfAddress);
-        parts.System.StopAsync(BrokerFailedReason.Instance);
-    }
-
-    /// <summary>If the program has configured another akka.cluster.downing-provider-class, that one removes nodes.</summary>
-    private static void Remove(BrokerParts parts, Address node)
-    {
-        var cluster = Cluster.Get(parts.System.ActorSystem);
-        if (cluster.DowningProvider is NoDowning) cluster.Down(node);
+        parts.System.StopAsync(CoordinatedShutdown.ClusterDowningReason.Instance);
     }
 }

@@ -32,10 +32,11 @@ internal static partial class Log
     [LoggerMessage(5009, LogLevel.Information, "Broker {Broker} still leads {Partitions} partitions that others could lead")]
     public static partial void StillLeads(ILogger log, Protocol.BrokerId broker, int partitions);
 
-    [LoggerMessage(5011, LogLevel.Critical,
-        "Broker {Broker} stops, because it is not in the cluster of {Other}: it was removed while it was unreachable, or the brokers formed two "
-        + "clusters. After a restart it joins")]
-    public static partial void OtherClusterFound(ILogger log, Protocol.BrokerId broker, string other);
+    [LoggerMessage(5011, LogLevel.Warning, "Broker {Broker} joins the cluster again with a new actor system, because {Reason}")]
+    public static partial void Rejoins(ILogger log, Protocol.BrokerId broker, string reason);
+
+    [LoggerMessage(5090, LogLevel.Critical, "Broker {Broker} can't join the cluster again, and stops")]
+    public static partial void RejoinFailed(ILogger log, Exception cause, Protocol.BrokerId broker);
 
     [LoggerMessage(5012, LogLevel.Error,
         "Broker {Broker} does not vote in the metadata quorum, because its copy of the journal may be in a data directory that has "

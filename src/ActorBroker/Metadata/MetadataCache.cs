@@ -30,7 +30,7 @@ internal sealed class MetadataCache(WorkPool? pool = null)
     public ServingLease Lease { get; init; } = ServingLease.Always;
 
     /// <summary>The broker that runs the controller; none while the controller does not answer this broker. Only
-    /// <see cref="MetadataFollower"/> sets it.</summary>
+    /// <see cref="ActorBroker.Controller.ControllerNode"/> sets it.</summary>
     public BrokerId Controller
     {
         get => new(_controller);

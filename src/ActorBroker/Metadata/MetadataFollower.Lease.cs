@@ -15,7 +15,6 @@ internal sealed partial class MetadataFollower
     private void CheckLease()
     {
         if (!_parts.Lease.CanEnd) return;
-        if (!_lease.HasController(Now)) _parts.ControllerIsSilent();
         UpdateLease(lease => lease.Renew(Now));
         if (!_lease.NeedsOthers(Now)) return;
         var ping = new Ping(Now.Ticks);

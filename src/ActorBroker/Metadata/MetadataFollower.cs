@@ -13,18 +13,14 @@ namespace ActorBroker.Metadata;
 /// <param name="Metadata">Receives each new image, and publishes it when the replicas have carried it out.</param>
 /// <param name="Interval">Between two heartbeats.</param>
 /// <param name="FirstImage">Called with the first image that comes from a controller.</param>
-/// <param name="ControllerAt">Called with the controller's node whenever it answers a heartbeat.</param>
 /// <param name="Replaced">Called when another process has registered with this broker's id.</param>
 internal sealed record FollowerParts(
     BrokerId Broker, UInt128 Incarnation, IActorRef Controller, IActorRef Metadata, TimeSpan Interval,
-    Action<MetadataImage> FirstImage, Action<Address> ControllerAt, Action<BrokerImage> Replaced, ILogger Log)
+    Action<MetadataImage> FirstImage, Action<BrokerImage> Replaced, ILogger Log)
 {
     public ServingLease Lease { get; init; } = ServingLease.Always;
 
     public ImmutableArray<BrokerId> Voters { get; init; } = [];
-
-    /// <summary>Called at each heartbeat while the controller does not answer.</summary>
-    public Action ControllerIsSilent { get; init; } = static () => { };
 
     /// <summary>Called when the lease has ended.</summary>
     public Action LeaseEnded { get; init; } = static () => { };
@@ -63,7 +59,7 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
         Receive<MetadataSnapshotPart>(part => Loaded(_loader.TryLoad(part)));
         Receive<BrokerHeartbeatResponse>(response =>
         {
-            parts.ControllerAt(Sender.Path.Address);
+            parts.Controller.Forward(response); // It watches whether the controller answers.
             if (response.Version <= Image.Version) SendImage();
             UpdateLease(lease => lease.ControllerAnswered(
                 TimeSpan.FromTicks(response.SentAt), response.Version, Sender.Path.Address.HasLocalScope, Now));

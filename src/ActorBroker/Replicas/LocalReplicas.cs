@@ -31,6 +31,8 @@ internal sealed class LocalReplicas
 
     public IsrChanges IsrChanges { get; } = new();
 
+    public FollowerContacts Followers { get; } = new();
+
     public IEnumerable<LocalReplica> All =>
         _byId.Values.SelectMany(static topic => topic.ByPartition).OfType<LocalReplica>().Where(static replica => !replica.IsStuck);
 

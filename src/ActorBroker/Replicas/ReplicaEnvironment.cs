@@ -30,6 +30,9 @@ internal sealed record ReplicaEnvironment(
     /// <summary>Whether a broker is registered and not fenced. Others can't be in sync.</summary>
     public Func<BrokerId, bool> IsActive { get; init; } = static _ => true;
 
+    /// <summary>Whether a broker has stopped sending fetches.</summary>
+    public Func<BrokerId, bool> IsSilent { get; } = Replicas.Followers.IsSilent;
+
     /// <summary>Racks of the active brokers, if consumers read from the nearest replica (<c>replica.selector.class</c>); null:
     /// they read from the leader.</summary>
     public Func<BrokerId, string?>? RackOf { get; init; }

@@ -4,7 +4,6 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Sasl;
-using ActorBroker.Metadata;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Security;
@@ -12,7 +11,7 @@ namespace ActorBroker.Security;
 /// <summary>The credentials of users who may log in at a listener: those of the controller's metadata, then those of the configuration file. All
 /// salts depend on one secret of the cluster, so that a client can't tell an unknown user from others by asking several brokers.</summary>
 /// <param name="passwords">The users of the configuration file.</param>
-internal sealed class UserDirectory(IReadOnlyDictionary<string, string> passwords, MetadataCache metadata)
+internal sealed class UserDirectory(IReadOnlyDictionary<string, string> passwords, Func<MetadataImage> metadata)
 {
     private static readonly ImmutableArray<byte> SecretOfProcess = [.. RandomNumberGenerator.GetBytes(32)];
 
@@ -25,7 +24,7 @@ internal sealed class UserDirectory(IReadOnlyDictionary<string, string> password
     /// <summary>Returns the credential of a user. An unknown user gets a decoy that no password matches.</summary>
     public ScramCredential Find(string user, ScramMechanism mechanism)
     {
-        var stored = metadata.Current.Credentials;
+        var stored = metadata().Credentials;
         return stored.GetValueOrDefault((user, mechanism)) ?? SnapshotOf(stored).Find(user, mechanism);
     }
 

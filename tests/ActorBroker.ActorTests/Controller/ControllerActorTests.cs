@@ -1,6 +1,6 @@
-using System.Collections.Immutable;
 using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Membership;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
@@ -13,11 +13,15 @@ namespace ActorBroker.ActorTests.Controller;
 /// <summary>The state of the controller, its messages to the brokers, and its responses.</summary>
 public class ControllerActorTests : ControllerKit
 {
-    private static readonly ControllerPolicy Policy = ControllerPolicy.From(Reference.Settings);
+    private static readonly BrokerId Self = new(0), Voter = new(9);
 
-    private static readonly BrokerId Self = new(0);
+    /// <summary>Sessions end only when a test lets the time pass.</summary>
+    private static readonly ControllerPolicy Policy =
+        ControllerPolicy.From(Reference.Settings) with { BrokerSessionTimeout = TimeSpan.FromHours(1), Voters = [Voter] };
+
     private static readonly Address Here = new("akka.tcp", "s", "here", 1);
     private static readonly Address There = new("akka.tcp", "s", "there", 1);
+    private static readonly Address VoterNode = new("akka.tcp", "s", "voter", 1);
 
     private readonly ControllerCommand.RegisterBroker _register =
         new ControllerCommand.RegisterBroker(new BrokerId(0), [new BrokerEndpoint("PLAINTEXT", "h", 1)], null, "c1");
@@ -142,19 +146,20 @@ public class ControllerActorTests : ControllerKit
     }
 
     [Fact]
-    public void An_unreachable_broker_is_fenced_and_unfenced_when_it_has_caught_up()
+    public void A_silent_broker_is_fenced_and_unfenced_when_it_has_caught_up()
     {
         var controller = Start(out _);
-        Reach(controller, Here);
         controller.Tell(Ask(1, _register with { Incarnation = 5, IsFenced = true }), TestActor);
         var registered = ExpectMsg<Response>().Version;
         Heartbeat(controller, 5, registered);
         Assert.Equal(IsFenced(false), Change());
 
-        Reach(controller);
-        Assert.Equal(IsFenced(true), Change());
+        Pass(controller, 0.6);
         Heartbeat(controller, 5, registered + 1);
-        Reach(controller, Here);
+        Pass(controller, 0.6);
+        Assert.False(ImageOf(controller).Brokers[Self].IsFenced);
+        Pass(controller, 0.6);
+        Assert.True(UntilFenced(controller, Self));
         Heartbeat(controller, 5, registered + 1); // It has not published the version in which it was fenced.
         ExpectNoMsg(TimeSpan.FromMilliseconds(50));
         Heartbeat(controller, 5, registered + 2);
@@ -162,19 +167,41 @@ public class ControllerActorTests : ControllerKit
     }
 
     [Fact]
-    public void A_broker_that_becomes_unreachable_while_its_unfencing_is_committed_is_fenced_again()
+    public void A_broker_is_unfenced_only_when_its_node_is_a_member()
     {
-        var controller = Start(out _, Policy with { BrokerSessionTimeout = TimeSpan.FromHours(1) });
-        Reach(controller, Here);
+        var controller = Start(out _);
+        controller.Tell(Ask(1, _register with { Incarnation = 5, IsFenced = true }), TestActor);
+        var heartbeat = new BrokerHeartbeat(Self, 5, long.MaxValue, ExpectMsg<Response>().Version, HasGap: false);
+        controller.Tell(heartbeat with { Node = new(1, NodeStatus.Outside, TimeSpan.Zero, []) }, TestActor);
+        Assert.Equal(NodeStep.Found, ExpectMsg<BrokerHeartbeatResponse>().Orders!.Step);
+        ExpectNoMsg(TimeSpan.FromMilliseconds(50));
+        controller.Tell(heartbeat with { Node = new(1, NodeStatus.Up, TimeSpan.Zero, [1]) }, TestActor);
+        Assert.Equal(NodeStep.Stay, ExpectMsg<BrokerHeartbeatResponse>().Orders!.Step);
+        Assert.Equal(IsFenced(false), Change());
+    }
+
+    [Fact]
+    public void A_controller_that_no_majority_of_the_voters_reaches_resigns()
+    {
+        var controller = Watch(Start(out _));
+        controller.Tell(new ControllerActor.SessionsAge(2 * Policy.BrokerSessionTimeout));
+        ExpectTerminated(controller);
+    }
+
+    [Fact]
+    public void A_broker_that_ends_while_its_unfencing_is_committed_is_fenced_again()
+    {
+        var controller = Start(out _);
         controller.Tell(Ask(1, _register with { Incarnation = 5, IsFenced = true }), TestActor);
         var registered = ExpectMsg<Response>().Version;
         IsVoterCutOff = true;
         Heartbeat(controller, 5, registered);
-        Reach(controller);
-        Heartbeat(controller, 5, registered);
+        controller.Tell(new ControllerActor.Absent([Self], Here));
+        Assert.Equal(registered, ImageOf(controller).Version);
         IsVoterCutOff = false;
         Time.Advance(Retry);
-        Assert.Equal([IsFenced(false), IsFenced(true)], [Change(), Change()]);
+        AwaitAssert(() => Assert.Equal(registered + 2, ImageOf(controller).Version), TimeSpan.FromSeconds(30));
+        Assert.True(ImageOf(controller).Brokers[Self].IsFenced);
     }
 
     [Fact]
@@ -190,7 +217,6 @@ public class ControllerActorTests : ControllerKit
         ExpectTerminated(first);
 
         var controller = Start(out var recovered);
-        Reach(controller, Here);
         controller.Tell(Ask(1, allocate), TestActor);
         Assert.True(ExpectMsg<Response>().Version > recovered.Version);
         Heartbeat(controller, 5, recovered.Version);
@@ -201,15 +227,13 @@ public class ControllerActorTests : ControllerKit
     public void A_decommissioned_broker_is_removed_when_it_has_stopped()
     {
         var other = new BrokerId(1);
-        var controller = Start(out _, Policy with { BrokerSessionTimeout = TimeSpan.FromHours(1) });
-        var nodes = new[] { Self, other }.ToImmutableDictionary(broker => broker, _ => ImmutableHashSet.Create(Here));
-        controller.Tell(new ReachableBrokers(Here, nodes, []));
+        var controller = Start(out _);
         controller.Tell(Ask(1, _register with { Incarnation = 5 }), TestActor);
         controller.Tell(Ask(2, _register with { Broker = other, Incarnation = 6 }), TestActor);
         controller.Tell(Ask(3, new ControllerCommand.DecommissionBroker(other)), TestActor);
         ReceiveN(3);
-        Heartbeat(controller);
-        Reach(controller, Here);
+        Heartbeat(controller, 5);
+        controller.Tell(new ControllerActor.Absent([other]));
         Assert.Equal(new MetadataEvent.BrokerChanged(other, 1, IsFenced: true, IsStopping: false, IsDraining: true), Change());
 
         // Until now it may have been only paused.
@@ -249,18 +273,14 @@ public class ControllerActorTests : ControllerKit
         first.Tell(PoisonPill.Instance);
         ExpectTerminated(first);
 
-        var controller = Start(out _, Policy with { BrokerSessionTimeout = TimeSpan.FromHours(1) });
-        Heartbeat(controller);
-        Reach(controller, unreachable, Here);
+        var controller = Start(out _);
+        Heartbeat(controller, 5);
+        controller.Tell(new ControllerActor.Absent([.. unreachable]));
         Assert.Equal(unreachable[0], Assert.IsType<MetadataEvent.BrokerChanged>(Change()).Broker);
+        Pass(controller, 0.6);
+        Heartbeat(controller, 5);
         ExpectNoMsg(TimeSpan.FromMilliseconds(50));
-        Watch(controller);
-        controller.Tell(PoisonPill.Instance);
-        ExpectTerminated(controller);
-
-        controller = Start(out _, Policy with { BrokerSessionTimeout = TimeSpan.FromMilliseconds(10) });
-        Heartbeat(controller);
-        Reach(controller, unreachable, Here);
+        Pass(controller, 0.6);
         Assert.Equal(unseen[0], Assert.IsType<MetadataEvent.BrokerChanged>(Change()).Broker);
     }
 
@@ -268,13 +288,13 @@ public class ControllerActorTests : ControllerKit
     public void A_broker_id_is_free_only_when_its_process_is_unreachable()
     {
         var controller = Start(out _);
-        Reach(controller, Here, There);
+        controller.Tell(new BrokerHeartbeat(Self, 5, 0, 0, HasGap: false), At(There));
         controller.Tell(Ask(1, _register with { Incarnation = 5 }), At(There));
         controller.Tell(Ask(1, _register with { Incarnation = 6 }, incarnation: 2), TestActor);
         var answer = (ControllerCommand.RegisterBroker.Answer)ExpectMsg<Response>().Answer;
         Assert.Equal(ErrorCode.DuplicateBrokerRegistration, answer.Verdict.Error);
 
-        Reach(controller, Here);
+        controller.Tell(new ControllerActor.Absent([Self], There));
         controller.Tell(Ask(2, _register with { Incarnation = 6 }, incarnation: 2), TestActor);
         answer = (ControllerCommand.RegisterBroker.Answer)ExpectMsg<Response>().Answer;
         Assert.Equal((ErrorCode.None, 2), (answer.Verdict.Error, answer.BrokerEpoch));
@@ -287,7 +307,7 @@ public class ControllerActorTests : ControllerKit
         const string Line = "the registration: DuplicateBrokerRegistration";
         var log = new LogLines();
         var controller = Start(out _, Policy, log);
-        Reach(controller, Here, There);
+        controller.Tell(new BrokerHeartbeat(Self, 5, 0, 0, HasGap: false), At(There));
         controller.Tell(Ask(1, _register with { Incarnation = 5 }), At(There));
         foreach (var (incarnation, lines) in new (UInt128, int)[] { (6, 1), (7, 2) })
         {
@@ -310,14 +330,30 @@ public class ControllerActorTests : ControllerKit
 
     private IActorRef Start(out MetadataImage recovered, ControllerPolicy policy, ILogger? log = null)
     {
-        var controller = StartController(policy, log);
+        var controller = StartController(policy, log, Here);
+        recovered = ImageOf(controller);
+        return controller;
+    }
+
+    /// <summary>Asks as the voter's broker, whose session this renews.</summary>
+    private MetadataImage ImageOf(IActorRef controller)
+    {
         var probe = CreateTestProbe();
-        controller.Tell(new BrokerHeartbeat(Self, 0, 0, 0, HasGap: false), probe);
+        controller.Tell(new BrokerHeartbeat(Voter, 0, 0, 0, HasGap: false) { Versions = MetadataVersions.Supported }, At(VoterNode, probe));
         var loader = new MetadataLoader();
         while (probe.ReceiveOne(TimeSpan.FromSeconds(30)) is not BrokerHeartbeatResponse and var message)
             Assert.True(message is MetadataDelta delta ? loader.TryLoad(delta) : loader.TryLoad((MetadataSnapshotPart)message));
-        recovered = loader.Image;
-        return controller;
+        return loader.Image;
+    }
+
+    private bool UntilFenced(IActorRef controller, BrokerId broker) =>
+        AwaitConditionNoThrow(() => ImageOf(controller).Brokers[broker].IsFenced, TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(10));
+
+    /// <summary>Lets a share of the session timeout pass, in which the voter's broker is alive.</summary>
+    private void Pass(IActorRef controller, double share)
+    {
+        ImageOf(controller);
+        controller.Tell(new ControllerActor.SessionsAge(share * Policy.BrokerSessionTimeout));
     }
 
     /// <summary>The test actor is a broker that lacks no changes.</summary>
@@ -330,20 +366,5 @@ public class ControllerActorTests : ControllerKit
     private MetadataEvent Change() => ExpectMsg<MetadataDelta>().Events.Single();
 
     /// <summary>An actor on that node.</summary>
-    private Elsewhere At(Address node) => new(node, ((ExtendedActorSystem)Sys).Provider);
-
-    private static void Reach(IActorRef controller, params Address[] nodes) => Reach(controller, [], nodes);
-
-    private static void Reach(IActorRef controller, BrokerId[] unreachable, params Address[] nodes) => controller.Tell(new ReachableBrokers(
-        Here,
-        nodes.Length == 0 ? ImmutableDictionary<BrokerId, ImmutableHashSet<Address>>.Empty
-            : ImmutableDictionary<BrokerId, ImmutableHashSet<Address>>.Empty.Add(Self, [.. nodes]),
-        [.. unreachable]));
-
-    private sealed class Elsewhere(Address node, IActorRefProvider provider) : MinimalActorRef
-    {
-        public override ActorPath Path { get; } = new RootActorPath(node) / "temp" / "asker";
-
-        public override IActorRefProvider Provider => provider;
-    }
+    private Elsewhere At(Address node, IActorRef? receiver = null) => new(node, Sys, receiver);
 }

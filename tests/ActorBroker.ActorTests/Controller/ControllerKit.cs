@@ -36,13 +36,17 @@ public abstract class ControllerKit : TestKit
     /// <summary>The voter gets no messages: nothing is committed.</summary>
     protected bool IsVoterCutOff { set => _voter.IsCutOff = value; }
 
+    /// <param name="node">Null: the broker is alone.</param>
     /// <returns>The controller, which is elected.</returns>
-    private protected IActorRef StartController(ControllerPolicy policy, ILogger? log = null)
+    private protected IActorRef StartController(ControllerPolicy policy, ILogger? log = null, Address? node = null)
     {
         var parts = new ControllerParts(
             new(0), policy, () => ++_runs, () => [VoterAddress.Unknown(new(0))], _ => _voter, Retry,
             TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10), QuorumLimits.Default, Time, cause => Assert.Fail(cause.Message),
-            log ?? NullLogger.Instance);
+            log ?? NullLogger.Instance)
+        {
+            Node = node,
+        };
         var probe = CreateTestProbe();
         Sys.ActorOf(Props.Create(() => new Parent(ControllerActor.Props(parts), probe)));
         probe.ExpectMsg<ControllerActor.Elected>();

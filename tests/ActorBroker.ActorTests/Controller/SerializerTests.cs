@@ -2,9 +2,11 @@ using System.Runtime.Serialization;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Membership;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Quorum;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Membership;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
@@ -43,12 +45,18 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
         Assert.Equal(new Ping(12), Again<ControllerSerializer>(new Ping(12)));
         var pong = new Pong(new BrokerId(2), 12, 8);
         Assert.Equal(pong, Again<ControllerSerializer>(pong));
-        var seek = Assert.IsType<SeekCluster>(Again<ControllerSerializer>(new SeekCluster([new(1), new(3)], HasReceiver: true)));
-        Assert.Equal("1 3", string.Join(" ", seek.Voters));
-        Assert.True(seek.HasReceiver);
-        Assert.Equal(new OtherCluster(new(3)), Again<ControllerSerializer>(new OtherCluster(new(3))));
-        Assert.Equal(new FindCluster(new(3)), Again<ControllerSerializer>(new FindCluster(new(3))));
-        Assert.Equal(new FoundBroker(new(3), true), Again<ControllerSerializer>(new FoundBroker(new(3), true)));
+        var node = new NodeReport(5, NodeStatus.Joining, TimeSpan.FromSeconds(3), [5, 6]);
+        Assert.Equivalent(node, Assert.IsType<BrokerHeartbeat>(Again<ControllerSerializer>(heartbeat with { Node = node })).Node, strict: true);
+        var orders = new NodeOrders(NodeStep.Join, ["a"], [new(new(1), "a", 6)], IsAnyoneWaiting: true);
+        Assert.Equivalent(
+            orders, Assert.IsType<BrokerHeartbeatResponse>(Again<ControllerSerializer>(response with { Orders = orders })).Orders, strict: true);
+        object[] plain =
+        [
+            new ControllerElected(new Epoch(8)) { Broker = new(2) }, new FindController(new(3), ControllerSight.Campaigns),
+            new FoundController(new(3), ControllerSight.Follows, "a"), new LastRelease.FindCluster(new(3)),
+            new LastRelease.FoundBroker(new(3), IsInCluster: true),
+        ];
+        Assert.All(plain, message => Assert.Equal(message, Again<ControllerSerializer>(message)));
         MetadataEvent[] events = [new MetadataEvent.ClusterCreated("c"), new MetadataEvent.TopicDeleted(new TopicId(3))];
         var delta = Assert.IsType<MetadataDelta>(Again<ControllerSerializer>(new MetadataDelta(5, [.. events])));
         Assert.Equal(5, delta.From);

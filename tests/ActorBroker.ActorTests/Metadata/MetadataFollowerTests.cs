@@ -133,7 +133,7 @@ public class MetadataFollowerTests : TestKit
     private IActorRef Start(TimeSpan interval, ServingLease? lease = null, params ICanTell[] others)
     {
         var follower = Sys.ActorOf(MetadataFollower.Props(new FollowerParts(
-            Broker, 7, _controller, _metadata, interval, _first.Add, static _ => { }, _ => TestActor.Tell("replaced"),
+            Broker, 7, _controller, _metadata, interval, _first.Add, _ => TestActor.Tell("replaced"),
             NullLogger.Instance)
         {
             Lease = lease ?? ServingLease.Always,

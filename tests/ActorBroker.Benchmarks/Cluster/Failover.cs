@@ -102,13 +102,9 @@ internal static class Failover
     private static string Detection()
     {
         var file = Path.Combine(ServerProcess.Root(), "hocon", "cluster.conf");
-        var cluster = BrokerOptions.Load(file, []).Config.GetConfig("akka.cluster")!;
+        var cluster = BrokerOptions.Load(file, []).Cluster;
         return string.Create(CultureInfo.InvariantCulture,
-            $"configured: heartbeats every {Seconds("failure-detector.heartbeat-interval")} s, missed after a pause of "
-            + $"{Seconds("failure-detector.acceptable-heartbeat-pause")} s more, looked for every "
-            + $"{Seconds("unreachable-nodes-reaper-interval")} s; given up after {Seconds("split-brain-resolver.stable-after")} s more");
-
-        double Seconds(string key) => cluster.GetTimeSpan(key).TotalSeconds;
+            $"configured: heartbeats every {cluster.HeartbeatInterval.TotalSeconds} s, missed after {cluster.SessionTimeout.TotalSeconds} s");
     }
 
     private static void Print(TextWriter output, string what, List<Kill> kills, Func<Recovery, TimeSpan> time)

@@ -59,7 +59,7 @@ public sealed class KubernetesTests : IAsyncLifetime
             // Shorter than in a real cluster.
             ["akka.management.cluster.bootstrap.contact-point.probe-interval"] = "500ms",
             ["akka.management.cluster.bootstrap.contact-point-discovery.stable-margin"] = "1s",
-            ["akka.cluster.failure-detector.acceptable-heartbeat-pause"] = "60s",
+            ["broker.session.timeout.ms"] = "60000",
         },
     });
 

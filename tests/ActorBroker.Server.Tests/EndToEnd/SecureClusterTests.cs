@@ -85,7 +85,7 @@ public sealed class SecureClusterTests : IAsyncLifetime
             akka.remote.dot-netty.tcp.enable-ssl=true
             akka.remote.dot-netty.tcp.hostname="127.0.0.1"
             akka.remote.dot-netty.tcp.port={_ports[id]}
-            akka.cluster.failure-detector.acceptable-heartbeat-pause=60s
+            broker.session.timeout.ms=60000
             akka.cluster.gossip-interval=100ms
             akka.cluster.leader-actions-interval=100ms
             """);

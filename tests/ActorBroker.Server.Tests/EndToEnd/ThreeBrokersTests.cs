@@ -35,7 +35,7 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
             akka.cluster.seed-nodes=["akka.tcp://actorbroker@127.0.0.1:{_ports[0]}"]
             akka.cluster.gossip-interval=100ms
             akka.cluster.leader-actions-interval=100ms
-            akka.cluster.failure-detector.acceptable-heartbeat-pause=60s
+            broker.session.timeout.ms=60000
             """);
         return file;
     }

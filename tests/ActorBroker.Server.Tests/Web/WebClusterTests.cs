@@ -62,7 +62,7 @@ public sealed class WebClusterTests : IAsyncLifetime
             akka.actor.provider=cluster
             akka.remote.dot-netty.tcp.hostname="127.0.0.1"
             akka.remote.dot-netty.tcp.port={_ports[id]}
-            akka.cluster.failure-detector.acceptable-heartbeat-pause=60s
+            broker.session.timeout.ms=60000
             akka.cluster.gossip-interval=100ms
             akka.cluster.leader-actions-interval=100ms
             """);

@@ -10,7 +10,6 @@ using ActorBroker.Protocol;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Simulation.Network;
 using ActorBroker.Simulation.World;
-using Akka.Actor;
 using Akka.Configuration;
 
 namespace ActorBroker.Simulation.Brokers;
@@ -27,6 +26,8 @@ internal sealed class SimulatedBroker : IDisposable
     private readonly Features _features;
     private readonly List<Meter> _meters = [];
     private string? _failing;
+    private EmbeddedBroker? _broker;
+    private CancellationTokenSource _stop = new();
 
     public SimulatedBroker(SimulatedWorld world, int id, int brokers, Features features, LeaderLog leaders)
     {
@@ -59,8 +60,11 @@ internal sealed class SimulatedBroker : IDisposable
     /// <summary>The present or the last process.</summary>
     public SimulatedNode? Node { get; private set; }
 
-    /// <summary>Null during the start.</summary>
-    public BrokerHost? Broker { get; private set; }
+    /// <summary>Null during the start, and while the broker joins again.</summary>
+    public BrokerHost? Broker => _broker?.Host is { Rejoins: false } host ? host : null;
+
+    /// <summary>Processes that have ended although nothing stopped them and their disks worked.</summary>
+    public int EndedByItself { get; private set; }
 
     /// <summary>The error of the last start.</summary>
     public Exception? StartFailed { get; private set; }
@@ -95,7 +99,7 @@ internal sealed class SimulatedBroker : IDisposable
     /// <summary>Starts the process.</summary>
     public void Start()
     {
-        (Broker, StartFailed, HasSystem) = (null, null, false);
+        (_broker, StartFailed, HasSystem, _stop) = (null, null, false, new());
         Voter.Starts();
         Node = _world.StartProcess(Host, node => _ = RunAsync(node));
         Node.Time.SetRate(1 + ((_world.Random.NextDouble() - 0.5) * 0.002)); // Real clocks are ten times better.
@@ -140,12 +144,12 @@ internal sealed class SimulatedBroker : IDisposable
     /// <summary>Stops the broker like SIGTERM, also during its start.</summary>
     public void Stop()
     {
-        if (HasSystem && Node is { State: NodeState.Running } node)
-            _world.Do(() => _ = CoordinatedShutdown.Get(node.System).Run(CoordinatedShutdown.ClrExitReason.Instance));
+        if (HasSystem && Node is { State: NodeState.Running } node) node.Queue(_stop.Cancel);
     }
 
     private async Task RunAsync(SimulatedNode node)
     {
+        var (stop, failedAt, hadFault) = (_stop.Token, DiskFailedAt, HasFailedDisk || HasFullDisk);
         try
         {
             var time = node.Time;
@@ -162,19 +166,24 @@ internal sealed class SimulatedBroker : IDisposable
             var config = (_world.Seed % 2 == 0 ? Config.Empty : SimulatedOptions.OfPlainDispatchers)
                 .WithFallback(node.DefaultConfig).WithFallback(options.Config);
             HasSystem = true;
-            Broker = await BrokerHost.StartAsync(options with { Config = config }, environment).ConfigureAwait(false);
-            if (Node != node) Broker = null;
+            var broker = await EmbeddedBroker.StartAsync(options with { Config = config }, environment, stop).ConfigureAwait(false);
+            if (Node == node) _broker = broker;
+            using (stop.Register(() => _ = broker.DisposeAsync().AsTask())) await broker.Stopped.ConfigureAwait(false);
         }
         catch (Exception e)
         {
             // Like the executable, which logs the error and exits.
             StartFailed = e;
             _world.Trace?.Invoke($"{_world.Now.TotalSeconds,12:F6} {Host} could not start: {e}");
-            _world.Schedule(TimeSpan.Zero, () =>
-            {
-                if (Node == node) Crash();
-            });
         }
+        if (node is { IsMute: false, State: not NodeState.Ended } && !stop.IsCancellationRequested && !hadFault && failedAt == DiskFailedAt)
+            EndedByItself++;
+        _world.Schedule(TimeSpan.Zero, () =>
+        {
+            if (Node != node || !IsRunning) return;
+            _world.ProcessEnds(node);
+            Disk.EndProcess();
+        });
     }
 
     private static async Task<bool> IsRefusedAsync(SimulatedNode node, string host, int port)

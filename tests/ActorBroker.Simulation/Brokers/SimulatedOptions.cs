@@ -62,7 +62,6 @@ internal static class SimulatedOptions
             ["akka.remote.dot-netty.tcp.hostname"] = $"\"{host}\"",
             ["akka.remote.dot-netty.tcp.port"] = "4053",
             ["akka.remote.log-remote-lifecycle-events"] = "off",
-            ["akka.cluster.shutdown-after-unsuccessful-join-seed-nodes"] = "20s",
             ["akka.coordinated-shutdown.exit-clr"] = "off",
         };
         if (features.Racks)

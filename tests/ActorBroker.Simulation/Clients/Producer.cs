@@ -126,7 +126,7 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
                 _link = await cluster.ConnectAsync(leader);
                 cluster.Say($"{name}: connected to {leader} as leader of {partition}");
             }
-            foreach (var batch in _unacknowledged) batch.Answer ??= SendAsync(_link, batch);
+            foreach (var batch in _unacknowledged) batch.Answer ??= SendAsync(_link, partition, batch.Bytes);
             var oldest = _unacknowledged[0];
             if (Take(oldest, await oldest.Answer!, isOldest: true)) return true;
             foreach (var batch in _unacknowledged.ToArray())
@@ -154,12 +154,12 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
         }
     }
 
-    private Task<ProduceResponse> SendAsync(Link link, Batch batch) => link.AskAsync(
+    public static Task<ProduceResponse> SendAsync(Link link, TopicPartition partition, byte[] batch) => link.AskAsync(
         new ProduceRequest
         {
             Acks = -1,
             TimeoutMs = TimeoutMs,
-            TopicData = [new(partition.Topic, default, [new(partition.Partition, batch.Bytes.ToArray())])],
+            TopicData = [new(partition.Topic, default, [new(partition.Partition, batch.ToArray())])],
         },
         ProduceVersion,
         TimeSpan.FromMilliseconds(TimeoutMs) + ClusterClient.Timeout);

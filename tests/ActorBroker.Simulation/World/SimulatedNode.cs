@@ -16,7 +16,7 @@ internal enum NodeState
     Ended,
 }
 
-/// <summary>One process of a <see cref="SimulatedWorld"/>, with one actor system or none.</summary>
+/// <summary>One process of a <see cref="SimulatedWorld"/>, with one actor system at a time or none.</summary>
 internal sealed class SimulatedNode
 {
     private static readonly string[] Dispatchers =
@@ -110,11 +110,8 @@ internal sealed class SimulatedNode
 
     internal void Adopt(ActorSystem system)
     {
-        if (_system is not null) return;
         _system = system;
         system.EventStream.Subscribe(new TraceLogger(this), typeof(LogEvent));
-        system.WhenTerminated.ContinueWith(_ => World.ProcessEnds(this), CancellationToken.None,
-            TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
     internal void End()

@@ -15,9 +15,8 @@ internal sealed class BrokerCluster : IAsyncDisposable
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
 
     /// <summary>For tests in which no broker crashes. A busy machine may delay heartbeats, and the cluster must not treat a slow broker as
-    /// crashed. The pause is shorter than <see cref="Patience"/>, in case a broker does not leave the cluster in time.</summary>
-    public static readonly (string Key, string Value) NoBrokerCrashes =
-        ("akka.cluster.failure-detector.acceptable-heartbeat-pause", "30s");
+    /// crashed.</summary>
+    public static readonly (string Key, string Value) NoBrokerCrashes = ("broker.session.timeout.ms", "30000");
 
     private readonly Dictionary<int, EmbeddedBroker> _running = [];
     private readonly Dictionary<int, InMemoryFileSystem> _disks = [];
@@ -118,20 +117,8 @@ internal sealed class BrokerCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>The broker of the controller: the oldest reachable one.</summary>
-    public int ControllerId()
-    {
-        // After a crash the controller moves before the cluster reports the node as unreachable.
-        var running = _running.Values.Select(b => Akka.Cluster.Cluster.Get(b.System).SelfUniqueAddress).ToHashSet();
-        foreach (var (id, broker) in _running)
-        {
-            var cluster = Akka.Cluster.Cluster.Get(broker.System);
-            var members = cluster.State.Members.Except(cluster.State.Unreachable).Where(m => running.Contains(m.UniqueAddress)).ToArray();
-            if (members.Any(m => m.Address == cluster.SelfAddress && members.All(o => o.Equals(m) || m.IsOlderThan(o))))
-                return id;
-        }
-        throw new InvalidOperationException("No broker is the oldest.");
-    }
+    /// <summary>The broker that runs the controller.</summary>
+    public int ControllerId() => _running.Single(broker => broker.Value.Host.Metadata.Controller.Value == broker.Key).Key;
 
     public async ValueTask DisposeAsync()
     {
@@ -152,17 +139,11 @@ internal sealed class BrokerCluster : IAsyncDisposable
             ["akka.actor.provider"] = "cluster",
             ["akka.remote.dot-netty.tcp.hostname"] = "\"127.0.0.1\"",
             ["akka.remote.dot-netty.tcp.port"] = $"{port}",
-            ["akka.remote.retry-gate-closed-for"] = "500ms",
-            ["akka.cluster.retry-unsuccessful-join-after"] = "1s",
             ["akka.cluster.gossip-interval"] = "100ms",
             ["akka.cluster.leader-actions-interval"] = "100ms",
-            ["akka.cluster.unreachable-nodes-reaper-interval"] = "200ms",
             ["akka.cluster.periodic-tasks-initial-delay"] = "50ms",
-            ["akka.cluster.failure-detector.heartbeat-interval"] = "200ms",
             // On a busy machine, delays must not look like crashes.
-            ["akka.cluster.failure-detector.acceptable-heartbeat-pause"] = "20s",
-            ["akka.cluster.downing-provider-class"] = "\"Akka.Cluster.NoDowning, Akka.Cluster\"",
-            ["broker.session.timeout.ms"] = "2000",
+            ["broker.session.timeout.ms"] = "20000",
         };
         foreach (var (key, value) in Configs) keys[key] = value;
         var files = _files[id] = new FaultyFileSystem(disk)

@@ -37,13 +37,12 @@ public sealed class ClusterConfTests : IAsyncLifetime
     {
         foreach (var (key, ms) in new[]
         {
-            ("retry-unsuccessful-join-after", 2000),
             ("failure-detector.heartbeat-interval", 500),
             ("failure-detector.expected-response-after", 500),
-            ("failure-detector.acceptable-heartbeat-pause", 2000),
+            ("failure-detector.acceptable-heartbeat-pause", 1500),
             ("unreachable-nodes-reaper-interval", 200),
             ("gossip-interval", 300),
-            ("leader-actions-interval", 300),
+            ("leader-actions-interval", 200),
             ("down-removal-margin", 1),
         }) Assert.Equal((key, ms), (key, Running.GetTimeSpan($"akka.cluster.{key}").TotalMilliseconds));
         foreach (var (key, text) in new[]
@@ -53,7 +52,7 @@ public sealed class ClusterConfTests : IAsyncLifetime
             ("cluster.downing-provider-class", "Akka.Cluster.NoDowning, Akka.Cluster"),
             ("coordinated-shutdown.run-by-clr-shutdown-hook", "off"),
         }) Assert.Equal((key, text), (key, Running.GetString($"akka.{key}")));
-        Assert.Equal(["broker", "broker-1"], Running.GetStringList("akka.cluster.roles").Order(StringComparer.Ordinal));
+        Assert.Equal(["broker-1"], Running.GetStringList("akka.cluster.roles").Order(StringComparer.Ordinal));
         Assert.Equal(4 << 20, Running.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size"));
         Assert.Equal(TimeSpan.FromSeconds(30), Running.GetTimeSpan("akka.coordinated-shutdown.phases.before-service-unbind.timeout"));
         Assert.Equal(TimeSpan.FromMinutes(5), Running.GetTimeSpan("akka.coordinated-shutdown.phases.service-stop.timeout"));
@@ -63,14 +62,9 @@ public sealed class ClusterConfTests : IAsyncLifetime
     public void The_README_has_the_duration_of_a_failover()
     {
         var readme = File.ReadAllText(Repository.PathOf("ops", "README.md"));
-        var detector = Running.GetConfig("akka.cluster.failure-detector")!;
-        var (interval, pause) = (detector.GetTimeSpan("heartbeat-interval"), detector.GetTimeSpan("acceptable-heartbeat-pause"));
-        AssertHas($"| {Seconds(interval + pause)} without a heartbeat");
-        AssertHas($"`failure-detector.heartbeat-interval` {Seconds(interval)} + `acceptable-heartbeat-pause` {Seconds(pause)} |");
-        AssertHas($"| up to {Seconds(Running.GetTimeSpan("akka.cluster.unreachable-nodes-reaper-interval"))} later |");
-        AssertHas($"| {Seconds(_options.Cluster.SessionTimeout)} later |");
-        // "A broker that has received no answer for 2.5 s ... refuses clients".
-        Assert.Equal(interval + pause, _options.Cluster.LeaseTimeout);
+        var cluster = _options.Cluster;
+        AssertHas($"| {Seconds(cluster.SessionTimeout)} without a heartbeat");
+        AssertHas($"| {Seconds(cluster.SessionTimeout + _options.Settings.Time("replica.fetch.wait.max.ms"))} without a fetch");
 
         void AssertHas(string text) => Assert.Contains(text, readme, StringComparison.Ordinal);
     }

@@ -18,7 +18,7 @@ public sealed class ClusterFaultTests
     [Fact]
     public async Task A_second_broker_with_an_id_is_refused()
     {
-        await using var cluster = await BrokerCluster.StartAsync(1);
+        await using var cluster = await BrokerCluster.StartAsync(1, ("broker.session.timeout.ms", "2000"));
         var refused = await Assert.ThrowsAsync<BrokerConfigException>(() => cluster.StartRivalAsync(1))
             .WaitAsync(BrokerCluster.Patience);
         Assert.Contains("broker.id = 1", refused.Message, StringComparison.Ordinal);
@@ -190,9 +190,9 @@ public sealed class ClusterFaultTests
     [Fact]
     public async Task The_first_start_waits_for_all_voters()
     {
-        await using var cluster = new BrokerCluster(3, voters: 3);
+        await using var cluster = new BrokerCluster(3, voters: 3, ("broker.session.timeout.ms", "2500"));
         var one = cluster.StartOneAsync(1);
-        await cluster.LogOf(1).UntilAsync("is in no cluster yet");
+        await cluster.LogOf(1).UntilAsync("[2, 3] don't answer");
         Assert.False(one.IsCompleted);
         var two = cluster.StartOneAsync(2);
         await cluster.LogOf(1).UntilAsync("No controller was elected");
@@ -202,23 +202,15 @@ public sealed class ClusterFaultTests
         await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 3);
     }
 
-    /// <summary>Only the side with a majority of the voters can serve. The other one logs the cause and stops, and joins when it is started
-    /// again.</summary>
+    /// <summary>The simulation's regressions show that the two Akka clusters become one later.</summary>
     [Fact]
-    public async Task Of_two_clusters_with_the_same_voters_the_smaller_one_joins_the_other_after_a_restart()
+    public async Task Brokers_in_two_Akka_clusters_are_one_cluster_of_brokers()
     {
-        await using var cluster = new BrokerCluster(3, voters: 3);
-        var starting = new[] { cluster.StartOneAsync(1), cluster.StartOneAsync(3) };
-        await cluster.LogOf(1).UntilAsync("2 does not answer");
-        cluster.Configs["akka.extensions"] = $"[\"{typeof(OwnCluster).AssemblyQualifiedName}\"]";
-        await Assert.ThrowsAsync<OperationCanceledException>(() => cluster.StartOneAsync(2)).WaitAsync(BrokerCluster.Patience);
-        await cluster.LogOf(2).UntilAsync("the brokers formed two clusters");
-        await Task.WhenAll(starting).WaitAsync(BrokerCluster.Patience);
-        await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 2);
-        await CreateAsync(cluster, "t", 1);
-        cluster.Configs.Remove("akka.extensions");
-        await cluster.StartOneAsync(2).WaitAsync(BrokerCluster.Patience);
-        await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 3 && image.Topic("t") is not null);
+        await using var cluster = new BrokerCluster(3, voters: 3, ("akka.extensions", $"[\"{typeof(OwnCluster).AssemblyQualifiedName}\"]"));
+        await Task.WhenAll(ThreeBrokers.Ids.Select(cluster.StartOneAsync)).WaitAsync(BrokerCluster.Patience);
+        await cluster.UntilAsync(image => image.Brokers.Values.Count(b => b.IsActive) == 3);
+        await CreateAsync(cluster, "t", 3);
+        await ProduceAsync(cluster, "t", "one");
         Assert.Single(cluster.Running.Select(b => b.Host.Metadata.Current.ClusterId).Distinct());
     }
 

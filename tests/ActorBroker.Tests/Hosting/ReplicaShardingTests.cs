@@ -1,3 +1,4 @@
+using ActorBroker.Client;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Acceptance;
 using Akka.Actor;
@@ -34,7 +35,7 @@ public sealed class ReplicaShardingTests
 
     /// <summary>Akka stops the shard region of a downed node at once, with all replicas.</summary>
     [Fact]
-    public async Task A_broker_that_is_downed_closes_its_logs_cleanly_and_joins_again()
+    public async Task A_broker_that_is_downed_joins_again_by_itself_and_its_clients_go_on()
     {
         await using var cluster = await BrokerCluster.StartAsync(3, BrokerCluster.NoBrokerCrashes);
         using (var client = await TestKafkaClient.ConnectAsync(cluster[1]))
@@ -42,22 +43,24 @@ public sealed class ReplicaShardingTests
             await client.TryCreateAsync(new() { Name = "t", NumPartitions = 1, ReplicationFactor = 3 });
             await cluster.UntilAsync(image => image.Topic("t") is not null);
         }
-        var (downed, other) = (cluster[3], cluster[1]);
-        var node = Akka.Cluster.Cluster.Get(downed.System).SelfAddress;
-        Akka.Cluster.Cluster.Get(other.System).Down(node);
-        await downed.Stopped.WaitAsync(BrokerCluster.Patience);
-        cluster.Forget(3);
-        Assert.True(cluster.DiskOf(3).FileExists("data/.kafka_cleanshutdown"));
-        await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.Patience);
-        await cluster.UntilAsync(image => image.Topic("t")!.Partitions[0].Isr.Length == 3);
+        var (downed, before) = (cluster[3], cluster[3].System);
+        await using var local = await ActorBrokerClient.ConnectAsync(downed.Gateway);
+        Akka.Cluster.Cluster.Get(cluster[1].System).Down(Akka.Cluster.Cluster.Get(before).SelfAddress);
+        await cluster.UntilAsync(image => image.Brokers[new(3)] is { Epoch: 2, IsActive: true } && image.Topic("t")!.Partitions[0].Isr.Length == 3, 1);
+        await cluster.LogOf(3).UntilAsync("joins the cluster again");
+        using var patience = new CancellationTokenSource(Patience);
+        while (downed.System == before) await Task.Delay(10, patience.Token);
+        Assert.False(downed.Stopped.IsCompleted);
+        Assert.DoesNotContain(cluster.LogOf(3).All, line => line.Contains("not closed cleanly", StringComparison.Ordinal));
+        await local.Admin.CreateTopicAsync("after", cancellation: patience.Token);
     }
 
     /// <returns>The shard and its entities.</returns>
     private static async Task<string> ShardOfAsync(BrokerCluster cluster, int broker)
     {
-        var region = ClusterSharding.Get(cluster[broker].System).ShardRegion("replica");
+        var region = ClusterSharding.Get(cluster[broker].System).ShardRegion($"replica-{broker}");
         var state = await region.Ask<CurrentShardRegionState>(GetShardRegionState.Instance, Patience);
         var shard = Assert.Single(state.Shards);
-        return $"{shard.ShardId}: {string.Join(' ', shard.EntityIds.Order(StringComparer.Ordinal))}";
+        return $"{broker}: {string.Join(' ', shard.EntityIds.Order(StringComparer.Ordinal))}";
     }
 }

@@ -12,7 +12,7 @@ public sealed class UserDirectoryTests
     public void An_unknown_user_gets_the_iterations_of_real_ones_also_after_a_change()
     {
         var metadata = new MetadataCache();
-        var users = new UserDirectory(new Dictionary<string, string>(), metadata);
+        var users = new UserDirectory(new Dictionary<string, string>(), () => metadata.Current);
         Assert.Equal(4096, users.Find("nobody", ScramMechanism.Sha256).Iterations);
         var alice = ScramCredential.Of(ScramMechanism.Sha256, "secret", [1, 2, 3], iterations: 8192);
         metadata.Publish(MetadataImage.Empty.Apply(new MetadataEvent.CredentialChanged("alice", ScramMechanism.Sha256, alice)));
@@ -25,7 +25,7 @@ public sealed class UserDirectoryTests
     public void A_password_is_right_until_it_changes(ScramMechanism mechanism)
     {
         var metadata = new MetadataCache();
-        var users = new UserDirectory(new Dictionary<string, string> { ["admin"] = "first" }, metadata);
+        var users = new UserDirectory(new Dictionary<string, string> { ["admin"] = "first" }, () => metadata.Current);
         Set("secret");
         Assert.False(users.IsVerified("alice", "secret"));
         Assert.False(users.Matches("alice", "wrong"));

@@ -10,21 +10,16 @@ namespace ActorBroker.Hosting.Options;
 /// <summary>The configs of a cluster.</summary>
 /// <param name="IsClustered">The actor system is a node of an Akka cluster.</param>
 /// <param name="Voters">The first voters; empty without a cluster, and for a broker that has only <see cref="BootstrapServers"/>.</param>
-/// <param name="SessionTimeout">How long a starting broker waits for the end of another process with its id.</param>
+/// <param name="SessionTimeout">For how long a broker or the controller may be silent, and a broker serves without a reply of the controller or
+/// of half of the brokers: <c>broker.session.timeout.ms</c>, and at least three heartbeat intervals.</param>
 /// <param name="ControllerRetry">The interval after which an unanswered request to the controller is repeated.</param>
-/// <param name="LeaseTimeout">How long a broker serves without a reply of the controller or of half of the brokers: as long as other brokers
-/// need to notice its end (akka.cluster.failure-detector), and at least three heartbeat intervals.</param>
 /// <param name="ShutdownRetries">Null: a stopping broker does not first move its leaderships.</param>
 public sealed record ClusterOptions(
     bool IsClustered, ImmutableArray<VoterAddress> Voters, TimeSpan HeartbeatInterval, TimeSpan SessionTimeout,
     TimeSpan ControllerRetry, TimeSpan QuorumRequestTimeout, TimeSpan QuorumElectionTimeout, QuorumLimits QuorumLimits,
-    int? ShutdownRetries, TimeSpan ShutdownBackoff, TimeSpan LeaseTimeout)
+    int? ShutdownRetries, TimeSpan ShutdownBackoff)
 {
-    /// <summary>The brokers form their cluster themselves (<see cref="Core.Quorum.ClusterFormation"/>). Otherwise the cluster bootstrap of
-    /// Akka.Management does it, which is one of akka.extensions.</summary>
-    public bool UsesClusterFormation { get; init; } = true;
-
-    /// <summary>Nodes other than the voters by which this node can join the cluster.</summary>
+    /// <summary>Nodes other than the voters that this broker asks for the controller.</summary>
     public ImmutableArray<Address> SeedNodes { get; init; } = [];
 
     /// <summary>Brokers by which this one finds its cluster, beside the voters. Their ids are not known.</summary>
@@ -58,17 +53,14 @@ public sealed record ClusterOptions(
             isClustered,
             voters,
             HeartbeatInterval: settings.Time("broker.heartbeat.interval.ms"),
-            SessionTimeout: settings.Time("broker.session.timeout.ms"),
+            SessionTimeout: new[] { settings.Time("broker.session.timeout.ms"), 3 * settings.Time("broker.heartbeat.interval.ms") }.Max(),
             ControllerRetry: settings.Time("controller.retry.ms"),
             QuorumRequestTimeout: settings.Time("controller.quorum.request.timeout.ms"),
             QuorumElectionTimeout: settings.Time("controller.quorum.election.timeout.ms"),
             QuorumLimits: limits,
             ShutdownRetries: settings.Bool("controlled.shutdown.enable") ? settings.Int("controlled.shutdown.max.retries") : null,
-            ShutdownBackoff: settings.Time("controlled.shutdown.retry.backoff.ms"),
-            LeaseTimeout: LeaseTimeoutOf(config, settings.Time("broker.heartbeat.interval.ms")))
+            ShutdownBackoff: settings.Time("controlled.shutdown.retry.backoff.ms"))
         {
-            UsesClusterFormation = !config.GetStringList("akka.extensions", [])
-                .Any(extension => extension.Contains("ClusterBootstrap", StringComparison.Ordinal)),
             BootstrapServers = bootstrap,
             SeedNodes = isClustered ? SeedsOf(config, problem) : [],
         };
@@ -87,15 +79,6 @@ public sealed record ClusterOptions(
 
     internal static bool HasClusterProvider(Config config) => config.GetString("akka.actor.provider", "local") is var provider
         && (provider == "cluster" || provider.Contains("ClusterActorRefProvider", StringComparison.Ordinal));
-
-    private static TimeSpan LeaseTimeoutOf(Config config, TimeSpan heartbeatInterval)
-    {
-        var detector = config.GetConfig("akka.cluster.failure-detector") ?? Config.Empty;
-        var noticed = detector.GetTimeSpan("acceptable-heartbeat-pause", TimeSpan.FromSeconds(3))
-            + detector.GetTimeSpan("heartbeat-interval", TimeSpan.FromSeconds(1));
-        var heartbeats = 3 * heartbeatInterval;
-        return noticed > heartbeats ? noticed : heartbeats;
-    }
 
     private static ImmutableArray<VoterAddress> BootstrapOf(string text, Action<string, string> problem)
     {

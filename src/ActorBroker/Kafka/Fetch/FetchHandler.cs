@@ -41,6 +41,7 @@ internal sealed class FetchHandler(
             context.Respond(new FetchResponse { ErrorCode = Follow.Error });
             return;
         }
+        if (!asked.ReplicaId.IsNone) replicas.Followers.Fetches(asked.ReplicaId);
         var error = sessions.Begin(asked, isById: context.Version >= FirstVersionWithTopicIds, context.Tenant, out var plan);
         if (error != ErrorCode.None)
         {

@@ -42,11 +42,9 @@ internal sealed class SocketFetchSources(FetchOptions options, TimeProvider time
 
     private async Task<ClientSocket> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var socket = await LeaderSockets.ConnectAsync(host, port, options.ReceiveBufferBytes, time, cancellation).ConfigureAwait(false);
         try
         {
-            if (options.ReceiveBufferBytes is { } bytes) socket.ReceiveBufferSize = bytes;
-            await socket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
             if (options.Others.Tls is not { } tls) return new TcpClientSocket(socket);
             // Read here, so that a wrong file is an error of this connection.
             _certificates ??= new TlsCertificates(tls, time, static _ => { });

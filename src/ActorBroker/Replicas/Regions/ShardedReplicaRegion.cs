@@ -1,42 +1,39 @@
-using ActorBroker.Controller;
+using System.Globalization;
+using ActorBroker.Membership;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 
 namespace ActorBroker.Replicas.Regions;
 
-/// <summary><c>/system/sharding/replica</c>: the region of a broker in a cluster. Its replicas are the entities of the shard that
-/// <see cref="ReplicaPlacement"/> places on it.</summary>
+/// <summary><c>/system/sharding/replica-N</c>: the region of broker N in a cluster. Its replicas are the entities of one shard.</summary>
+/// <remarks>The shard type is bound to the broker's role, so it runs only on that broker's node, where the logs are; only the controller
+/// moves replicas (reassignment). The shard coordinator runs there too, so a broker needs no third one to open its replicas.</remarks>
 internal sealed class ShardedReplicaRegion : IReplicaRegion
 {
-    private const string TypeName = "replica";
+    private const string Shard = "replicas";
 
     private readonly IActorRef _region;
-    private readonly string _shard;
 
-    private ShardedReplicaRegion(IActorRef region, BrokerId broker) =>
-        (_region, _shard) = (region, ReplicaPlacement.ShardOf(broker));
+    private ShardedReplicaRegion(IActorRef region) => _region = region;
 
-    public static ShardedReplicaRegion Start(ActorSystem system, ReplicaEnvironment environment)
-    {
-        var region = ClusterSharding.Get(system).Start(
-            TypeName, ReplicaSupervisor.Props(environment), ClusterShardingSettings.Create(system).WithRole(BrokerRole.Any),
-            new Extractor(), new ReplicaPlacement(system), PoisonPill.Instance);
-        return new ShardedReplicaRegion(region, environment.Broker);
-    }
+    public static string TypeNameOf(BrokerId broker) => string.Create(CultureInfo.InvariantCulture, $"replica-{broker.Value}");
 
-    public void Tell(ReplicaId replica, object message, IActorRef? sender) =>
-        _region.Tell(new Envelope(_shard, replica, message), sender);
+    public static ShardedReplicaRegion Start(ActorSystem system, ReplicaEnvironment environment) => new(ClusterSharding.Get(system).Start(
+        TypeNameOf(environment.Broker), ReplicaSupervisor.Props(environment),
+        ClusterShardingSettings.Create(system).WithRole(BrokerRole.Of(environment.Broker)), new Extractor()));
+
+    public void Tell(ReplicaId replica, object message, IActorRef? sender) => _region.Tell(new Envelope(replica, message), sender);
 
     public void AskRunning(IActorRef asker) => _region.Tell(GetShardRegionState.Instance, asker);
 
     public void Watch(IActorContext watcher) => watcher.Watch(_region);
 
-    /// <summary>Ends without a hand-over of the shard, because the coordinator may not be reachable.</summary>
+    /// <summary>Ends without a hand-over of the shard, which has no other node to go to.</summary>
     public void Close() => _region.Tell(PoisonPill.Instance, ActorRefs.NoSender);
 
     /// <summary>Never sent to another node.</summary>
-    private sealed record Envelope(string Shard, ReplicaId Replica, object Message) : INoSerializationVerificationNeeded;
+    private sealed record Envelope(ReplicaId Replica, object Message) : INoSerializationVerificationNeeded;
 
     private sealed class Extractor : IMessageExtractor
     {
@@ -44,9 +41,8 @@ internal sealed class ShardedReplicaRegion : IReplicaRegion
 
         public object? EntityMessage(object message) => (message as Envelope)?.Message;
 
-        public string? ShardId(object message) => (message as Envelope)?.Shard;
+        public string? ShardId(object message) => Shard;
 
-        /// <summary>Several brokers have a replica with the same entity id. The message has the broker's shard.</summary>
-        public string ShardId(string entityId, object? messageHint = null) => (messageHint as Envelope)?.Shard ?? "";
+        public string ShardId(string entityId, object? messageHint = null) => Shard;
     }
 }

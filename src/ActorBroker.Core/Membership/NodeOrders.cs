@@ -1,0 +1,53 @@
+using System.Collections.Immutable;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Membership;
+
+/// <summary>The place of a broker's actor system in Akka.Cluster.</summary>
+public enum NodeStatus : byte
+{
+    /// <summary>It is in no cluster.</summary>
+    Outside,
+
+    /// <summary>A cluster has let it in, and not all members know that yet.</summary>
+    Joining,
+
+    /// <summary>It is a full member, so its replicas can run.</summary>
+    Up,
+
+    /// <summary>It leaves its cluster.</summary>
+    Leaving,
+}
+
+/// <summary>What a broker tells the controller about its node in each heartbeat.</summary>
+/// <param name="Uid">Identifies the actor system among all that had its address.</param>
+/// <param name="UpFor">Since when it is <see cref="NodeStatus.Up"/>.</param>
+/// <param name="Members">The uids of the members of its cluster.</param>
+public sealed record NodeReport(long Uid, NodeStatus Status, TimeSpan UpFor, ImmutableArray<long> Members);
+
+/// <summary>What the controller wants a node to do.</summary>
+public enum NodeStep : byte
+{
+    /// <summary>Nothing.</summary>
+    Stay,
+
+    /// <summary>Join the cluster by one of <see cref="NodeOrders.JoinAt"/>.</summary>
+    Join,
+
+    /// <summary>Start a cluster.</summary>
+    Found,
+
+    /// <summary>Start a new actor system, because Akka lets a node join only once.</summary>
+    Rejoin,
+}
+
+/// <summary>A node whose heartbeats the controller gets.</summary>
+/// <param name="Broker">None: its process is not registered.</param>
+/// <param name="Uid">0: not known.</param>
+public readonly record struct LiveNode(BrokerId Broker, string Address, long Uid);
+
+/// <summary>What the controller answers to a <see cref="NodeReport"/>.</summary>
+/// <param name="JoinAt">Addresses of members, the best one first.</param>
+/// <param name="Alive">Akka.Cluster must take these for reachable.</param>
+/// <param name="IsAnyoneWaiting">A node wants to join, which Akka allows only when the unreachable members are downed.</param>
+public sealed record NodeOrders(NodeStep Step, ImmutableArray<string> JoinAt, ImmutableArray<LiveNode> Alive, bool IsAnyoneWaiting);

@@ -1,0 +1,166 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Membership;
+using ActorBroker.Membership;
+using ActorBroker.Protocol;
+using Akka.Actor;
+using static ActorBroker.Controller.ControllerMessages;
+
+namespace ActorBroker.Controller;
+
+/// <summary>The cluster that a <see cref="ControllerNode"/> belongs to.</summary>
+/// <param name="Voters">The nodes of the voters, as far as this broker knows them now.</param>
+/// <param name="Seeds">All other nodes that are asked for the controller, the voters' included.</param>
+/// <param name="Timeout">For how long the controller may be silent.</param>
+/// <param name="Member">Starts a <see cref="ClusterMember"/>.</param>
+/// <param name="Ports">Starts a <see cref="PortWatch"/>.</param>
+/// <param name="NodeAt">The controller node at an address.</param>
+internal sealed record ControllerCluster(
+    Func<ImmutableSortedDictionary<BrokerId, Address>> Voters, Func<ImmutableArray<Address>> Seeds, BrokerNodes Nodes, TimeSpan Timeout,
+    TimeSpan ElectionTimeout, Props Member, Props Ports, Func<Address, ICanTell> NodeAt);
+
+/// <summary>Finds the controller, and runs <see cref="PreVote"/> while there is none.</summary>
+internal sealed partial class ControllerNode
+{
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Null: the broker is alone.</summary>
+    private readonly Search? _search;
+    private BrokerId _controllerBroker = BrokerId.None;
+
+    /// <summary>Null: the controller is of the last release, and gives no <see cref="NodeOrders"/>.</summary>
+    private Address? _ordersFrom;
+    private (ClusterMember.Changed State, TimeSpan Since)? _member;
+    private TimeSpan _warnAt;
+
+    private sealed record Search(ControllerCluster Cluster, PreVote PreVote, IActorRef Member)
+    {
+        /// <summary>The nodes that have asked since the last ticks. They hear at once of an election that this node wins.</summary>
+        public Dictionary<Address, TimeSpan> Seekers { get; } = [];
+
+        public IReadOnlyCollection<BrokerId> Voters => [.. Cluster.Voters().Keys];
+    }
+
+    private sealed record Tick
+    {
+        public static readonly Tick Instance = new();
+    }
+
+    private ControllerSight Sight =>
+        !_controller.IsNobody() ? ControllerSight.Follows : _own.IsNobody() ? ControllerSight.Seeks : ControllerSight.Campaigns;
+
+    private Search StartSearch(ControllerCluster cluster)
+    {
+        Context.ActorOf(cluster.Ports, "ports");
+        var search = new Search(
+            cluster, new PreVote(_parts.Self, cluster.Timeout, cluster.ElectionTimeout), Context.ActorOf(cluster.Member, "member"));
+        Receive<Tick>(_ => Check(search));
+        Receive<ControllerElected>(elected =>
+        {
+            if (!_controller.Equals(Sender)) _ordersFrom = elected.Broker.IsNone ? null : Sender.Path.Address;
+            Use(Sender, elected.Epoch, elected.Broker.IsNone ? BrokerAt(search, Sender.Path.Address) : elected.Broker);
+        });
+        Receive<BrokerHeartbeatResponse>(
+            response =>
+            {
+                search.PreVote.ControllerAnswered(Now);
+                if (response.Orders is { } orders) search.Member.Tell(orders);
+            },
+            _ => Sender.Equals(_controller));
+        Receive<FindController>(find => Answer(search, find));
+        Receive<FoundController>(found => Heard(search, found));
+        Receive<PortWatch.Ended>(ended => Ended(search, ended));
+        Receive<ClusterMember.Changed>(state =>
+        {
+            var isNew = state.Status != _member?.State.Status;
+            _member = (state, isNew ? Now : _member!.Value.Since);
+            if (isNew) SendHeartbeat();
+        });
+        return search;
+    }
+
+    private NodeReport? Report() =>
+        _member is var (state, since) ? new NodeReport(state.Uid, state.Status, Now - since, state.Members) : null;
+
+    private bool MayCampaign() => _search is not { } search || search.PreVote.MayCampaign(search.Voters, Now);
+
+    private void Check(Search search)
+    {
+        foreach (var (node, at) in search.Seekers)
+            if (Now - at > search.Cluster.Timeout) search.Seekers.Remove(node);
+        foreach (var old in _member?.State.OfLastRelease ?? [])
+        {
+            if (IsController) search.Cluster.NodeAt(old.Address).Tell(new ControllerElected(_epoch), _own);
+            else if (old.IsYounger && _controller.IsNobody()) search.PreVote.Heard(old.Broker, ControllerSight.Seeks, Now);
+        }
+        if (_controller.IsNobody()) Seek();
+        else if (!IsController && search.PreVote.IsControllerSilent(Now))
+        {
+            Log.ControllerIsSilent(_parts.Log, _controllerBroker, search.Cluster.Timeout);
+            search.PreVote.Gone(_controllerBroker);
+            LoseController();
+        }
+        else _warnAt = Now + (2 * search.Cluster.Timeout);
+    }
+
+    private void Seek()
+    {
+        CampaignIfAllowed();
+        if (_search is not { } search) return;
+        foreach (var node in search.Cluster.Seeds()) search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight), Self);
+        if (search.PreVote.HasMajority(search.Voters, Now)) return;
+        StopOwn();
+        if (Now < _warnAt || Now < 2 * search.Cluster.Timeout) return;
+        _warnAt = Now + WarningInterval;
+        Log.HasNoController(_parts.Log, string.Join(", ", search.PreVote.Silent(search.Voters, Now)));
+    }
+
+    private void Answer(Search search, FindController find)
+    {
+        var node = Sender.Path.Address;
+        search.Seekers[node] = Now;
+        search.PreVote.Heard(find.Broker, find.Sight, Now);
+        // Messages from one node keep their order, so its controller has stopped since it was announced.
+        if (IsFollowing(node)) LoseController();
+        else CampaignIfAllowed();
+        if (IsController) Sender.Tell(new ControllerElected(_epoch) { Broker = _parts.Self }, _own);
+        else Sender.Tell(new FoundController(_parts.Self, Sight, _controller.IsNobody() ? null : _ordersFrom?.ToString()));
+    }
+
+    private void Heard(Search search, FoundController found)
+    {
+        if (!_controller.IsNobody()) return;
+        search.PreVote.Heard(found.Broker, found.Sight, Now);
+        if (found is not { Sight: ControllerSight.Follows, Controller: null }) search.Member.Tell(ClusterMember.OrdersWillCome.Instance);
+        // The controller may be on a broker that this one does not know, such as a new voter.
+        if (found.Controller is { } text && Address.Parse(text) is var node && !search.Cluster.Seeds().Contains(node))
+            search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight), Self);
+        CampaignIfAllowed();
+    }
+
+    private void Ended(Search search, PortWatch.Ended ended)
+    {
+        var wasFollowed = IsFollowing(ended.Node);
+        var broker = wasFollowed ? _controllerBroker : BrokerAt(search, ended.Node);
+        search.PreVote.Gone(broker);
+        if (IsController) _own.Tell(new ControllerActor.Absent([broker], ended.Node));
+        if (!wasFollowed) return;
+        Log.ControllerHasEnded(_parts.Log, _controllerBroker);
+        LoseController();
+    }
+
+    private void Announce(Epoch epoch)
+    {
+        if (_search is not { } search) return;
+        _own.Tell(new ControllerActor.Absent(search.PreVote.Absent(search.Voters, Now)));
+        foreach (var node in search.Cluster.Seeds().Union(search.Seekers.Keys))
+            search.Cluster.NodeAt(node).Tell(new ControllerElected(epoch) { Broker = _parts.Self }, _own);
+    }
+
+    private bool IsFollowing(Address node) => !_controller.IsNobody() && !IsController && _controller.Path.Address == node;
+
+    private static BrokerId BrokerAt(Search search, Address node) =>
+        search.Cluster.Voters().Where(voter => voter.Value == node).Select(voter => (BrokerId?)voter.Key).FirstOrDefault()
+        ?? search.Cluster.Nodes.At(node) ?? BrokerId.None;
+}

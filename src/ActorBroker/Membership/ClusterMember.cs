@@ -1,0 +1,157 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Membership;
+using ActorBroker.Protocol;
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Remote;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Membership;
+
+/// <summary>What a <see cref="ClusterMember"/> works with.</summary>
+/// <param name="Seeds">The nodes of the voters and <c>akka.cluster.seed-nodes</c>, without this one.</param>
+/// <param name="Rejoin">Called with the reason when the broker needs a new actor system.</param>
+internal sealed record ClusterMemberParts(
+    BrokerId Self, BrokerNodes Nodes, Func<ImmutableArray<Address>> Seeds, Action<string> Rejoin, ILogger Log);
+
+/// <summary>
+/// Makes Akka.Cluster follow the controller: carries out <see cref="NodeOrders"/>, and sends its parent a <see cref="Changed"/> when this
+/// node's cluster has changed. It decides nothing about brokers itself.
+/// </summary>
+/// <remarks>
+/// Akka admits a node only while all members agree on who is reachable. So the controller's word that a node is alive counts as a heartbeat
+/// of that node, and a bad link between two brokers blocks nothing. A member that is unreachable nevertheless is downed only when it keeps
+/// another node from joining or leaving. Until then it can return as it is, however long it was away.
+/// </remarks>
+internal sealed class ClusterMember : ReceiveActor, IWithTimers
+{
+    /// <summary>Akka's own repetition goes by the time of day, and stops when the clock is set back.</summary>
+    private static readonly TimeSpan JoinInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>A node sends so many requests to one member. Requests to several at once could be admitted twice.</summary>
+    private const int AttemptsPerMember = 10;
+
+    /// <summary>After so many intervals without orders, the node asks the seed nodes. A controller of the last release gives no orders, and
+    /// speaks only to members.</summary>
+    private const int IntervalsUntilSeeds = 8;
+
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
+    private readonly ClusterMemberParts _parts;
+    private readonly Dictionary<UniqueAddress, Member> _members = [];
+    private ImmutableArray<Address> _joinAt = [];
+    private bool _hasFounded;
+    private int _attempts;
+    private int _intervalsWithoutOrders;
+
+    /// <summary>To the parent: this node's status, and the uids of the members.</summary>
+    public sealed record Changed(long Uid, NodeStatus Status, ImmutableArray<long> Members, ImmutableArray<LastRelease.Node> OfLastRelease);
+
+    /// <summary>From the parent: another broker has answered whose controller gives orders, or that has none.</summary>
+    public sealed record OrdersWillCome
+    {
+        public static readonly OrdersWillCome Instance = new();
+    }
+
+    private sealed record Tick
+    {
+        public static readonly Tick Instance = new();
+    }
+
+    public static Props Props(ClusterMemberParts parts) => Akka.Actor.Props.Create(() => new ClusterMember(parts));
+
+    public ClusterMember(ClusterMemberParts parts)
+    {
+        _parts = parts;
+        Receive<NodeOrders>(Follow);
+        Receive<OrdersWillCome>(_ => _intervalsWithoutOrders = 0);
+        Receive<Tick>(_ =>
+        {
+            if (++_intervalsWithoutOrders > IntervalsUntilSeeds) _joinAt = parts.Seeds();
+            Join();
+        });
+        Receive<ClusterEvent.IMemberEvent>(changed => Update(changed.Member));
+        // Akka drops all messages between a node and a cluster that has removed it. The node receives only this event.
+        Receive<ThisActorSystemQuarantinedEvent>(by => parts.Rejoin($"{by.RemoteAddress} has removed it from the cluster"));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
+
+    private NodeStatus Status => _members.GetValueOrDefault(_cluster.SelfUniqueAddress)?.Status switch
+    {
+        null => NodeStatus.Outside,
+        MemberStatus.Joining or MemberStatus.WeaklyUp => NodeStatus.Joining,
+        MemberStatus.Up => NodeStatus.Up,
+        _ => NodeStatus.Leaving,
+    };
+
+    protected override void PreStart()
+    {
+        _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
+        Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
+        Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, JoinInterval);
+        Report();
+    }
+
+    protected override void PostStop()
+    {
+        _cluster.Unsubscribe(Self);
+        Context.System.EventStream.Unsubscribe(Self);
+    }
+
+    private void Update(Member member)
+    {
+        var isSelf = member.UniqueAddress == _cluster.SelfUniqueAddress;
+        if (member.Status == MemberStatus.Removed && !isSelf) _members.Remove(member.UniqueAddress);
+        else _members[member.UniqueAddress] = member;
+        if (isSelf) Timers.Cancel(Tick.Instance);
+        if (isSelf && member.Status == MemberStatus.Down) _parts.Rejoin("the cluster has downed it");
+        if (member.Status == MemberStatus.Up && BrokerRole.Of(member) is { } broker) Remember(broker, member.Address);
+        Report();
+    }
+
+    private void Report() => Context.Parent.Tell(new Changed(
+        _cluster.SelfUniqueAddress.Uid, Status, [.. _members.Keys.Select(member => (long)member.Uid)],
+        [.. LastRelease.Among(_members.Values, _members.GetValueOrDefault(_cluster.SelfUniqueAddress))]));
+
+    private void Follow(NodeOrders orders)
+    {
+        _intervalsWithoutOrders = 0;
+        var alive = orders.Alive.Select(node => (node.Broker, Address: Address.Parse(node.Address), node.Uid)).ToList();
+        foreach (var node in alive) Remember(node.Broker, node.Address);
+        var isBlocking = orders.IsAnyoneWaiting || _members.Values.Any(member => member.Status is MemberStatus.Leaving);
+        foreach (var member in _members.Values.Where(m => m.UniqueAddress != _cluster.SelfUniqueAddress && m.Status != MemberStatus.Down))
+        {
+            if (alive.Exists(node => node.Address == member.Address && (node.Uid == 0 || node.Uid == member.UniqueAddress.Uid)))
+                _cluster.FailureDetector.Heartbeat(member.Address);
+            else if (isBlocking) DownIfUnreachable(member);
+        }
+        var hadTargets = !_joinAt.IsEmpty;
+        _joinAt = [.. orders.JoinAt.Select(Address.Parse)];
+        switch (orders.Step)
+        {
+            case NodeStep.Join when !hadTargets: Join(); break;
+            case NodeStep.Found when Status == NodeStatus.Outside && !_hasFounded:
+                _hasFounded = true;
+                Log.FoundsCluster(_parts.Log, _parts.Self);
+                _cluster.Join(_cluster.SelfAddress);
+                break;
+            case NodeStep.Rejoin: _parts.Rejoin("the other brokers are in another Akka cluster, or its cluster does not admit it"); break;
+        }
+    }
+
+    private void Join()
+    {
+        if (Status == NodeStatus.Outside && !_joinAt.IsEmpty) _cluster.Join(_joinAt[_attempts++ / AttemptsPerMember % _joinAt.Length]);
+    }
+
+    /// <summary>If the program has configured another <c>akka.cluster.downing-provider-class</c>, that one downs members.</summary>
+    private void DownIfUnreachable(Member member)
+    {
+        if (_cluster.DowningProvider is NoDowning && _cluster.State.Unreachable.Contains(member)) _cluster.Down(member.Address);
+    }
+
+    private void Remember(BrokerId broker, Address address)
+    {
+        if (!broker.IsNone && broker != _parts.Self) _parts.Nodes.Set(broker, address);
+    }
+}

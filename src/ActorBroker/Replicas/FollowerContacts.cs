@@ -1,0 +1,45 @@
+using System.Collections.Concurrent;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Replicas;
+
+/// <summary>Which of the brokers that follow leaders here have stopped sending fetches. Any thread notes a fetch or reads, without a lock;
+/// only <see cref="SilentFollowers"/> checks.</summary>
+/// <remarks>Silence is counted in checks, not in time, so a leader that was paused itself blames no follower.</remarks>
+internal sealed class FollowerContacts
+{
+    private readonly ConcurrentDictionary<BrokerId, Contact> _contacts = new();
+
+    private sealed class Contact
+    {
+        public volatile bool HasFetched;
+        public volatile bool IsOverdue;
+        public int SilentChecks;
+    }
+
+    /// <summary>A fetch of that broker has arrived, for any partitions.</summary>
+    public void Fetches(BrokerId follower)
+    {
+        if (_contacts.TryGetValue(follower, out var contact)) contact.HasFetched = true;
+    }
+
+    public bool IsSilent(BrokerId follower) => _contacts.TryGetValue(follower, out var contact) && contact is { IsOverdue: true, HasFetched: false };
+
+    /// <param name="expected">The brokers that should be fetching. Others are forgotten.</param>
+    /// <param name="limit">After so many checks without a fetch a broker is silent.</param>
+    /// <returns>Whether any broker is silent.</returns>
+    public bool Check(IReadOnlySet<BrokerId> expected, int limit)
+    {
+        foreach (var (broker, _) in _contacts)
+            if (!expected.Contains(broker)) _contacts.TryRemove(broker, out _);
+        var isAnySilent = false;
+        foreach (var broker in expected)
+        {
+            var contact = _contacts.GetOrAdd(broker, static _ => new Contact { HasFetched = true });
+            contact.SilentChecks = contact.HasFetched ? 0 : contact.SilentChecks + 1;
+            isAnySilent |= contact.IsOverdue = contact.SilentChecks >= limit;
+            if (contact.SilentChecks == 0) contact.HasFetched = false;
+        }
+        return isAnySilent;
+    }
+}
