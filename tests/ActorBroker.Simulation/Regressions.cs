@@ -10,7 +10,7 @@ using Xunit;
 namespace ActorBroker.Simulation;
 
 /// <summary>Failures that the simulation found, as explicit steps: after a change of the code a seed gives another run.</summary>
-internal static class Regressions
+internal static partial class Regressions
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
 

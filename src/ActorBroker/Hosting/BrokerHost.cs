@@ -40,6 +40,7 @@ internal sealed class BrokerHost : IAsyncDisposable
     private readonly IActorRef _guardian;
     private readonly Task _guardianEnded;
     private readonly ControllerClient _controller;
+    private readonly BrokerJoining _joining;
     private readonly ILogger _log;
     private bool _logsAreClosed;
 
@@ -60,6 +61,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         _guardian.Tell(new AlterPartitionManager.Use(Controller));
         var handlers = KafkaHandlers.Of(parts, Controller, gateways);
         _listeners = parts.Environment.Listeners(parts, handlers);
+        _joining = new BrokerJoining(parts, _controller, _listeners.Endpoints);
         Groups = gateways.Groups;
         ShareOffsets = new ShareOffsets(parts.Shares, Groups, parts.Metadata);
         Metrics = new BrokerMetrics(parts, _listeners, handlers.Requests); // Last, because .NET keeps a meter until it is disposed.
@@ -147,9 +149,8 @@ internal sealed class BrokerHost : IAsyncDisposable
             host = new BrokerHost(parts, metadataFolder);
             host.PlanStop();
             using var stop = cancellation.Register(host.BeginStop);
-            var joining = new BrokerJoining(parts, host._controller, host._listeners.Endpoints);
             var stopped = Task.WhenAny(system.Stopped, host._guardianEnded); // The guardian stops at once if it can't start.
-            var clusterId = await joining.RunAsync(foundId, newId, stopped, epoch => host._brokerEpoch = epoch).ConfigureAwait(false);
+            var clusterId = await host._joining.RunAsync(foundId, newId, stopped, epoch => host._brokerEpoch = epoch).ConfigureAwait(false);
             host._listeners.Open();
             Log.Ready(log, options.Id, clusterId, host.BootstrapServers,
                 (long)environment.Time.GetElapsedTime(started).TotalMilliseconds);
@@ -222,6 +223,9 @@ internal sealed class BrokerHost : IAsyncDisposable
     private void PlanStop() => _parts.System.PlanStop(new StopSteps(
         MoveLeaders: async () =>
         {
+            // Only with the epoch of its last registration does the broker's stop count as clean.
+            if (!_joining.Registration.IsCompleted)
+                await Task.WhenAny(_joining.Registration, Task.Delay(Options.Cluster.ControllerRetry, _parts.Environment.Time)).ConfigureAwait(false);
             if (_brokerEpoch >= 0 && !Rejoins)
                 await new ControlledShutdown(_parts, Controller, _log).RunAsync(_brokerEpoch).ConfigureAwait(false);
             return Done.Instance;

@@ -18,6 +18,9 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
     private readonly BrokerOptions _options = parts.Options;
     private readonly ILogger _log = parts.Environment.Logging.CreateLogger<BrokerJoining>();
 
+    /// <summary>Not completed while the controller may have a registration whose epoch this broker does not know yet.</summary>
+    public Task Registration { get; private set; } = Task.CompletedTask;
+
     /// <param name="foundId">The cluster's id in the data directories; null if they are new.</param>
     /// <param name="newId">The cluster's id if this is its first broker.</param>
     /// <param name="stopped">Completes when the broker has stopped.</param>
@@ -34,8 +37,9 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
         if (_options.Settings["cluster.id"] is { } wanted && (image.ClusterId.Length > 0 ? image.ClusterId : newId) is var id && id != wanted)
             throw new BrokerConfigException([$"cluster.id = {wanted}: the cluster has the id {id}. Correct this key or CLUSTER_ID, or remove it."]);
         if (!_options.Cluster.IsClustered && image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
-        var answer = await RegisterAsync(newId, stopped).ConfigureAwait(false);
-        registered(answer.BrokerEpoch);
+        var registration = RegisterAsync(newId, stopped, registered);
+        Registration = registration;
+        var answer = await registration.ConfigureAwait(false);
         if (foundId is not null) CheckIs(foundId, answer.ClusterId);
         parts.Directories.Join(answer.ClusterId);
         await UnlessStopped(WaitUntilUnfencedAsync(), stopped).ConfigureAwait(false);
@@ -49,7 +53,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
             $"The data directories belong to cluster {found}, and the controller's journal to cluster {cluster}. Correct log.dirs.");
     }
 
-    private async Task<ControllerCommand.RegisterBroker.Answer> RegisterAsync(string newId, Task stopped)
+    private async Task<ControllerCommand.RegisterBroker.Answer> RegisterAsync(string newId, Task stopped, Action<long> registered)
     {
         var time = parts.Environment.Time;
         var started = time.GetTimestamp();
@@ -62,7 +66,11 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
             // Not AskAsync, which also waits until this broker has the metadata: if the registration is refused, it never gets them.
             var response = await UnlessStopped(controller.SendAsync(command, Forever, stopped), stopped).ConfigureAwait(false);
             var answer = (ControllerCommand.RegisterBroker.Answer)response.Answer;
-            if (answer.Verdict.IsOk) return answer;
+            if (answer.Verdict.IsOk)
+            {
+                registered(answer.BrokerEpoch);
+                return answer;
+            }
             if (answer.Verdict.Error != ErrorCode.DuplicateBrokerRegistration
                 || time.GetElapsedTime(started) > limit)
                 throw new BrokerConfigException([$"broker.id = {_options.Id}: {answer.Verdict.Message}"]);

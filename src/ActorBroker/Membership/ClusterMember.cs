@@ -144,10 +144,12 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         if (Status == NodeStatus.Outside && !_joinAt.IsEmpty) _cluster.Join(_joinAt[_attempts++ / AttemptsPerMember % _joinAt.Length]);
     }
 
-    /// <summary>If the program has configured another <c>akka.cluster.downing-provider-class</c>, that one downs members.</summary>
+    /// <summary>If the program has configured another <c>akka.cluster.downing-provider-class</c>, that one downs members. Of a
+    /// member that is no broker, the controller knows nothing.</summary>
     private void DownIfUnreachable(Member member)
     {
-        if (_cluster.DowningProvider is NoDowning && _cluster.State.Unreachable.Contains(member)) _cluster.Down(member.Address);
+        if (_cluster.DowningProvider is NoDowning && BrokerRole.Of(member) is not null && _cluster.State.Unreachable.Contains(member))
+            _cluster.Down(member.Address);
     }
 
     private void Remember(BrokerId broker, Address address)

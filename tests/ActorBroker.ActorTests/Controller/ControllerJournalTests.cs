@@ -320,11 +320,11 @@ public class ControllerJournalTests : TestKit
 
     /// <summary>Starts a controller. Its node does not start another one when this one has stopped.</summary>
     private IActorRef Start(int broker) => Sys.ActorOf(ControllerNode.Props(new ControllerNodeParts(
-        ControllerActor.Props(new ControllerParts(
+        new BrokerId(broker), ControllerActor.Props(new ControllerParts(
             new BrokerId(broker), ControllerPolicy.From(Reference.Settings), () => Interlocked.Increment(ref _unique),
             () => [.. Voters.Select(v => new VoterAddress(v, "host", 1))], v => Sys.ActorSelection($"/user/voter-{v.Id}-*"), Patience, Soon, 5 * Soon,
             QuorumLimits.Default with { LargestEntryBytes = MaxEntryBytes }, TimeProvider.System, _ => { }, _log)),
-        RestartDelay: TimeSpan.FromHours(1), Cluster: null, Patience, TimeProvider.System, _log)));
+        RestartDelay: TimeSpan.FromHours(1), Cluster: null, Patience, static _ => { }, TimeProvider.System, _log)));
 
     private void Allocate(IActorRef controller, int times = 1)
     {

@@ -97,7 +97,7 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
     [Fact]
     public void A_message_without_a_serializer_is_refused_and_not_sent_as_json()
     {
-        var serializer = Sys.Serialization.FindSerializerForType(typeof(ReachableBrokers));
+        var serializer = Sys.Serialization.FindSerializerForType(typeof(ControllerActor.Absent));
         Assert.Throws<SerializationException>(() => serializer.ToBinary(new Version(1, 2)));
         Assert.Throws<SerializationException>(() => Sys.Serialization.Deserialize("""{"$type":"System.Version"}"""u8.ToArray(), 1, ""));
     }

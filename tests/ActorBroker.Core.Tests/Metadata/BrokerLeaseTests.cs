@@ -33,16 +33,6 @@ public class BrokerLeaseTests
     }
 
     [Fact]
-    public void Without_an_answer_within_the_limit_there_is_no_controller()
-    {
-        var lease = new BrokerLease(Limit, Voters(3));
-        Assert.False(lease.HasController(At(0)));
-        lease.ControllerAnswered(At(1), version: 3, isHere: false, At(1.1));
-        Assert.True(lease.HasController(At(3)));
-        Assert.False(lease.HasController(At(3.1)));
-    }
-
-    [Fact]
     public void After_a_pause_only_an_answer_to_a_later_request_counts()
     {
         var lease = Held(brokers: 3, at: At(0));

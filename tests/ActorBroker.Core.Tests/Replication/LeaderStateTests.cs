@@ -228,6 +228,18 @@ public sealed class LeaderStateTests
         Assert.Equal(BrokerId.None, leader.PreferredReadReplica("c", new(4), Rack));
     }
 
+    [Fact]
+    public void A_silent_follower_leaves_the_ISR_as_soon_as_it_lacks_a_record()
+    {
+        var leader = LeaderOf(Two, Three);
+        leader.FollowerFetched(Two, Offset.Zero, Offset.Zero, Start);
+        leader.FollowerFetched(Three, Offset.Zero, Offset.Zero, Start);
+        Assert.Null(leader.ProposeIsr(Start, MaxLag, _ => true, isSilent: broker => broker == Three));
+        leader.Appended(new(1), 100);
+        var proposal = leader.ProposeIsr(Start, MaxLag, _ => true, isSilent: broker => broker == Three);
+        Assert.Equal([One, Two], proposal!.Isr.Select(replica => replica.Broker));
+    }
+
     private static IsrProposal? Propose(LeaderState leader, int seconds, Func<BrokerId, bool>? isActive = null) =>
         leader.ProposeIsr(Seconds(seconds), MaxLag, isActive ?? (_ => true));
 

@@ -27,7 +27,6 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
             broker.id={id}
             listeners=PLAINTEXT://127.0.0.1:0
             log.dir={DataOf(place)}
-            broker.session.timeout.ms=1000
             controller.quorum.voters={string.Join(",", _ports[..3].Select((port, voter) => $"{voter}@127.0.0.1:{port}"))}
             akka.actor.provider=cluster
             akka.remote.dot-netty.tcp.hostname="127.0.0.1"
@@ -161,7 +160,8 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
     [Fact]
     public async Task A_second_broker_with_an_id_exits_with_2_and_names_the_key()
     {
-        var (exit, io) = await TestIo.RunAsync("", "serve", "--no-http", "--config", await WriteAsync(2, place: 3), "--log-level", "None");
+        var (exit, io) = await TestIo.RunAsync("", "serve", "--no-http", "--config", await WriteAsync(2, place: 3), "--log-level", "None",
+            "--set", "broker.session.timeout.ms=1500"); // It waits twice as long for the end of the other one.
         Assert.Equal(2, exit);
         Assert.Contains("broker.id = 2: Another process is broker 2", io.Error, StringComparison.Ordinal);
         await RunAsync(

@@ -51,8 +51,8 @@ public sealed class ReplicaShardingTests
         using var patience = new CancellationTokenSource(Patience);
         while (downed.System == before) await Task.Delay(10, patience.Token);
         Assert.False(downed.Stopped.IsCompleted);
-        Assert.DoesNotContain(cluster.LogOf(3).All, line => line.Contains("not closed cleanly", StringComparison.Ordinal));
-        await local.Admin.CreateTopicAsync("after", cancellation: patience.Token);
+        Assert.False(cluster.LogOf(3).Has("not closed cleanly"));
+        await local.CreateProducer<string>().SendAsync(new("new", "after"), patience.Token);
     }
 
     /// <returns>The shard and its entities.</returns>

@@ -44,7 +44,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
     {
         (_broker, _client) = (broker, WebClients.Connect(broker));
         _errors = new ScrapeErrors(_client.Options.Time, logging.CreateLogger<GroupMetrics>(), _disposed.Token);
-        (_ends, _times) = (new PartitionEnds(broker, _client, _errors), new LagTimes(_client, _errors));
+        (_ends, _times) = (new PartitionEnds(broker.Host.Id, () => broker.Host.Replicas, _client, _errors), new LagTimes(_client, _errors));
         Meter.CreateObservableCounter(
             "actorbroker_scrape_errors_total", () => _errors.Count,
             description: "Failures to read the metrics of groups, mostly of other brokers. Values are missing then, and the log says why");

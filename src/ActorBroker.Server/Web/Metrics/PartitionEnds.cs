@@ -3,16 +3,17 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Replicas;
 
 namespace ActorBroker.Server.Web.Metrics;
 
 /// <summary>Finds the end offsets of partitions: in this process if this broker leads them, otherwise with one request to each leader.</summary>
-internal sealed class PartitionEnds(EmbeddedBroker broker, KafkaClient client, ScrapeErrors errors)
+internal sealed class PartitionEnds(BrokerId self, Func<LocalReplicas> local, KafkaClient client, ScrapeErrors errors)
 {
     /// <returns>Without partitions whose leader does not answer.</returns>
     public async Task<Dictionary<TopicPartition, Offset>> FindAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
     {
-        var (self, replicas) = (broker.Host.Id, broker.Host.Replicas);
+        var replicas = local();
         var image = replicas.Metadata.Current;
         var ends = new Dictionary<TopicPartition, Offset>();
         var elsewhere = new List<(BrokerId Leader, TopicPartition Partition)>();

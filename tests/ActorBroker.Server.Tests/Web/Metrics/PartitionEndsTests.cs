@@ -21,7 +21,7 @@ public sealed class PartitionEndsTests
         await using var client = new KafkaClient(new([new HostAndPort("127.0.0.1", Ports.Free())]));
         var (time, log) = (new FakeTimeProvider(), new Lines());
         var errors = new ScrapeErrors(time, log, CancellationToken.None);
-        var ends = new PartitionEnds(new BrokerId(0), new LocalReplicas { Metadata = metadata }, client, errors);
+        var ends = new PartitionEnds(new BrokerId(0), () => new LocalReplicas { Metadata = metadata }, client, errors);
         for (var scrape = 1; scrape <= 3; scrape++)
         {
             Assert.Empty(await ends.FindAsync([new("orders", 0)], CancellationToken.None));
