@@ -99,7 +99,7 @@ internal sealed partial class ControllerActor
         if (sessions.HasQuorum(_policy.Voters)) FenceMissing();
         else
         {
-            Log.Resigns(_log, _quorum.Epoch);
+            Log.LacksQuorum(_log, _quorum.Epoch);
             Context.Stop(Self);
         }
     }

@@ -2,6 +2,7 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol;
+using Akka.Actor;
 using static ActorBroker.Core.Controller.ControllerCommand;
 
 namespace ActorBroker.Controller;
@@ -35,7 +36,8 @@ internal sealed partial class ControllerActor
 
     private VoterOutcome Add(AddVoter add)
     {
-        var node = _nodes.GetValueOrDefault(add.Broker) is { Host: { } host, Port: { } port }
+        var session = _state.Image.Brokers.TryGetValue(add.Broker, out var broker) ? _cluster?.Sessions.Of(broker) : null;
+        var node = session is not null && Address.Parse(session.Node) is { Host: { } host, Port: { } port }
             ? new VoterAddress(add.Broker, host, port)
             : VoterAddress.Unknown(add.Broker);
         // For a broker that is a voter already, the quorum has the better reason.

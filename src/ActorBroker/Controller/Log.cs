@@ -37,7 +37,7 @@ internal static partial class Log
     public static partial void HasNoController(ILogger log, string silent);
 
     [LoggerMessage(4012, LogLevel.Warning, "The controller of epoch {Epoch} resigns, because no majority of the voters reaches it")]
-    public static partial void Resigns(ILogger log, Epoch epoch);
+    public static partial void LacksQuorum(ILogger log, Epoch epoch);
 
     [LoggerMessage(4013, LogLevel.Warning, "The controller on broker {Broker} has not answered for {Timeout}")]
     public static partial void ControllerIsSilent(ILogger log, BrokerId broker, TimeSpan timeout);
