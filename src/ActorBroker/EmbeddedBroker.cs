@@ -88,6 +88,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
             var host = _host;
             using (_stop.Token.Register(host.BeginStop)) await host.Stopped.ConfigureAwait(false);
             if (!host.Rejoins) return;
+            await environment.Pool.SwitchTo(); // Creating an actor system blocks, and this thread may be the one that ended the last one.
             try
             {
                 _host = await BrokerHost.StartAsync(host.Options, environment, _stop.Token).ConfigureAwait(false);

@@ -21,9 +21,9 @@ public enum NodeStatus : byte
 
 /// <summary>What a broker tells the controller about its node in each heartbeat.</summary>
 /// <param name="Uid">Identifies the actor system among all that had its address.</param>
-/// <param name="UpFor">Since when it is <see cref="NodeStatus.Up"/>.</param>
+/// <param name="Age">For how long it has had this status.</param>
 /// <param name="Members">The uids of the members of its cluster.</param>
-public sealed record NodeReport(long Uid, NodeStatus Status, TimeSpan UpFor, ImmutableArray<long> Members);
+public sealed record NodeReport(long Uid, NodeStatus Status, TimeSpan Age, ImmutableArray<long> Members);
 
 /// <summary>What the controller wants a node to do.</summary>
 public enum NodeStep : byte

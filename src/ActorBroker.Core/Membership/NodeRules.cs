@@ -38,7 +38,7 @@ public sealed class NodeRules(BrokerSessions sessions, string here)
         _waitingSince = sessions.All.Where(IsWaiting).DistinctBy(s => s.Report!.Uid)
             .ToDictionary(s => s.Report!.Uid, s => _waitingSince.GetValueOrDefault(s.Report!.Uid, sessions.Now));
         if (_founder?.Until < sessions.Now || sessions.All.Any(s => s.Node == _founder?.Node && IsUp(s))) _founder = null;
-        var youngest = sessions.All.Where(IsUp).MinBy(UpFor);
+        var youngest = sessions.All.Where(IsUp).MinBy(AgeOf);
         var step = IsWaiting(session) ? StepOfWaiting(session, youngest, image)
             : IsUp(session) && MustMove(session, youngest!, image) ? NodeStep.Rejoin
             : NodeStep.Stay;
@@ -59,14 +59,15 @@ public sealed class NodeRules(BrokerSessions sessions, string here)
         if (_founder?.Node == session.Node) return isOutside ? NodeStep.Found : NodeStep.Rejoin;
         if (youngest is null || _founder is not null) return NodeStep.Stay;
         if (isOutside) return NodeStep.Join;
-        // The report of a node may be older than the admission of the youngest member.
-        return !IsWith(session, youngest) && UpFor(youngest) > sessions.Timeout ? NodeStep.Rejoin : NodeStep.Stay;
+        // A node learns the members of its cluster one after the other.
+        var knowsMembers = AgeOf(session) > sessions.Timeout && AgeOf(youngest) > sessions.Timeout;
+        return knowsMembers && !IsWith(session, youngest) ? NodeStep.Rejoin : NodeStep.Stay;
     }
 
     private bool MustMove(BrokerSession session, BrokerSession youngest, MetadataImage image)
     {
         var pause = PauseTimeouts * sessions.Timeout;
-        if (IsWith(session, youngest) || _waitingSince.Count > 0 || UpFor(youngest) < pause || sessions.Now - _movedAt < pause) return false;
+        if (IsWith(session, youngest) || _waitingSince.Count > 0 || AgeOf(youngest) < pause || sessions.Now - _movedAt < pause) return false;
         if (session.Node != here && sessions.All.Any(s => s.Node == here && IsUp(s) && !IsWith(s, youngest))) return false;
         // While a replica is missing, a partition may need this broker to take writes.
         if (image.Topics.Values.Any(topic => topic.Partitions.Any(p => p.Isr.Length < p.Replicas.Length))) return false;
@@ -74,7 +75,7 @@ public sealed class NodeRules(BrokerSessions sessions, string here)
         return true;
     }
 
-    private TimeSpan UpFor(BrokerSession session) => session.Report!.UpFor + (sessions.Now - session.HeardAt);
+    private TimeSpan AgeOf(BrokerSession session) => session.Report!.Age + (sessions.Now - session.HeardAt);
 
     private static bool IsUp(BrokerSession session) => session.Report?.Status == NodeStatus.Up;
 

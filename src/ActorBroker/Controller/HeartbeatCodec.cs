@@ -27,7 +27,7 @@ internal static class HeartbeatCodec
         tag = wire.BeginTag(NodeTag);
         wire.Int64(node.Uid);
         wire.Int8((sbyte)node.Status);
-        wire.Int64(node.UpFor.Ticks);
+        wire.Int64(node.Age.Ticks);
         wire.Items(node.Members, static (w, uid) => w.Int64(uid));
         wire.EndTag(tag);
     }

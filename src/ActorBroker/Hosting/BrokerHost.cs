@@ -112,6 +112,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         {
             cancellation.ThrowIfCancellationRequested();
             if (await TryStartAsync(options, environment, cancellation).ConfigureAwait(false) is { } host) return host;
+            await environment.Pool.SwitchTo(); // Creating an actor system blocks, and this thread may be the one that ended the last one.
         }
     }
 

@@ -55,6 +55,14 @@ public class NodeRulesTests
     }
 
     [Fact]
+    public void A_node_that_is_joining_another_cluster_starts_anew_but_not_before_it_knows_its_members()
+    {
+        Up(1, Long, 1);
+        Assert.Equal(NodeStep.Stay, Joining(2, 2).Step);
+        Assert.Equal(NodeStep.Rejoin, Report(2, new(2, NodeStatus.Joining, 2 * Timeout, [2, 3])).Step);
+    }
+
+    [Fact]
     public void Only_the_registered_process_of_a_broker_is_named_as_that_broker()
     {
         _image = _image.Apply(new MetadataEvent.BrokerRegistered(new BrokerImage(new(2), 1, [], null) { Incarnation = 2 }));

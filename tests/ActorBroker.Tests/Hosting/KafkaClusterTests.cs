@@ -29,7 +29,7 @@ public sealed class KafkaClusterTests
         Assert.Equal(address, $"{tcp.GetString("hostname")}:{tcp.GetInt("port")} on {tcp.GetString("bind-hostname")}:{tcp.GetInt("bind-port")}");
         Assert.Equal(advertised, Assert.Single(options.Listeners).Advertised is var (host, port) ? $"{host}:{port}" : null);
         var shipped = BrokerOptions.Load(Repository.PathOf("hocon", "cluster.conf"));
-        Assert.Equal(shipped.Cluster.LeaseTimeout, options.Cluster.LeaseTimeout);
+        Assert.Equal(shipped.Cluster.SessionTimeout, options.Cluster.SessionTimeout);
     }
 
     [Theory]

@@ -52,7 +52,7 @@ public sealed class ReplicaShardingTests
         while (downed.System == before) await Task.Delay(10, patience.Token);
         Assert.False(downed.Stopped.IsCompleted);
         Assert.False(cluster.LogOf(3).Has("not closed cleanly"));
-        await local.CreateProducer<string>().SendAsync(new("new", "after"), patience.Token);
+        await local.CreateProducer<string>().SendAsync(new("new", null, "after"), patience.Token);
     }
 
     /// <returns>The shard and its entities.</returns>
