@@ -20,11 +20,11 @@ public class NodeRulesTests
     {
         Assert.Equal([NodeStep.Found, NodeStep.Stay, NodeStep.Found], [Outside(2).Step, Outside(1).Step, Outside(2).Step]);
         Up(2, TimeSpan.Zero, 2);
-        Assert.Equal(["2"], Outside(1).JoinAt);
+        Assert.Equal(["2"], Outside(1).JoinAt.ToArray());
         Assert.True(Up(2, TimeSpan.Zero, 2).IsAnyoneWaiting);
         Assert.False(Up(1, TimeSpan.Zero, 1, 2).IsAnyoneWaiting);
         Up(2, Timeout, 1, 2);
-        Assert.Equal(["1", "2"], Outside(3).JoinAt);
+        Assert.Equal(["1", "2"], Outside(3).JoinAt.ToArray());
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public class NodeRulesTests
     {
         _image = _image.Apply(new MetadataEvent.BrokerRegistered(new BrokerImage(new(2), 1, [], null) { Incarnation = 2 }));
         _sessions.Heard("rival", new(2), incarnation: 9, null);
-        Assert.Equal([new LiveNode(new(2), "2", 2), new LiveNode(BrokerId.None, "rival", 0)], Outside(2).Alive);
+        Assert.Equal([new LiveNode(new(2), "2", 2), new LiveNode(BrokerId.None, "rival", 0)], Outside(2).Alive.ToArray());
     }
 
     private NodeOrders Outside(int node) => Report(node, new(node, NodeStatus.Outside, TimeSpan.Zero, []));
