@@ -15,8 +15,8 @@ namespace ActorBroker.Controller;
 /// <param name="Ports">Starts a <see cref="PortWatch"/>.</param>
 /// <param name="NodeAt">The controller node at an address.</param>
 internal sealed record ControllerCluster(
-    Func<ImmutableSortedDictionary<BrokerId, Address>> Voters, Func<ImmutableArray<Address>> Seeds, BrokerNodes Nodes, TimeSpan Timeout,
-    TimeSpan ElectionTimeout, Props Member, Props Ports, Func<Address, ICanTell> NodeAt);
+    Address Here, Func<ImmutableSortedDictionary<BrokerId, Address>> Voters, Func<ImmutableArray<Address>> Seeds, BrokerNodes Nodes,
+    TimeSpan Timeout, TimeSpan ElectionTimeout, Props Member, Props Ports, Func<Address, ICanTell> NodeAt);
 
 /// <summary>Finds the controller, and runs <see cref="PreVote"/> while there is none.</summary>
 internal sealed partial class ControllerNode
@@ -83,7 +83,9 @@ internal sealed partial class ControllerNode
     private NodeReport? Report() =>
         _member is var (state, since) ? new NodeReport(state.Uid, state.Status, Now - since, state.Members) : null;
 
-    private bool MayCampaign() => _search is not { } search || search.PreVote.MayCampaign(search.Voters, Now);
+    /// <summary>A second process with the id of a voter is none. With one voter, it would begin a cluster of its own.</summary>
+    private bool MayCampaign() => _search is not { } search
+        || (search.Cluster.Voters().GetValueOrDefault(_parts.Self) == search.Cluster.Here && search.PreVote.MayCampaign(search.Voters, Now));
 
     private void Check(Search search)
     {

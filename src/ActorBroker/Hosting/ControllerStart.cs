@@ -39,7 +39,8 @@ internal static class ControllerStart
             },
             () => (long)(ulong)environment.NewId(), () => parts.Voters.Current,
             voter => voter.Id == options.Id ? ownVoter ?? ActorRefs.Nobody
-                : voter.IsKnown ? system.ActorSelection(PathOf(system, voter, QuorumVoterActor.Name)) : (ICanTell)ActorRefs.Nobody,
+                : parts.Voters.Locate(voter) is { IsKnown: true } at ? system.ActorSelection(PathOf(system, at, QuorumVoterActor.Name))
+                : (ICanTell)ActorRefs.Nobody,
             cluster.ControllerRetry, cluster.QuorumRequestTimeout, cluster.QuorumElectionTimeout,
             cluster.QuorumLimits, environment.Time, cause => StartFailed(parts, cause), environment.Logging.CreateLogger<ControllerActor>())
         {
@@ -61,8 +62,8 @@ internal static class ControllerStart
         var member = ClusterMember.Props(new ClusterMemberParts(
             parts.Options.Id, parts.Nodes, Seeds, why => Rejoin(parts, why), environment.Logging.CreateLogger<ClusterMember>()));
         return new ControllerCluster(
-            Voters, Seeds, parts.Nodes, options.SessionTimeout, options.QuorumElectionTimeout, member, PortWatch.Props(environment.IsRefused),
-            node => system.ActorSelection(new RootActorPath(node) / "user" / ControllerNode.Name));
+            self, Voters, Seeds, parts.Nodes, options.SessionTimeout, options.QuorumElectionTimeout, member,
+            PortWatch.Props(environment.IsRefused), node => system.ActorSelection(new RootActorPath(node) / "user" / ControllerNode.Name));
 
         // A broker that was alone is a voter without an address.
         ImmutableSortedDictionary<BrokerId, Address> Voters() =>

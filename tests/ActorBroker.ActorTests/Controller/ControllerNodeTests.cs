@@ -183,7 +183,7 @@ public sealed class ControllerNodeTests : TestKit
     {
         var voters = Enumerable.Range(1, 3).ToImmutableSortedDictionary(id => new BrokerId(id), NodeOf);
         var cluster = new ControllerCluster(
-            () => voters, () => [NodeOf(2), NodeOf(3)], new BrokerNodes(), Timeout, TimeSpan.FromSeconds(1),
+            NodeOf(1), () => voters, () => [NodeOf(2), NodeOf(3)], new BrokerNodes(), Timeout, TimeSpan.FromSeconds(1),
             Props.Create(() => new Forwarding(_member)), Props.Create(() => new Forwarding(ActorRefs.Nobody)), _ => _others.Ref);
         return Sys.ActorOf(ControllerNode.Props(new ControllerNodeParts(
             Self, controller ?? Props.Create(() => new Reporting(TestActor)), TimeSpan.FromMilliseconds(10), cluster, Retry, static _ => { },
