@@ -12,7 +12,7 @@ install_programs() {
   export DEBIAN_FRONTEND=noninteractive
   apt-get update -qq &&
     apt-get install -y -qq --no-install-recommends kcat python3-kafka python3-confluent-kafka \
-      python3-lz4 python3-snappy python3-zstandard prometheus redis-server chromium >/dev/null || abort "apt-get failed."
+      python3-lz4 python3-snappy python3-zstandard prometheus redis-server chromium iproute2 >/dev/null || abort "apt-get failed."
   npm ci --silent --prefix tests/ActorBroker.ClientTests/clients/node || abort "npm ci failed."
 }
 

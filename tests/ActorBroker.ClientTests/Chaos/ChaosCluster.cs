@@ -6,7 +6,7 @@ namespace ActorBroker.ClientTests.Chaos;
 
 /// <summary>
 /// A cluster of three processes with <c>hocon/cluster.conf</c>. Each has its own small disk, and other brokers connect to it through
-/// relays that can block a direction. <see cref="HealAsync"/> restarts processes that have exited.
+/// relays that can block a direction. With <c>ACTORBROKER_CHAOS_NETWORK=namespaces</c>, each has a network of its own instead.
 /// </summary>
 internal sealed class ChaosCluster : IAsyncDisposable
 {
@@ -14,10 +14,11 @@ internal sealed class ChaosCluster : IAsyncDisposable
     private const string ControllerStarts = "Controller starts at metadata version";
     private static readonly TimeSpan _interval = TimeSpan.FromMilliseconds(250);
     private readonly IReadOnlyDictionary<int, ChaosNode> _nodes;
+    private readonly BlockedLinks _blocked;
+    private readonly Namespaces? _namespaces;
 
-    private ChaosCluster(IReadOnlyDictionary<int, ChaosNode> nodes, BlockedLinks blocked) => (_nodes, Blocked) = (nodes, blocked);
-
-    public BlockedLinks Blocked { get; }
+    private ChaosCluster(IReadOnlyDictionary<int, ChaosNode> nodes, BlockedLinks blocked, Namespaces? namespaces) =>
+        (_nodes, _blocked, _namespaces) = (nodes, blocked, namespaces);
 
     public string Bootstrap => string.Join(',', _nodes.Values.Select(node => node.Address));
 
@@ -33,7 +34,23 @@ internal sealed class ChaosCluster : IAsyncDisposable
     public static async Task<ChaosCluster> StartAsync(TempFolder folder, params string[] settings)
     {
         var blocked = new BlockedLinks();
-        return new ChaosCluster(await ChaosNode.StartAsync(Count, folder, blocked, settings), blocked);
+        var namespaces = Environment.GetEnvironmentVariable("ACTORBROKER_CHAOS_NETWORK") == "namespaces" ? new Namespaces(Count) : null;
+        try
+        {
+            return new ChaosCluster(await ChaosNode.StartAsync(Count, folder, blocked, namespaces, settings), blocked, namespaces);
+        }
+        catch
+        {
+            namespaces?.Dispose();
+            throw;
+        }
+    }
+
+    /// <inheritdoc cref="BlockedLinks.Set"/>
+    public void Block(IEnumerable<(int From, int To)> links)
+    {
+        if (_namespaces is null) _blocked.Set(links);
+        else _namespaces.Block(links);
     }
 
     public IEnumerable<int> Others(int id) => _nodes.Keys.Where(other => other != id);
@@ -58,7 +75,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
             .LastOrDefault(line => line.Contains(ControllerStarts, StringComparison.Ordinal)),
         StringComparer.Ordinal).Key;
 
-    /// <summary>Restarts exited processes, and waits until each partition has a leader and all replicas in sync. The metadata of all
+    /// <summary>Asserts that no process has ended by itself, and waits until each partition has a leader and all replicas in sync. The metadata of all
     /// brokers must say so, as those of one may be old.</summary>
     /// <exception cref="TimeoutException">Some partitions have no leader or are under-replicated.</exception>
     public async Task<IReadOnlyList<PartitionView>> HealAsync(TimeSpan patience)
@@ -68,7 +85,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
         var seen = "No broker has answered";
         while (true)
         {
-            await Task.WhenAll(_nodes.Values.Where(node => node.Process.HasExited).Select(node => node.Process.StartAgainAsync()));
+            Assert.All(_nodes.Values, node => Assert.False(node.Process.HasExited, $"The process of broker {node.Id} has ended by itself."));
             try
             {
                 var views = await Task.WhenAll(_nodes.Values.Select(node => node.Probe.DescribeAsync()));
@@ -93,6 +110,7 @@ internal sealed class ChaosCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         foreach (var node in _nodes.Values) await node.DisposeAsync();
+        _namespaces?.Dispose();
     }
 
     private static bool IsInSync(IReadOnlyList<PartitionView> partitions) =>

@@ -13,10 +13,10 @@ internal sealed class ChaosNode : IAsyncDisposable
 
     private readonly List<Relay> _relays = [];
 
-    private ChaosNode(int id, SmallDisk? disk, string data)
+    private ChaosNode(int id, SmallDisk? disk, string data, IPAddress host)
     {
         (Id, Disk, Data) = (id, disk, data);
-        Address = new(IPAddress.Loopback, Ports.Free());
+        (Address, AkkaAddress) = (new(host, Ports.Free()), new(host, Ports.Free()));
         Probe = new(Address, _patience);
     }
 
@@ -31,9 +31,9 @@ internal sealed class ChaosNode : IAsyncDisposable
     public IPEndPoint Address { get; }
 
     /// <summary>The address for clients that connect over Akka.Remote.</summary>
-    public IPEndPoint AkkaAddress { get; } = new(IPAddress.Loopback, Ports.Free());
+    public IPEndPoint AkkaAddress { get; }
 
-    /// <summary>The port at which other brokers reach the actor system, through a relay.</summary>
+    /// <summary>The port at which other brokers reach the actor system.</summary>
     public int RemotePort { get; } = Ports.Free();
 
     public BrokerProbe Probe { get; }
@@ -41,15 +41,17 @@ internal sealed class ChaosNode : IAsyncDisposable
     public BrokerProcess Process { get; private set; } = null!;
 
     /// <summary>Starts the brokers of a cluster.</summary>
+    /// <param name="namespaces">Null: the brokers run in this network, and reach each other through relays.</param>
     public static async Task<IReadOnlyDictionary<int, ChaosNode>> StartAsync(
-        int count, TempFolder folder, BlockedLinks blocked, params string[] settings)
+        int count, TempFolder folder, BlockedLinks blocked, Namespaces? namespaces, params string[] settings)
     {
         var nodes = Enumerable.Range(1, count).ToDictionary(id => id, id =>
         {
             var disk = SmallDisk.TryMount(folder[$"disk-{id}"], DiskMegabytes);
-            return new ChaosNode(id, disk, Path.Combine(disk?.Path ?? folder.FullName, $"broker-{id}"));
+            return new ChaosNode(
+                id, disk, Path.Combine(disk?.Path ?? folder.FullName, $"broker-{id}"), namespaces?.AddressOf(id) ?? IPAddress.Loopback);
         });
-        var starting = nodes.Values.Select(node => node.StartAsync(nodes.Values, blocked, settings)).ToList();
+        var starting = nodes.Values.Select(node => node.StartAsync(nodes.Values, blocked, namespaces, settings)).ToList();
         try
         {
             await Task.WhenAll(starting);
@@ -70,29 +72,34 @@ internal sealed class ChaosNode : IAsyncDisposable
         Disk?.Dispose();
     }
 
-    private async Task StartAsync(IReadOnlyCollection<ChaosNode> all, BlockedLinks blocked, string[] settings)
+    private async Task StartAsync(IReadOnlyCollection<ChaosNode> all, BlockedLinks blocked, Namespaces? namespaces, string[] settings)
     {
-        var (remote, replication, advertisedReplication) = (Ports.Free(), Ports.Free(), Ports.Free());
-        _relays.Add(new(RemotePort, Id, remote, blocked, () => Processes(all)));
-        _relays.Add(new(advertisedReplication, Id, replication, blocked, () => Processes(all)));
-        var seeds = string.Join(", ", all.Select(node => $"\"akka.tcp://actorbroker@127.0.0.1:{node.RemotePort}\""));
+        var (host, advertisedReplication) = (Address.Address, Ports.Free());
+        var (remote, replication) = namespaces is null ? (Ports.Free(), Ports.Free()) : (RemotePort, advertisedReplication);
+        if (namespaces is null)
+        {
+            _relays.Add(new(RemotePort, Id, remote, blocked, () => Processes(all)));
+            _relays.Add(new(advertisedReplication, Id, replication, blocked, () => Processes(all)));
+        }
+        var seeds = string.Join(", ", all.Select(node => $"\"akka.tcp://actorbroker@{node.Address.Address}:{node.RemotePort}\""));
         Process = await BrokerProcess.StartAsync(Data, Address.ToString(), Repository.ClusterConfig,
         [
             $"broker.id={Id}",
-            $"listeners=PLAINTEXT://{Address},AKKA://{AkkaAddress},BROKERS://127.0.0.1:{replication}",
-            $"advertised.listeners=PLAINTEXT://{Address},BROKERS://127.0.0.1:{advertisedReplication}",
+            $"listeners=PLAINTEXT://{Address},AKKA://{AkkaAddress},BROKERS://{host}:{replication}",
+            $"advertised.listeners=PLAINTEXT://{Address},BROKERS://{host}:{advertisedReplication}",
             "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AKKA:AKKA,BROKERS:PLAINTEXT",
             "inter.broker.listener.name=BROKERS",
+            $"akka.remote.dot-netty.tcp.hostname=\"{host}\"",
             $"akka.remote.dot-netty.tcp.port={remote}",
             $"akka.remote.dot-netty.tcp.public-port={RemotePort}",
             $"akka.cluster.seed-nodes=[{seeds}]",
-            $"controller.quorum.voters={string.Join(',', all.Select(node => $"{node.Id}@127.0.0.1:{node.RemotePort}"))}",
+            $"controller.quorum.voters={string.Join(',', all.Select(node => $"{node.Id}@{node.Address.Address}:{node.RemotePort}"))}",
             "default.replication.factor=3", "min.insync.replicas=2", "broker.session.timeout.ms=4000",
             "offsets.topic.num.partitions=1", "group.initial.rebalance.delay.ms=500",
             "offsets.topic.segment.bytes=20000", "log.cleaner.backoff.ms=500", // Offsets are compacted all the time.
             "leader.imbalance.check.interval.seconds=3", // After a fault, each broker soon leads partitions again.
             .. settings,
-        ]);
+        ], namespaces?.CommandOf(Id));
     }
 
     private static Dictionary<int, int> Processes(IEnumerable<ChaosNode> nodes) =>

@@ -15,6 +15,7 @@ namespace ActorBroker.ClientTests.Chaos;
 /// <remarks>
 /// It injects each kind of fault once. <c>ACTORBROKER_CHAOS_SECONDS</c>: it continues for at least this time;
 /// <c>ACTORBROKER_CHAOS_SEED</c>: order and details of the faults; <c>ACTORBROKER_CHAOS_FAULTS</c>: only these kinds;
+/// <c>ACTORBROKER_CHAOS_NETWORK</c>: see <see cref="ChaosCluster"/>;
 /// <c>ACTORBROKER_CHAOS_LOGS</c>: a folder for logs and segments of the brokers and the events of the clients.
 /// </remarks>
 [Collection(Alone.Name)]

@@ -23,6 +23,18 @@ internal enum Fault
     /// <summary>Messages from the others to a broker are blocked.</summary>
     CutTo,
 
+    /// <summary>Only the link between two brokers is cut, in one direction or in both.</summary>
+    CutLink,
+
+    /// <summary>No broker reaches another one for a while.</summary>
+    CutAll,
+
+    /// <summary>Two brokers are killed. One returns, and the other one only when records are written again.</summary>
+    KillTwo,
+
+    /// <summary>A broker is cut off while another one restarts, so the Akka cluster removes it, and it has to join again.</summary>
+    CutOffAndRestart,
+
     /// <summary>The disk of a broker is full for a while.</summary>
     FillDisk,
 

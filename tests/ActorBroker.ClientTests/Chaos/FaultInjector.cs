@@ -12,7 +12,7 @@ internal sealed class FaultInjector(ChaosCluster cluster, Load load, string topi
     private static readonly TimeSpan _full = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan _healing = TimeSpan.FromSeconds(180);
 
-    /// <summary>About the time after which the controller removes an unreachable broker.</summary>
+    /// <summary>Longer than the time after which brokers give up a silent connection.</summary>
     private static readonly TimeSpan _longestCut = TimeSpan.FromSeconds(7);
 
     private readonly Stopwatch _running = Stopwatch.StartNew();
@@ -39,6 +39,10 @@ internal sealed class FaultInjector(ChaosCluster cluster, Load load, string topi
         Fault.CutOff => CutAsync(fault, Any(random), from: true, to: true, random),
         Fault.CutFrom => CutAsync(fault, Any(random), from: true, to: false, random),
         Fault.CutTo => CutAsync(fault, Any(random), from: false, to: true, random),
+        Fault.CutLink => CutLinkAsync(fault, Any(random), random),
+        Fault.CutAll => CutAllAsync(fault, random),
+        Fault.KillTwo => KillTwoAsync(fault, Any(random), random),
+        Fault.CutOffAndRestart => CutOffAndRestartAsync(fault, Any(random), random),
         Fault.FillDisk => FillDiskAsync(fault, Any(random)),
         Fault.FlipBit => KillAsync(fault, Any(random), random),
         _ => throw new UnreachableException($"{fault}"),
@@ -89,14 +93,59 @@ internal sealed class FaultInjector(ChaosCluster cluster, Load load, string topi
     {
         var others = cluster.Others(id).ToList();
         var led = await LogLeaderAsync(id, $"messages blocked{(from ? " from it" : "")}{(to ? " to it" : "")}");
-        cluster.Blocked.Set([
+        cluster.Block([
             .. from ? others.Select(other => (id, other)) : [], .. to ? others.Select(other => (other, id)) : [],
         ]);
         await load.UntilWrittenAsync(Begin(fault, led));
         Log("    the other brokers lead its partitions");
-        await Task.Delay(_longestCut * random.NextDouble()); // The fault ends before or after the cluster removes the broker.
-        cluster.Blocked.Clear();
+        await Task.Delay(_longestCut * random.NextDouble()); // The old connections survive the fault, or don't.
+        cluster.Block([]);
     }
+
+    private async Task CutLinkAsync(Fault fault, int id, Random random)
+    {
+        var (other, isOneWay) = (AnyOther(id, random), random.Next(2) == 0);
+        var led = await LogLeaderAsync(id, $"messages blocked to broker {other}{(isOneWay ? "" : " and back")}");
+        cluster.Block(isOneWay ? [(id, other)] : [(id, other), (other, id)]);
+        await load.UntilWrittenAsync(Begin(fault, led));
+        await Task.Delay(_longestCut * random.NextDouble()); // The fault itself.
+        cluster.Block([]);
+    }
+
+    /// <summary>The outage counts from the end of the fault.</summary>
+    private async Task CutAllAsync(Fault fault, Random random)
+    {
+        var led = await LogLeaderAsync(Any(random), "the whole network is cut");
+        cluster.Block(cluster.Ids.SelectMany(cluster.Others, (from, to) => (from, to)));
+        await Task.Delay(2 * _longestCut * random.NextDouble()); // The fault itself.
+        cluster.Block([]);
+        Begin(fault, led);
+    }
+
+    private async Task KillTwoAsync(Fault fault, int id, Random random)
+    {
+        var returns = AnyOther(id, random);
+        var led = await LogLeaderAsync(returns, $"kill -9, after broker {id}");
+        await cluster[id].Process.KillAsync();
+        await cluster[returns].Process.KillAsync();
+        var began = Begin(fault, led);
+        await cluster[returns].Process.StartAgainAsync();
+        await load.UntilWrittenAsync(began);
+        await cluster[id].Process.StartAgainAsync();
+    }
+
+    private async Task CutOffAndRestartAsync(Fault fault, int id, Random random)
+    {
+        var restarts = AnyOther(id, random);
+        var led = await LogLeaderAsync(id, $"cut off while broker {restarts} restarts");
+        cluster.Block(cluster.Others(id).SelectMany(other => new[] { (id, other), (other, id) }));
+        await load.UntilWrittenAsync(Begin(fault, led));
+        await cluster[restarts].Process.KillAsync();
+        await cluster[restarts].Process.StartAgainAsync();
+        cluster.Block([]);
+    }
+
+    private int AnyOther(int id, Random random) => cluster.Others(id).ElementAt(random.Next(cluster.Ids.Count - 1));
 
     private async Task FillDiskAsync(Fault fault, int id)
     {
@@ -108,7 +157,7 @@ internal sealed class FaultInjector(ChaosCluster cluster, Load load, string topi
         Begin(fault, await LogLeaderAsync(id, "its disk is full"));
         disk.Fill();
         await UntilAsync(
-            () => cluster[id].Process.Log.Contains("o space left", StringComparison.Ordinal) || cluster[id].Process.HasExited,
+            () => cluster[id].Process.Log.Contains("o space left", StringComparison.Ordinal),
             () => $"Broker {id} does not report the full disk.");
         await Task.Delay(_full); // The fault itself.
         disk.Empty();

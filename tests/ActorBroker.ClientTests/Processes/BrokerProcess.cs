@@ -7,7 +7,9 @@ internal sealed class BrokerProcess : IAsyncDisposable
     private readonly string[] _arguments;
     private ChildProcess _process;
     private string _earlierLogs = "";
-    private int? _maxOpenFiles;
+
+    /// <summary>The command that runs the executable, if any.</summary>
+    private string[] _wrapper = [];
 
     private BrokerProcess(string data, string[] arguments, ChildProcess process, string bootstrap)
     {
@@ -43,23 +45,25 @@ internal sealed class BrokerProcess : IAsyncDisposable
     public static async Task<BrokerProcess> StartLimitedAsync(string data, int maxOpenFiles, params string[] settings)
     {
         string[] arguments = [.. settings.SelectMany(setting => new[] { "--set", setting })];
-        var (process, bootstrap) = await LaunchAsync(data, $"127.0.0.1:{Ports.Free()}", arguments, maxOpenFiles);
-        return new(data, arguments, process, bootstrap) { _maxOpenFiles = maxOpenFiles };
+        string[] wrapper = ["sh", "-c", $"ulimit -n {maxOpenFiles}; exec \"$0\" \"$@\""];
+        var (process, bootstrap) = await LaunchAsync(data, $"127.0.0.1:{Ports.Free()}", arguments, wrapper);
+        return new(data, arguments, process, bootstrap) { _wrapper = wrapper };
     }
 
     /// <param name="data">The data folder.</param>
     /// <param name="listen"><c>host:port</c> for clients.</param>
     /// <param name="config">A configuration file; empty: none.</param>
     /// <param name="settings"><c>key=value</c>, each given as <c>--set</c>.</param>
-    public static async Task<BrokerProcess> StartAsync(string data, string listen, string config, string[] settings)
+    /// <param name="wrapper">A command that replaces itself by the executable; null: none.</param>
+    public static async Task<BrokerProcess> StartAsync(string data, string listen, string config, string[] settings, string[]? wrapper = null)
     {
         string[] arguments =
         [
             .. config.Length == 0 ? [] : new[] { "--config", config },
             .. settings.SelectMany(setting => new[] { "--set", setting }),
         ];
-        var (process, bootstrap) = await LaunchAsync(data, listen, arguments);
-        return new(data, arguments, process, bootstrap);
+        var (process, bootstrap) = await LaunchAsync(data, listen, arguments, wrapper ??= []);
+        return new(data, arguments, process, bootstrap) { _wrapper = wrapper };
     }
 
     /// <summary>Starts a broker whose start must fail. Returns its exit code and the text on standard error.</summary>
@@ -93,7 +97,7 @@ internal sealed class BrokerProcess : IAsyncDisposable
     public async Task StartAgainAsync()
     {
         var ended = _process;
-        (_process, _) = await LaunchAsync(Data, Bootstrap, _arguments, _maxOpenFiles);
+        (_process, _) = await LaunchAsync(Data, Bootstrap, _arguments, _wrapper);
         await ended.DisposeAsync();
         _earlierLogs += ended.Errors;
     }
@@ -101,17 +105,15 @@ internal sealed class BrokerProcess : IAsyncDisposable
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     private static async Task<(ChildProcess Process, string Bootstrap)> LaunchAsync(
-        string data, string listen, string[] arguments, int? maxOpenFiles = null)
+        string data, string listen, string[] arguments, string[] wrapper)
     {
         string[] serve =
         [
-            Repository.Broker, "serve", "--no-http", "--data", data, "--listen", listen,
+            .. wrapper, Repository.Broker, "serve", "--no-http", "--data", data, "--listen", listen,
             "--set", "group.initial.rebalance.delay.ms=0", // Rebalances begin at once.
             .. arguments,
         ];
-        var process = maxOpenFiles is { } max
-            ? ChildProcess.Start("sh", ["-c", $"ulimit -n {max}; exec \"$0\" \"$@\"", .. serve])
-            : ChildProcess.Start(serve[0], serve[1..]);
+        var process = ChildProcess.Start(serve[0], serve[1..]);
         try
         {
             var line = await process.LineAsync(line => line.StartsWith(Ready, StringComparison.Ordinal));

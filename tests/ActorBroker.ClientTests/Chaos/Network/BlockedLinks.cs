@@ -20,8 +20,6 @@ internal sealed class BlockedLinks
         changed.SetResult();
     }
 
-    public void Clear() => Set([]);
-
     /// <summary>Waits until the link is open.</summary>
     public async ValueTask UntilOpenAsync(int from, int to, CancellationToken closed)
     {
