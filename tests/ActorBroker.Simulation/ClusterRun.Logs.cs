@@ -26,7 +26,10 @@ internal sealed partial class ClusterRun
                 var expected = topic.Name == KeyValueTable.Topic ? [.. Rows(_table.Expected, [])] : Read(replicas.First());
                 foreach (var replica in replicas)
                     if (Difference(expected, Read(replica)) is { } difference)
+                    {
+                        foreach (var each in replicas) World.Trace?.Invoke($"### {each.Broker.Host}:\n{string.Join('\n', each.Committed().Batches)}");
                         return $"{replica.Partition} reads differently on {replica.Broker.Host}: {difference}";
+                    }
             }
         }
         return null;

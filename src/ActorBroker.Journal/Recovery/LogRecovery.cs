@@ -119,8 +119,10 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         for (var i = first; i < _segments.Count; i++)
         {
             var segment = _segments[i];
-            // Above the recovery point a gap means that a write was lost, unless compaction has left it.
-            if (i > first && (segment.BaseOffset < next || (segment.BaseOffset > next && !config.CleanupCompact)))
+            // Above the recovery point a gap means that a write was lost, also in a compacted log: there too a segment ends where the next
+            // one starts.
+            var mayFollowGap = config.CleanupCompact && segment.BaseOffset <= checkpoint.RecoveryPoint;
+            if (i > first && (segment.BaseOffset < next || (segment.BaseOffset > next && !mayFollowGap)))
             {
                 DropFrom(i, next);
                 break;

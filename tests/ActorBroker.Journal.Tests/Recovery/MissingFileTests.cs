@@ -86,6 +86,16 @@ public sealed class MissingFileTests
         Assert.Equal(next, log.Read(lost).FirstOffset.Value);
     }
 
+    /// <summary>Seed 106: a power cut kept a segment and lost the last batches of the one before it. The replica never fetched them again.</summary>
+    [Fact]
+    public void In_a_compacted_log_a_gap_that_was_never_flushed_ends_the_log()
+    {
+        Filled().Dispose();
+        var (lost, _) = RemoveSecondSegment();
+        using var log = _disk.Open(Small with { CleanupCompact = true });
+        Assert.Equal(lost, log.ReadAll().Count);
+    }
+
     [Fact]
     public void A_missing_folder_is_an_error_of_the_log_and_not_of_the_disk()
     {

@@ -29,6 +29,9 @@ internal sealed class CommittedLog
     /// <summary>The producers whose last transaction has no marker.</summary>
     public IEnumerable<long> OpenTransactions => _open.Keys;
 
+    /// <summary>The headers of all batches, for the trace of a failure.</summary>
+    public List<string> Batches { get; } = [];
+
     public IEnumerable<string?> Values => _committed.Select(entry => entry.Value);
 
     /// <summary>The last value of each key that is not deleted.</summary>
@@ -43,6 +46,8 @@ internal sealed class CommittedLog
 
     private void Add(RecordBatchHeader header, byte[] batch)
     {
+        Batches.Add(FormattableString.Invariant($"{header.BaseOffset}-{header.LastOffset} of {header.ProducerId}/{header.ProducerEpoch}: ")
+            + (header.Attributes.IsControl ? $"{ControlRecord.Of(batch)?.Type}" : FormattableString.Invariant($"{header.RecordCount} records")));
         if (header.Attributes.IsControl)
         {
             if (_open.Remove(header.ProducerId, out var ended) && ControlRecord.Of(batch) is { Type: ControlRecordType.Commit })
