@@ -22,6 +22,9 @@ internal static class Repository
     /// <summary>A script by Kafka's name, such as <c>kafka-topics.sh</c>.</summary>
     public static string Script(string name) => Path.Combine(_root, "ops", "bin", name);
 
+    /// <summary>A page for operators, such as <c>backup.md</c>.</summary>
+    public static string Page(string name) => Path.Combine(_root, "ops", name);
+
     /// <summary>The page for users of other brokers.</summary>
     public static string OtherBrokers { get; } = Path.Combine(_root, "ops", "from-other-brokers.md");
 
