@@ -128,7 +128,7 @@ start() {
         for id in $(each); do
             if pid_of "$id" > /dev/null; then fail "broker $id is running; use local-cluster.sh restart or stop"; fi
         done
-        # The voters can't change after the first start.
+        # This script does not change the voters after the first start.
         (($1 == brokers || ($1 >= 3 && brokers >= 3))) ||
             fail "the cluster in $dir has $brokers brokers; choose another folder by ACTORBROKER_CLUSTER_DIR"
     fi

@@ -2,7 +2,7 @@
 # Clients in the cluster connect to actorbroker.NAMESPACE.svc:9092, .NET programs with ActorBroker.Client to port 9192. They need no login,
 # so the NetworkPolicy below decides which pods may connect. For logins and TLS, see ops/security.md.
 # Dashboard: kubectl port-forward actorbroker-0 8080, then http://127.0.0.1:8080. Prometheus scrapes /metrics of each pod on port 8080.
-# For more brokers, increase replicas, and ACTORBROKER_REQUIRED_PODS to more than half of them. The voters stay the first three.
+# For more brokers, increase replicas, and ACTORBROKER_REQUIRED_PODS to more than half of them. The voters are the first three (ops/voters.md).
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -64,6 +64,19 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_single_broker_does_not_join_other_voters_and_keeps_its_data()
+    {
+        _cluster.Start(1);
+        await _cluster.RepeatAsync("actorbroker topics create t -b $B");
+        await _cluster.StopAsync(1);
+        var (_, errors) = await BrokerProcess.RefusedAsync(
+            "--config", Repository.ClusterConfig, "--data", _cluster.DataOf(1), "--set", _cluster.Voters(1, 2, 3));
+        Assert.Contains("start it with only itself in controller.quorum.voters", errors, StringComparison.Ordinal);
+        _cluster.Start(1);
+        Assert.Equal("t", await _cluster.RepeatAsync("actorbroker topics list -b $B"));
+    }
+
+    [Fact]
     public async Task A_broker_and_a_whole_cluster_are_restored_from_backups()
     {
         await StartThreeAsync();

@@ -43,6 +43,7 @@ internal sealed partial class ClusterRun
             if (_features.Compaction) await StartTableAsync(client, number);
             if (_features.Exchanges) await StartExchangeAsync(client, number);
             if (number == 0 && _features.Administrator) StartAdministrator(client);
+            if (number == 0 && _features.VoterChanges) Watch((_voterChanger = new VoterChanger(client, _recorder, BrokerCount)).RunAsync());
             if (_features.Transactions) await StartBankAsync(client, number);
             if (_features.Shares) await StartWorkersAsync(client, partitions);
             if (number == 0) return;

@@ -44,6 +44,7 @@ internal sealed partial class ClusterRun : IDisposable
     private readonly KeyValueTable _table = new();
     private Auditor? _auditor;
     private Administrator? _administrator;
+    private VoterChanger? _voterChanger;
 
     /// <summary>The brokers that stopped uncleanly, or may do so because a disk is full, and have not been in sync since. The
     /// value tells whether the broker may have lost records.</summary>
@@ -77,7 +78,8 @@ internal sealed partial class ClusterRun : IDisposable
         $"seed {Seed}: {World.Steps} steps in {World.Now.TotalSeconds:F1} s, {_recorder.AcknowledgedCount} of "
         + $"{_recorder.ProducedCount} records, {_recorder.ConsumedCount} consumed ({_recorder.FollowerReads} from followers), "
         + $"{_recorder.CommitCount} offsets, {_recorder.DeliveryCount} deliveries, "
-        + $"{_recorder.GenerationCount} generations, {_leaders.Count} leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
+        + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, {_leaders.Count} leader epochs{_features}, "
+        + $"hashes {World.TraceHash:x} {_recorder.Hash:x}");
 
     public void Dispose()
     {
@@ -110,6 +112,7 @@ internal sealed partial class ClusterRun : IDisposable
             Inflict(fault);
         }
         Run(begin + TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds) - World.Now);
+        if (!CompletesVoters()) return Failed(Violation() ?? $"the voters are not complete {SettleLimit} after the last fault: {Unhealthy()}");
         if (ServesWithLastingFault() is { } stuck) return Failed(Violation() ?? stuck);
         Heal(Brokers);
         _recorder.IsEnding = true;
@@ -136,6 +139,15 @@ internal sealed partial class ClusterRun : IDisposable
         if (!RunUntil(() => IsHealthy() && _recorder.ConsumedCount > 0, SettleLimit)) return Failed($"the cluster did not start: {Unhealthy()}");
         _recorder.HasBegun = true;
         return null;
+    }
+
+    /// <summary>Fewer than three voters need not survive a lasting fault. So they must recover from the other faults first, and grow again.</summary>
+    private bool CompletesVoters()
+    {
+        if (_voterChanger is not { } changer) return true;
+        Heal(Brokers);
+        changer.IsEnding = true;
+        return RunUntil(() => changer.IsDone, SettleLimit);
     }
 
     private static string Count(int anomalies) =>

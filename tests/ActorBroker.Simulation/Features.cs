@@ -35,6 +35,9 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>The controller moves replicas by itself, also away from a broker that is down for a few seconds.</summary>
     public bool Balancing { get; init; }
 
+    /// <summary>An administrator removes and adds voters. Only in runs with one disk, because two voters don't survive the loss of one.</summary>
+    public bool VoterChanges { get; init; }
+
     /// <summary>Each topic gets its own codec, flushes, timestamps and segment size, or the broker's.</summary>
     public bool TopicConfigs { get; init; }
 
@@ -57,6 +60,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Compaction = Has(nameof(Compaction), percent: 40),
             Exchanges = Has(nameof(Exchanges), percent: 40),
             Balancing = Has(nameof(Balancing), percent: 35),
+            VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
         };
 
@@ -96,6 +100,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Exchanges) all.Add("an exchange");
         if (TopicConfigs) all.Add("topic configs");
         if (Balancing) all.Add("balancing");
+        if (VoterChanges) all.Add("voter changes");
         if (Disks > 1) all.Add("disks");
         if (Racks) all.Add("racks");
         if (Administrator) all.Add("administrator");
