@@ -31,13 +31,16 @@ internal sealed class ChaosCluster : IAsyncDisposable
 
     public IReadOnlyCollection<ChaosNode> Nodes => [.. _nodes.Values];
 
-    public static async Task<ChaosCluster> StartAsync(TempFolder folder, params string[] settings)
+    public static Task<ChaosCluster> StartAsync(TempFolder folder, params string[] settings) => StartAsync(release: null, folder, settings);
+
+    /// <param name="release">The folder of another release, whose executable and cluster.conf the brokers use.</param>
+    public static async Task<ChaosCluster> StartAsync(string? release, TempFolder folder, params string[] settings)
     {
         var blocked = new BlockedLinks();
         var namespaces = Environment.GetEnvironmentVariable("ACTORBROKER_CHAOS_NETWORK") == "namespaces" ? new Namespaces(Count) : null;
         try
         {
-            return new ChaosCluster(await ChaosNode.StartAsync(Count, folder, blocked, namespaces, settings), blocked, namespaces);
+            return new ChaosCluster(await ChaosNode.StartAsync(Count, folder, blocked, namespaces, release, settings), blocked, namespaces);
         }
         catch
         {

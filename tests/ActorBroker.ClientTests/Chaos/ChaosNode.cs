@@ -43,7 +43,7 @@ internal sealed class ChaosNode : IAsyncDisposable
     /// <summary>Starts the brokers of a cluster.</summary>
     /// <param name="namespaces">Null: the brokers run in this network, and reach each other through relays.</param>
     public static async Task<IReadOnlyDictionary<int, ChaosNode>> StartAsync(
-        int count, TempFolder folder, BlockedLinks blocked, Namespaces? namespaces, params string[] settings)
+        int count, TempFolder folder, BlockedLinks blocked, Namespaces? namespaces, string? release, params string[] settings)
     {
         var nodes = Enumerable.Range(1, count).ToDictionary(id => id, id =>
         {
@@ -51,7 +51,7 @@ internal sealed class ChaosNode : IAsyncDisposable
             return new ChaosNode(
                 id, disk, Path.Combine(disk?.Path ?? folder.FullName, $"broker-{id}"), namespaces?.AddressOf(id) ?? IPAddress.Loopback);
         });
-        var starting = nodes.Values.Select(node => node.StartAsync(nodes.Values, blocked, namespaces, settings)).ToList();
+        var starting = nodes.Values.Select(node => node.StartAsync(nodes.Values, blocked, namespaces, release, settings)).ToList();
         try
         {
             await Task.WhenAll(starting);
@@ -72,7 +72,8 @@ internal sealed class ChaosNode : IAsyncDisposable
         Disk?.Dispose();
     }
 
-    private async Task StartAsync(IReadOnlyCollection<ChaosNode> all, BlockedLinks blocked, Namespaces? namespaces, string[] settings)
+    private async Task StartAsync(
+        IReadOnlyCollection<ChaosNode> all, BlockedLinks blocked, Namespaces? namespaces, string? release, string[] settings)
     {
         var (host, advertisedReplication) = (Address.Address, Ports.Free());
         var (remote, replication) = namespaces is null ? (Ports.Free(), Ports.Free()) : (RemotePort, advertisedReplication);
@@ -82,7 +83,8 @@ internal sealed class ChaosNode : IAsyncDisposable
             _relays.Add(new(advertisedReplication, Id, replication, blocked, () => Processes(all)));
         }
         var seeds = string.Join(", ", all.Select(node => $"\"akka.tcp://actorbroker@{node.Address.Address}:{node.RemotePort}\""));
-        Process = await BrokerProcess.StartAsync(Data, Address.ToString(), Repository.ClusterConfig,
+        var config = release is null ? Repository.ClusterConfig : Path.Combine(release, "hocon", "cluster.conf");
+        Process = await BrokerProcess.StartAsync(Data, Address.ToString(), config,
         [
             $"broker.id={Id}",
             $"listeners=PLAINTEXT://{Address},AKKA://{AkkaAddress},BROKERS://{host}:{replication}",
@@ -99,7 +101,7 @@ internal sealed class ChaosNode : IAsyncDisposable
             "offsets.topic.segment.bytes=20000", "log.cleaner.backoff.ms=500", // Offsets are compacted all the time.
             "leader.imbalance.check.interval.seconds=3", // After a fault, each broker soon leads partitions again.
             .. settings,
-        ], namespaces?.CommandOf(Id));
+        ], namespaces?.CommandOf(Id), release is null ? null : Path.Combine(release, "actorbroker"));
     }
 
     private static Dictionary<int, int> Processes(IEnumerable<ChaosNode> nodes) =>

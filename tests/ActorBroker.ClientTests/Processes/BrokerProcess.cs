@@ -21,6 +21,9 @@ internal sealed class BrokerProcess : IAsyncDisposable
 
     public string Data { get; }
 
+    /// <summary>The executable of the next start; null: that of this repository.</summary>
+    public string? Executable { get; set; }
+
     /// <summary><c>host:port</c>, the same after a restart.</summary>
     public string Bootstrap { get; }
 
@@ -55,15 +58,17 @@ internal sealed class BrokerProcess : IAsyncDisposable
     /// <param name="config">A configuration file; empty: none.</param>
     /// <param name="settings"><c>key=value</c>, each given as <c>--set</c>.</param>
     /// <param name="wrapper">A command that replaces itself by the executable; null: none.</param>
-    public static async Task<BrokerProcess> StartAsync(string data, string listen, string config, string[] settings, string[]? wrapper = null)
+    /// <param name="executable">Null: that of this repository.</param>
+    public static async Task<BrokerProcess> StartAsync(
+        string data, string listen, string config, string[] settings, string[]? wrapper = null, string? executable = null)
     {
         string[] arguments =
         [
             .. config.Length == 0 ? [] : new[] { "--config", config },
             .. settings.SelectMany(setting => new[] { "--set", setting }),
         ];
-        var (process, bootstrap) = await LaunchAsync(data, listen, arguments, wrapper ??= []);
-        return new(data, arguments, process, bootstrap) { _wrapper = wrapper };
+        var (process, bootstrap) = await LaunchAsync(data, listen, arguments, wrapper ??= [], executable);
+        return new(data, arguments, process, bootstrap) { _wrapper = wrapper, Executable = executable };
     }
 
     /// <summary>Starts a broker whose start must fail. Returns its exit code and the text on standard error.</summary>
@@ -97,7 +102,7 @@ internal sealed class BrokerProcess : IAsyncDisposable
     public async Task StartAgainAsync()
     {
         var ended = _process;
-        (_process, _) = await LaunchAsync(Data, Bootstrap, _arguments, _wrapper);
+        (_process, _) = await LaunchAsync(Data, Bootstrap, _arguments, _wrapper, Executable);
         await ended.DisposeAsync();
         _earlierLogs += ended.Errors;
     }
@@ -105,11 +110,11 @@ internal sealed class BrokerProcess : IAsyncDisposable
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
     private static async Task<(ChildProcess Process, string Bootstrap)> LaunchAsync(
-        string data, string listen, string[] arguments, string[] wrapper)
+        string data, string listen, string[] arguments, string[] wrapper, string? executable = null)
     {
         string[] serve =
         [
-            .. wrapper, Repository.Broker, "serve", "--no-http", "--data", data, "--listen", listen,
+            .. wrapper, executable ?? Repository.Broker, "serve", "--no-http", "--data", data, "--listen", listen,
             "--set", "group.initial.rebalance.delay.ms=0", // Rebalances begin at once.
             .. arguments,
         ];

@@ -33,6 +33,17 @@ internal static class Repository
 
     public static string ClusterConfig { get; } = Path.Combine(_root, "hocon", "cluster.conf");
 
+    /// <summary>The page about upgrades.</summary>
+    public static string Upgrading { get; } = Path.Combine(_root, "ops", "upgrading.md");
+
+    /// <summary>The folder with the executable of the last release. The first call on a machine builds it.</summary>
+    public static async Task<string> LastReleaseAsync()
+    {
+        await using var script = ChildProcess.Start(Path.Combine(_root, ".ci", "last-release"), []);
+        Assert.True(await script.ExitAsync(TimeSpan.FromMinutes(10)) == 0, script.Errors);
+        return (await script.NextLineAsync())!;
+    }
+
     private static string Configuration() =>
         AppContext.BaseDirectory.Contains("/Debug/", StringComparison.Ordinal) ? "Debug" : "Release";
 
