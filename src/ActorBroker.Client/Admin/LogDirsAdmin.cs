@@ -28,10 +28,42 @@ internal sealed class LogDirsAdmin(KafkaClient client)
         return full;
     }
 
+    /// <summary>Asks a broker to move its replicas to other data directories. It does not wait for the moves.</summary>
+    public async Task<List<PartitionOutcome>> MoveAsync(
+        BrokerId broker, IEnumerable<(TopicPartition Partition, string Directory)> moves, CancellationToken cancellation)
+    {
+        var request = new AlterReplicaLogDirsRequest(
+        [
+            .. moves.GroupBy(m => m.Directory, m => m.Partition).Select(dir => new AlterReplicaLogDirsRequest.Dir(
+                dir.Key, [.. dir.GroupBy(p => p.Topic, p => p.Partition).Select(t => new DescribeLogDirsRequest.Topic(t.Key, [.. t]))])),
+        ]);
+        var response = await Retry.RunAsync(client.Options, async token =>
+        {
+            var connection = await client.BrokerAsync(broker, Purpose.General, token);
+            return await connection.SendAsync(request, token);
+        }, cancellation);
+        return [.. response.Results.SelectMany(t => t.Partitions, (t, p) => new PartitionOutcome(new(t.Name, p.Index), p.ErrorCode, p.ErrorCode switch
+        {
+            ErrorCode.LogDirNotFound => $"Broker {broker} has no such data directory. Give a path that log-dirs describe shows.",
+            ErrorCode.ReplicaNotAvailable => $"Broker {broker} has no replica of this partition.",
+            ErrorCode.KafkaStorageError => $"A data directory of broker {broker} has failed, or the new one is full.",
+            _ => null,
+        }))];
+    }
+
+    /// <summary>As <see cref="DescribeWithFuturesAsync"/>, but each replica is listed only in the directory from which it serves.</summary>
+    public async Task<List<(BrokerId Broker, DescribeLogDirsResponse.Result[] Directories)>> DescribeAsync(
+        BrokerId[]? brokers, string[]? topics, CancellationToken cancellation) =>
+        (await DescribeWithFuturesAsync(brokers, topics, cancellation)).ConvertAll(b => (b.Broker, Array.ConvertAll(b.Directories, d => d with
+        {
+            Topics = Array.ConvertAll(d.Topics, t => t with { Partitions = Array.FindAll(t.Partitions, p => !p.IsFutureKey) }),
+        })));
+
+    /// <summary>The data directories with their replicas, and with the copies of replicas that move there.</summary>
     /// <param name="brokers">Null: all brokers of the metadata.</param>
     /// <param name="topics">Null: all.</param>
     /// <exception cref="KafkaException"><see cref="ErrorCode.BrokerNotAvailable"/>: one of the brokers does not run.</exception>
-    public async Task<List<(BrokerId Broker, DescribeLogDirsResponse.Result[] Directories)>> DescribeAsync(
+    public async Task<List<(BrokerId Broker, DescribeLogDirsResponse.Result[] Directories)>> DescribeWithFuturesAsync(
         BrokerId[]? brokers, string[]? topics, CancellationToken cancellation)
     {
         var metadata = await Retry.RunAsync(client.Options, token => client.RefreshAsync(topics, token), cancellation);

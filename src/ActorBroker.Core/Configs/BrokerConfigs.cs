@@ -169,6 +169,7 @@ public static class BrokerConfigs
         new("leader.replication.throttled.rate", Long, AtLeast(0), IsDynamic: true),
         new("security.inter.broker.protocol", ConfigType.String, OneOf("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")),
         new("num.replica.fetchers", Int, AtLeast(1), IsDynamic: true),
+        new("replica.alter.log.dirs.io.max.bytes.per.second", Long, AtLeast(0), IsDynamic: true),
         new("replica.fetch.backoff.ms", Int, AtLeast(0)),
         new("replica.fetch.max.bytes", Int, AtLeast(0)),
         new("replica.fetch.min.bytes", Int, AtLeast(1)),

@@ -21,7 +21,7 @@ public static class ForeignKeys
         ("num.network.threads", "connections are served by the runtime's thread pool"),
         ("num.io.threads", "actors run on the runtime's thread pool"),
         ("background.threads", "actors run on the runtime's thread pool"),
-        ("num.replica.", "replicas are not moved between directories yet"),
+        ("num.replica.", "a broker moves one log at a time between its directories"),
         ("replica.", "this setting of replication has no counterpart"),
         ("inter.broker.", "brokers speak the newest version of the protocol with each other"),
         ("initial.broker.", "brokers register without it"),

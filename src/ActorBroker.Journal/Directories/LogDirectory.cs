@@ -12,7 +12,7 @@ namespace ActorBroker.Journal.Directories;
 /// <c>meta.properties</c>. One process at a time may have it open. Safe for several threads: logs are opened and recovered in
 /// parallel.
 /// </summary>
-public sealed class LogDirectory : IDisposable
+public sealed partial class LogDirectory : IDisposable
 {
     private const string LockFile = ".lock";
 
@@ -46,8 +46,9 @@ public sealed class LogDirectory : IDisposable
             if (TopicOf(directory) is { } topic) _unopened[partition] = new(partition, topic, directory);
         }
         // The last process may have stopped between the removal and the next checkpoint.
+        var copied = FutureFolders().Select(CompletedIn).ToHashSet();
         foreach (var folder in folders)
-            if (PartitionFolderName.TryParseRemoved(folder, out var partition) && !_unopened.ContainsKey(partition))
+            if (PartitionFolderName.TryParseRemoved(folder, out var partition) && !_unopened.ContainsKey(partition) && !copied.Contains(partition))
                 _checkpoints.Remove(partition);
         Found = [.. _unopened.Values];
         Reserve.ReleaseIfFull(); // The start of a broker writes to the controller's journal.
@@ -66,10 +67,13 @@ public sealed class LogDirectory : IDisposable
     public long ClosedInEpoch { get; }
 
     /// <summary>The partitions that the directory had when it was opened.</summary>
-    public IReadOnlyList<FoundPartition> Found { get; }
+    public IReadOnlyList<FoundPartition> Found { get; private set; }
 
     /// <summary>The logs that were opened.</summary>
     public IEnumerable<PartitionLog> Logs => _logs.Values;
+
+    /// <summary>The log of a partition; null: it was not opened.</summary>
+    public PartitionLog? LogOf(TopicPartition partition) => _logs.GetValueOrDefault(partition);
 
     /// <summary>Creates the directory if it is missing, locks it, and checks that it belongs to this broker.</summary>
     /// <exception cref="LogStorageException">
@@ -287,14 +291,14 @@ public sealed class LogDirectory : IDisposable
         return path;
     }
 
-    private void RenameFolder(TopicPartition partition, Func<string, string> nameOf, string uniqueId, string doing)
+    private void RenameFolder(TopicPartition partition, Func<string, string> nameOf, string uniqueId, string doing, bool mustExist = false)
     {
         if (_logs.TryGetValue(partition, out var log) && !log.IsClosed)
             throw new InvalidOperationException($"{partition} is open.");
         var folder = FolderOf(partition);
         try
         {
-            if (_files.DirectoryExists(folder))
+            if (mustExist || _files.DirectoryExists(folder))
             {
                 _files.RenameDirectory(folder, FreeName(nameOf, uniqueId));
                 _files.FlushDirectory(Path);

@@ -5,15 +5,21 @@ namespace ActorBroker.Journal.Directories;
 
 /// <summary>
 /// Names of partitions' folders: <c>topic-3</c>; <c>topic-3.(id)-delete</c> for a deleted partition, <c>topic-3.(id)-stray</c>
-/// for a stray one, which the cluster's metadata does not have.
+/// for a stray one, which the cluster's metadata does not have; <c>topic-3.(id)-future</c> for a copy from another data directory.
 /// </summary>
 internal static class PartitionFolderName
 {
     private const string Deleted = "-delete";
     private const string Stray = "-stray";
+    private const string Future = "-future";
     private const int MaxLength = 255;
 
     public static bool IsDeleted(string name) => name.EndsWith(Deleted, StringComparison.Ordinal) && TryParseRemoved(name, out _);
+
+    public static bool IsFuture(string name) =>
+        name.EndsWith(Future, StringComparison.Ordinal) && name.LastIndexOf('.') is > 0 and var dot && TryParse(name[..dot], out _);
+
+    public static string OfFuture(TopicPartition partition, string uniqueId) => With(partition, uniqueId, Future);
 
     public static string OfDeleted(TopicPartition partition, string uniqueId) => With(partition, uniqueId, Deleted);
 

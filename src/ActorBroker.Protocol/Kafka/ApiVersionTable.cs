@@ -49,6 +49,7 @@ public static class ApiVersionTable
         Of(ApiKey.DeleteAcls, 1, 3, flexibleFrom: 2),
         Of(ApiKey.DescribeConfigs, 1, 4, flexibleFrom: 4),
         Of(ApiKey.AlterConfigs, 0, 2, flexibleFrom: 2),
+        Of(ApiKey.AlterReplicaLogDirs, 1, 2, flexibleFrom: 2),
         Of(ApiKey.DescribeLogDirs, 1, 4, flexibleFrom: 2),
         Of(ApiKey.SaslAuthenticate, 0, 2, flexibleFrom: 2),
         Of(ApiKey.CreatePartitions, 0, 3, flexibleFrom: 2),

@@ -91,6 +91,7 @@ internal static class Examples
         ["cluster cluster-id"] = ["cluster cluster-id"],
         ["top"] = ["top", "top --interval 5", "top --json"],
         ["log-dirs describe"] = ["log-dirs describe --topic-list orders"],
+        ["log-dirs move"] = ["log-dirs move orders --partition 0 --broker 1 --to /disk2/actorbroker --wait"],
         ["log dump"] = ["log dump data/orders-0/00000000000000000000.log --print-data-log"],
         ["completion"] = ["completion bash >> ~/.bashrc"],
     };

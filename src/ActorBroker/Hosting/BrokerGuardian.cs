@@ -78,6 +78,12 @@ internal sealed class BrokerGuardian : ReceiveActor
                 parts.Directories, parts.Disks, region, parts.Options.Logs, parts.Environment.Time,
                 parts.Environment.Logging.CreateLogger<LogManager>()),
             "logs");
+        if (parts.Directories.All.Length > 1)
+            Start(
+                LogMover.Props(new MoverParts(
+                    parts.Directories, parts.Disks, region, parts.Quotas.Moves, parts.Environment.Time,
+                    parts.Environment.Logging.CreateLogger<LogMover>())),
+                "log-mover");
         _metadata.Tell(new MetadataActor.Subscribe(Start(GroupsOf(parts), GroupsName)));
         var shares = SharesOf(parts);
         parts.Shares.Coordinators = Start(ShareCoordinators.Props(shares), SharesName);

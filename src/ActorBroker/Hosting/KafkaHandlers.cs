@@ -77,6 +77,7 @@ internal static class KafkaHandlers
                 new AddRaftVoterHandler(voters),
                 new RemoveRaftVoterHandler(voters),
                 new UnregisterBrokerHandler(controller),
+                new AlterReplicaLogDirsHandler(directories, metadata),
                 new DescribeLogDirsHandler(directories, parts.Waiting, metadata),
                 new DescribeAclsHandler(metadata),
                 new CreateAclsHandler(controller),

@@ -16,7 +16,7 @@ namespace ActorBroker.Logs;
 /// <remarks>When a directory fails, at the start or later, its partitions are offline until the broker restarts; the other
 /// directories still work. The partitions are not moved. They return with the repaired directory, or are replicated again when it
 /// is removed from <c>log.dirs</c>.</remarks>
-internal sealed class DataDirectories : IDataDirectories
+internal sealed partial class DataDirectories : IDataDirectories
 {
     private readonly ImmutableArray<string> _paths;
     private readonly ImmutableArray<LogDirectory> _directories;
@@ -43,6 +43,7 @@ internal sealed class DataDirectories : IDataDirectories
     {
         (_paths, _directories, _failures, _files, _time, _logger) = (paths, directories, failures, files, time, logger);
         _withDeleted = [.. directories];
+        if (failures.Count == 0) ResolveCopies();
         foreach (var directory in directories)
             foreach (var found in directory.Found)
                 _homes.Set(
@@ -237,6 +238,7 @@ internal sealed class DataDirectories : IDataDirectories
         LogDirectory? home;
         lock (_gate)
         {
+            _targets.Remove(partition);
             if (!_homes.Remove(partition, out home)) return;
             _withDeleted.Add(home);
         }
@@ -333,7 +335,8 @@ internal sealed class DataDirectories : IDataDirectories
                     _failures.Keys.First(),
                     $"{partition} must be in data directory {string.Join(" or ", _failures.Keys)}, which could not be opened. Repair it, or "
                     + "remove it from log.dirs, so that the partition is replicated again.");
-            home = _directories.Where(d => !_failures.ContainsKey(d.Path)).MinBy(d => (d.Reserve.IsFull, _homes.CountIn(d)))
+            _targets.Remove(partition, out var target);
+            home = _directories.Where(d => !_failures.ContainsKey(d.Path)).MinBy(d => (d.Reserve.IsFull, d != target, _homes.CountIn(d)))
                 ?? throw Unusable(_paths[0], "All data directories have failed.");
             if (_failures.Count > 0) home.AddNewerCopy(partition);
             _homes.Set(partition, home);

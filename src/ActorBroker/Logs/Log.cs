@@ -58,4 +58,13 @@ internal static partial class Log
 
     [LoggerMessage(6022, LogLevel.Warning, "The file that reserves room in {Directory} could not be changed; the broker will retry")]
     public static partial void ReserveFailed(ILogger log, Exception cause, string directory);
+
+    [LoggerMessage(6030, LogLevel.Information, "{Partition} with {Bytes} bytes moves to data directory {Directory}")]
+    public static partial void Moves(ILogger log, TopicPartition partition, long bytes, string directory);
+
+    [LoggerMessage(6031, LogLevel.Error, "{Partition} could not be moved to {Directory}. The move is not repeated")]
+    public static partial void MoveFailed(ILogger log, Exception cause, TopicPartition partition, string directory);
+
+    [LoggerMessage(6032, LogLevel.Warning, "The unused copy of {Partition} in {Directory} could not be removed. The next start removes it")]
+    public static partial void CopyNotRemoved(ILogger log, Exception cause, TopicPartition partition, string directory);
 }

@@ -15,8 +15,6 @@ namespace ActorBroker.Replicas;
 internal sealed class FollowerAppends(
     ReplicaEnvironment environment, LocalReplica replica, FollowerState follower, ReplicaDisk disk, Epoch uncleanEpoch)
 {
-    private readonly PartitionLog _log = disk.PartitionLog!;
-
     /// <summary>A response whose records are in the log but not yet flushed (<c>flush.messages</c>).</summary>
     private FetchedPartition? _unflushed;
 
@@ -25,12 +23,15 @@ internal sealed class FollowerAppends(
     /// <summary>The end of the last compaction that the fetcher knows.</summary>
     private Offset _reportedCleaned;
 
+    /// <summary>Not kept in a field, because the log may move to another directory.</summary>
+    private PartitionLog PartitionLog => disk.PartitionLog!;
+
     /// <summary>Starts to copy from the leader.</summary>
     public void Start(bool isThrottled)
     {
         try
         {
-            _log.RemoveEmptyEpochs();
+            PartitionLog.RemoveEmptyEpochs();
         }
         catch (LogStorageException e)
         {
@@ -44,9 +45,9 @@ internal sealed class FollowerAppends(
             Stop();
             return;
         }
-        (_isThrottled, _reportedCleaned) = (isThrottled, _log.CleanedUpTo);
+        (_isThrottled, _reportedCleaned) = (isThrottled, PartitionLog.CleanedUpTo);
         var position = new FollowedPartition(
-            replica.Topic, replica.Partition.Partition, follower.LeaderEpoch, follower.LogEnd, _log.LastEpoch)
+            replica.Topic, replica.Partition.Partition, follower.LeaderEpoch, follower.LogEnd, PartitionLog.LastEpoch)
         {
             LogStart = follower.LogStart,
             CleanedUpTo = _reportedCleaned,
@@ -72,8 +73,8 @@ internal sealed class FollowerAppends(
     /// <summary>Reports the end of the last compaction to the leader, if a compaction or a truncation has changed it.</summary>
     public void ReportCleaned()
     {
-        if (_reportedCleaned == _log.CleanedUpTo) return;
-        _reportedCleaned = _log.CleanedUpTo;
+        if (_reportedCleaned == PartitionLog.CleanedUpTo) return;
+        _reportedCleaned = PartitionLog.CleanedUpTo;
         environment.Fetchers.Tell(new ReplicaFetchers.Cleaned(replica.Id, _reportedCleaned), replica.Actor);
     }
 
@@ -104,7 +105,7 @@ internal sealed class FollowerAppends(
     public void Flushed(Offset upTo)
     {
         if (_unflushed is not { } fetched) return;
-        if (_log.LogEndOffset > upTo)
+        if (PartitionLog.LogEndOffset > upTo)
         {
             disk.Flush();
             return;
@@ -122,7 +123,7 @@ internal sealed class FollowerAppends(
 
     private void Append(FetchedPartition fetched)
     {
-        if (follower.MissesRemovals(fetched.Compaction, _log.RemovedBelow, hasOpenTransaction: !_log.FirstOpenTransaction.IsNone))
+        if (follower.MissesRemovals(fetched.Compaction, PartitionLog.RemovedBelow, hasOpenTransaction: !PartitionLog.FirstOpenTransaction.IsNone))
         {
             Log.MissesRemovals(environment.Log, replica.Partition, follower.LogEnd, follower.Leader, fetched.Compaction.RemovedBelow);
             Restart(fetched);
@@ -137,28 +138,28 @@ internal sealed class FollowerAppends(
         if (disk.IsFull)
         {
             // The leader's high watermark and log start may allow this log to delete segments.
-            follower.Appended(_log.LogEndOffset, fetched.HighWatermark, bytes: 0);
+            follower.Appended(PartitionLog.LogEndOffset, fetched.HighWatermark, bytes: 0);
             Processed(fetched, succeeded: false);
             AdvanceLogStart(fetched.LogStart);
             return;
         }
         // The log start may be within a batch after DeleteRecords. An empty log then starts with the whole batch.
-        if (_log.LogEndOffset == _log.LogStartOffset && RecordBatchHeader.TryRead(fetched.Records.Span, out var first)
+        if (PartitionLog.LogEndOffset == PartitionLog.LogStartOffset && RecordBatchHeader.TryRead(fetched.Records.Span, out var first)
             && first.BaseOffset < fetched.FetchOffset && first.NextOffset > fetched.FetchOffset)
             StartAt(first.BaseOffset, fetched);
         else Write(fetched);
     }
 
     private void StartAt(Offset baseOffset, FetchedPartition fetched) =>
-        Truncate(fetched, () => _log.ResetTo(baseOffset, environment.NowMs), () =>
+        Truncate(fetched, () => PartitionLog.ResetTo(baseOffset, environment.NowMs), () =>
         {
-            follower.Truncated(_log.LogEndOffset);
+            follower.Truncated(PartitionLog.LogEndOffset);
             Write(fetched);
         });
 
     private void Write(FetchedPartition fetched)
     {
-        if (!_log.TryStageFromLeader(fetched.Records, environment.NowMs))
+        if (!PartitionLog.TryStageFromLeader(fetched.Records, environment.NowMs))
         {
             Log.InvalidFetchedRecords(environment.Log, replica.Partition, fetched.FetchOffset, follower.Leader);
             Processed(fetched, succeeded: false);
@@ -169,13 +170,13 @@ internal sealed class FollowerAppends(
 
     private void Written(FetchedPartition fetched, Exception? failure)
     {
-        if (_log.IsOffline)
+        if (PartitionLog.IsOffline)
         {
             fetched.Refuse();
             return;
         }
         // Also after a failure: the log may have the first batches.
-        if (_log.MustFlushBeforeAcknowledging)
+        if (PartitionLog.MustFlushBeforeAcknowledging)
         {
             // The leader takes the next fetch offset as the acknowledgement of all records before it.
             _unflushed = fetched;
@@ -184,7 +185,7 @@ internal sealed class FollowerAppends(
         else if (failure is null) Appended(fetched);
         else
         {
-            follower.Appended(_log.LogEndOffset, Offset.Zero, bytes: 0);
+            follower.Appended(PartitionLog.LogEndOffset, Offset.Zero, bytes: 0);
             Processed(fetched, succeeded: false);
         }
         disk.FlushIfDue();
@@ -193,8 +194,8 @@ internal sealed class FollowerAppends(
     /// <summary>The records are in the log. Takes over the leader's high watermark and log start.</summary>
     private void Appended(FetchedPartition fetched)
     {
-        _log.AdvanceRemovedBelow(fetched.Compaction.RemovedBelow);
-        follower.Appended(_log.LogEndOffset, fetched.HighWatermark, fetched.Records.Length);
+        PartitionLog.AdvanceRemovedBelow(fetched.Compaction.RemovedBelow);
+        follower.Appended(PartitionLog.LogEndOffset, fetched.HighWatermark, fetched.Records.Length);
         Processed(fetched, succeeded: true);
         AdvanceLogStart(fetched.LogStart);
     }
@@ -206,13 +207,13 @@ internal sealed class FollowerAppends(
     }
 
     private void DeleteBefore(Offset start) => disk.TryRun(
-        "deleting records that the leader deleted", () => _log.AdvanceLogStart(start, environment.NowMs),
-        _ => follower.AdvanceLogStart(_log.LogStartOffset));
+        "deleting records that the leader deleted", () => PartitionLog.AdvanceLogStart(start, environment.NowMs),
+        _ => follower.AdvanceLogStart(PartitionLog.LogStartOffset));
 
     private Offset TruncationOffset(FetchedPartition fetched)
     {
         var leader = fetched.Diverging;
-        var own = _log.EndOffsetForEpoch(leader.Epoch);
+        var own = PartitionLog.EndOffsetForEpoch(leader.Epoch);
         return follower.TruncationOffset(leader.Epoch, leader.EndOffset, own.Epoch, own.EndOffset);
     }
 
@@ -227,21 +228,21 @@ internal sealed class FollowerAppends(
         }
         Log.Truncates(
             environment.Log, replica.Partition, follower.LogEnd, end, follower.HighWatermark, follower.Leader, follower.LeaderEpoch);
-        var (lastEpoch, logEnd, highWatermark) = (_log.LastEpoch, _log.LogEndOffset, follower.HighWatermark);
-        Truncate(fetched, () => _log.TruncateTo(end, environment.NowMs), () =>
+        var (lastEpoch, logEnd, highWatermark) = (PartitionLog.LastEpoch, PartitionLog.LogEndOffset, follower.HighWatermark);
+        Truncate(fetched, () => PartitionLog.TruncateTo(end, environment.NowMs), () =>
         {
             // Uncommitted records are truncated at any change of leaders. That is no loss.
-            if (_log.LogEndOffset < highWatermark || lastEpoch < uncleanEpoch) ReportLoss(_log.LogEndOffset, logEnd, highWatermark);
-            follower.Truncated(_log.LogEndOffset);
+            if (PartitionLog.LogEndOffset < highWatermark || lastEpoch < uncleanEpoch) ReportLoss(PartitionLog.LogEndOffset, logEnd, highWatermark);
+            follower.Truncated(PartitionLog.LogEndOffset);
             Processed(fetched, succeeded: true);
         });
     }
 
     /// <summary>Deletes all records, so that the follower copies the leader's log from its start.</summary>
     private void Restart(FetchedPartition fetched) =>
-        Truncate(fetched, () => _log.ResetTo(fetched.LogStart, environment.NowMs), () =>
+        Truncate(fetched, () => PartitionLog.ResetTo(fetched.LogStart, environment.NowMs), () =>
         {
-            follower.Restarted(_log.LogEndOffset);
+            follower.Restarted(PartitionLog.LogEndOffset);
             Processed(fetched, succeeded: true);
         });
 
@@ -266,5 +267,5 @@ internal sealed class FollowerAppends(
     }
 
     private void Processed(FetchedPartition fetched, bool succeeded) => fetched.Fetcher.Tell(
-        new FetchProcessed(fetched, succeeded, _log.LogStartOffset, _log.LogEndOffset, _log.LastEpoch), replica.Actor);
+        new FetchProcessed(fetched, succeeded, PartitionLog.LogStartOffset, PartitionLog.LogEndOffset, PartitionLog.LastEpoch), replica.Actor);
 }

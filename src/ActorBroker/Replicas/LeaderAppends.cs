@@ -21,7 +21,6 @@ internal sealed class LeaderAppends
     private readonly ReplicaEnvironment _environment;
     private readonly IActorRef _replica;
     private readonly LeaderState _leader;
-    private readonly PartitionLog _log;
     private readonly ReplicaDisk _disk;
     private readonly RefusedBatches _refused;
     private readonly Action<Exception?> _written;
@@ -48,9 +47,12 @@ internal sealed class LeaderAppends
     public LeaderAppends(ReplicaEnvironment environment, IActorRef replica, LeaderState leader, ReplicaDisk disk, RefusedBatches refused)
     {
         (_environment, _replica, _leader, _disk, _refused) = (environment, replica, leader, disk, refused);
-        (_log, _written) = (disk.PartitionLog!, Written);
-        _transactions = new TransactionVerifier(environment, _log, replica);
+        _written = Written;
+        _transactions = new TransactionVerifier(environment, disk, replica);
     }
+
+    /// <summary>Not kept in a field, because the log may move to another directory.</summary>
+    private PartitionLog PartitionLog => _disk.PartitionLog!;
 
     /// <summary>Appends with acks=all that wait for followers.</summary>
     public int UncommittedCount => _uncommitted.Count;
@@ -63,7 +65,7 @@ internal sealed class LeaderAppends
             AddMarker(request);
             return;
         }
-        var verdict = _log.Producers.Check(request.Header);
+        var verdict = PartitionLog.Producers.Check(request.Header);
         if (verdict.IsDuplicate) AnswerDuplicate(new(request, verdict.Earlier.BaseOffset, verdict.Earlier.LastOffset + 1, Bytes: 0));
         else if (request.TransactionalId is not null && _transactions.Delays(request)) return;
         else if (verdict.IsGap)
@@ -127,7 +129,7 @@ internal sealed class LeaderAppends
     private void AddMarker(AppendRequest request)
     {
         var error = ControlRecord.Of(request.Batch.Span) is { } marker
-            ? _log.Producers.Check(request.Header, marker.CoordinatorEpoch)
+            ? PartitionLog.Producers.Check(request.Header, marker.CoordinatorEpoch)
             : ErrorCode.InvalidRecord;
         if (error != ErrorCode.None)
         {
@@ -149,8 +151,8 @@ internal sealed class LeaderAppends
     private bool FollowsRefused(in RecordBatchHeader batch, out ErrorCode error)
     {
         error = ErrorCode.None;
-        if (!batch.HasProducerId || batch.BaseSequence < 0 || _log.Producers.Contains(batch.ProducerId)) return false;
-        error = _refused.ErrorForUnknownProducer(batch, isNewLog: _log.LogStartOffset == Offset.Zero, _environment.Now);
+        if (!batch.HasProducerId || batch.BaseSequence < 0 || PartitionLog.Producers.Contains(batch.ProducerId)) return false;
+        error = _refused.ErrorForUnknownProducer(batch, isNewLog: PartitionLog.LogStartOffset == Offset.Zero, _environment.Now);
         return error != ErrorCode.None;
     }
 
@@ -163,7 +165,7 @@ internal sealed class LeaderAppends
 
     private void Stage(AppendRequest request)
     {
-        var placement = _log.Stage(request.Batch, request.Header, _leader.LeaderEpoch, _environment.NowMs);
+        var placement = PartitionLog.Stage(request.Batch, request.Header, _leader.LeaderEpoch, _environment.NowMs);
         _refused.Accepted(request.Header);
         request.LogAppendTimeMs = placement.LogAppendTimeMs;
         Add(new Append(request, placement.BaseOffset, placement.LastOffset + 1, request.Batch.Length));
@@ -179,14 +181,14 @@ internal sealed class LeaderAppends
     private void Written(Exception? failure)
     {
         if (failure is not null) RefuseNotWritten(failure);
-        if (_unflushed.Count > 0 || _log.MustFlushBeforeAcknowledging)
+        if (_unflushed.Count > 0 || PartitionLog.MustFlushBeforeAcknowledging)
         {
             while (_staged.TryDequeue(out var append)) _unflushed.Enqueue(append);
             if (_unflushed.Count > 0) _disk.Flush();
         }
         else if (_staged.Count > 0)
         {
-            _leader.Appended(_log.LogEndOffset, _stagedBytes);
+            _leader.Appended(PartitionLog.LogEndOffset, _stagedBytes);
             while (_staged.TryDequeue(out var append)) AnswerOrDelay(append);
         }
         _stagedBytes = 0;
@@ -194,7 +196,7 @@ internal sealed class LeaderAppends
 
     private void RefuseNotWritten(Exception failure)
     {
-        var end = _log.IsOffline ? Offset.Zero : _log.LogEndOffset;
+        var end = PartitionLog.IsOffline ? Offset.Zero : PartitionLog.LogEndOffset;
         _stagedBytes = 0;
         for (var left = _staged.Count; left > 0; left--)
         {

@@ -128,4 +128,7 @@ internal static partial class Log
         "{Partition}: the log ends at {LogEnd}, but broker {Leader} may have removed tombstones and transaction markers up to "
         + "{RemovedBelow}. The follower deletes its log and copies it again, so that deleted keys do not return")]
     public static partial void MissesRemovals(ILogger log, TopicPartition partition, Offset logEnd, BrokerId leader, Offset removedBelow);
+
+    [LoggerMessage(6033, LogLevel.Information, "{Partition} has moved to {Folder}")]
+    public static partial void Moved(ILogger log, TopicPartition partition, string folder);
 }

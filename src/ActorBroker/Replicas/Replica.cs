@@ -95,6 +95,12 @@ internal static class Replica
     /// <param name="Succeeded"><c>false</c>: the log has changed or failed, or this actor does not have it.</param>
     public sealed record SegmentsReplaced(CompactedSegment By, bool Succeeded);
 
+    /// <summary>Replaces the log by its copy in another data directory. Answered by <see cref="LogSwitched"/>.</summary>
+    public sealed record SwitchLog(ILogMove Move);
+
+    /// <param name="IsDone">False without a failure: the replica can't switch now.</param>
+    public sealed record LogSwitched(ILogMove Move, bool IsDone, Exception? Failure = null);
+
     /// <summary>The broker has lost its lease, so other brokers may lead instead. Clients must not wait here.</summary>
     public sealed record EndDelayedRequests
     {

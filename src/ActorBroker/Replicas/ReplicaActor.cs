@@ -32,6 +32,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private IActorRef _asker = ActorRefs.Nobody;
     private Replica.Assign? _assigned;
     private (Replica.Stop How, IActorRef Asker)? _stop;
+
+    /// <summary>Waits until the disk is idle.</summary>
+    private (ILogMove Move, IActorRef Asker)? _switch;
     private bool _isStopping;
     private bool _hasFailed;
     private bool _isOffline;
@@ -72,6 +75,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _asker = Sender;
             if (MustDefer(message)) _deferred.Enqueue((message, Sender));
             else HandleOrRefuse(message);
+            if (_switch is not null) TrySwitchLog();
             if (_stop is not null) TryStop();
             RunEffects();
         }
@@ -145,6 +149,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case Replica.DeleteRecords delete: DeleteRecords(delete); break;
             case Replica.Maintain: Maintain(); break;
             case Replica.ReplaceSegments replace: ReplaceSegments(replace); break;
+            case Replica.SwitchLog switchLog: _switch = (switchLog.Move, _asker); break;
             case Replica.CheckInSync or IsrProposer.Retry or AlterPartitionManager.Decided: HandleIsr(message); break;
             case Replica.EndDelayedRequests: _state?.EndDelayedRequests(ErrorCode.NotLeaderOrFollower); break;
             case Replica.Stop stop: _stop ??= (stop, _asker); break;
@@ -155,7 +160,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     /// <summary>While the log is lent, only reads of an open log go on.</summary>
     private bool MustDefer(object message) =>
         _disk is { IsBusy: true } && message is not ReplicaDisk.WorkDone
-            && (_state is null
+            && (_state is null || _disk.IsMoving
                 || message is not (ReadRequest or ReadRequest.DelayFetch or ReadRequest.EndFetchDelay or Expire));
 
     private void CompleteWork(ReplicaDisk.WorkDone done)
@@ -378,6 +383,31 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         {
             if (_state is FollowerState) _followerAppends!.ReportCleaned();
             asker.Tell(new Replica.SegmentsReplaced(segment, succeeded && isReplaced), Self);
+        });
+    }
+
+    /// <summary>The replica keeps its role and its waiting requests. Only the files of its log are others.</summary>
+    private void TrySwitchLog()
+    {
+        var (move, asker) = _switch!.Value;
+        if (_disk is { IsBusy: true }) return;
+        if (_state is null or OfflineState || _stop is not null || _disk!.PartitionLog != move.Log || move.Log.IsOffline)
+        {
+            _switch = null;
+            _disk?.HoldFlushes(false);
+            asker.Tell(new Replica.LogSwitched(move, IsDone: false), Self);
+            return;
+        }
+        _disk.HoldFlushes(true);
+        _leaderAppends?.Write();
+        if (!_disk.IsIdle) return;
+        _switch = null;
+        RunEffects(); // The copy gets the newest high watermark.
+        _disk.Move(move, (hasMoved, failure) =>
+        {
+            if (hasMoved) Log.Moved(_environment.Log, _replica!.Partition, _disk.PartitionLog!.Directory);
+            ReportStorage(); // The former directory may be full.
+            asker.Tell(new Replica.LogSwitched(move, hasMoved, failure), Self);
         });
     }
 

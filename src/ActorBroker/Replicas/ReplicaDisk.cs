@@ -31,13 +31,17 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     private bool _isFlushing;
     private bool _writesFail;
 
+    /// <summary>No flush may start, because the log is about to move. Otherwise a busy replica would always have a flush pending.</summary>
+    private bool _holdsFlushes;
+    private bool _isFlushHeld;
+
     /// <summary>Where this replica's work waits for its disk.</summary>
     private DiskQueue _queue = environment.Disks.Of(environment.Logs.DirectoryOf(replica.Partition));
 
     /// <summary>The reserve of the log's data directory; null until the log is open.</summary>
     private DiskReserve? _reserve;
 
-    /// <summary>The log; null until it is open. The work that opens it sets this on its own thread.</summary>
+    /// <summary>The log; null until it is open. The work that opens or moves it sets this on its own thread.</summary>
     public PartitionLog? PartitionLog { get; private set; }
 
     /// <summary>The data directory is full, so the replica must write no records.</summary>
@@ -45,6 +49,9 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
 
     /// <summary>The log is lent.</summary>
     public bool IsBusy { get; private set; }
+
+    /// <summary>The log is lent and may be closed, so it can't even be read.</summary>
+    public bool IsMoving { get; private set; }
 
     public bool IsIdle => !IsBusy && !_isFlushing;
 
@@ -59,6 +66,48 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
             _reserve = environment.Logs.ReserveOf(replica.Partition);
             completed(failure);
         });
+
+    /// <summary>Delays flushes until <see cref="Move"/> has ended, or until this is called with false.</summary>
+    public void HoldFlushes(bool holds)
+    {
+        _holdsFlushes = holds;
+        if (holds || !_isFlushHeld) return;
+        _isFlushHeld = false;
+        if (!PartitionLog!.IsOffline) Flush();
+    }
+
+    /// <summary>Replaces the log by its copy in another data directory. If that fails, the log is opened again where it is.</summary>
+    /// <param name="completed">Gets whether the log has moved, and the failure of the move.</param>
+    public void Move(ILogMove move, Action<bool, Exception?> completed)
+    {
+        var (old, hasMoved, cause) = (PartitionLog!, false, default(Exception));
+        IsMoving = true;
+        Run("moving the log", () =>
+        {
+            try
+            {
+                hasMoved = move.Switch();
+            }
+            catch (LogStorageException e)
+            {
+                cause = e;
+            }
+            if (!old.IsClosed) return;
+            PartitionLog = environment.Logs.Open(replica.Partition, replica.Topic, old.Config);
+            // Opening drops a leader epoch without records, and the leader needs it to compare its followers' logs.
+            if (PartitionLog.Epochs.Latest < old.Epochs.Latest) PartitionLog.BeginEpoch(old.Epochs.Latest);
+        },
+        failure =>
+        {
+            IsMoving = false;
+            _queue = environment.Disks.Of(environment.Logs.DirectoryOf(replica.Partition));
+            _reserve = environment.Logs.ReserveOf(replica.Partition);
+            if (failure is not null) PartitionLog!.TakeOffline();
+            if (PartitionLog!.IsOffline) GoOffline(failure ?? cause!);
+            HoldFlushes(false);
+            completed(hasMoved, cause ?? failure);
+        });
+    }
 
     /// <summary>Lends the log to <paramref name="work"/>; then <paramref name="completed"/> runs in the actor.</summary>
     public void Run(string name, Action work, Action<Exception?> completed)
@@ -131,7 +180,8 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     /// <summary>Starts a flush, unless one runs. The replica's actor passes the result to <see cref="Flushed"/>.</summary>
     public void Flush()
     {
-        if (_isFlushing) return;
+        _isFlushHeld |= _holdsFlushes;
+        if (_isFlushing || _holdsFlushes) return;
         try
         {
             _queue.Flushes.Submit(PartitionLog!.BeginFlush(), replica.Actor);

@@ -72,3 +72,15 @@ internal interface IDataDirectories
     /// <summary>Deletes the partition's folder, if there is one. Its log must be closed.</summary>
     void Delete(TopicPartition partition, TopicId topic);
 }
+
+/// <summary>A nearly complete copy of a log in another data directory.</summary>
+internal interface ILogMove
+{
+    PartitionLog Log { get; }
+
+    /// <summary>Closes the log, copies the rest, and makes the copy the partition's folder. The caller must own the log, and open it again if
+    /// it is closed. May block.</summary>
+    /// <returns>False: the copy lags behind again, or was given up. The log is still open.</returns>
+    /// <exception cref="LogStorageException">The partition may have either folder.</exception>
+    bool Switch();
+}

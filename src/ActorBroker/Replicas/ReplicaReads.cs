@@ -12,8 +12,10 @@ namespace ActorBroker.Replicas;
 /// more.</summary>
 internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk)
 {
-    private readonly PartitionLog _log = disk.PartitionLog!;
     private readonly TicketTable<ReadRequest> _delayed = new();
+
+    /// <summary>Not kept in a field, because the log may move to another directory.</summary>
+    private PartitionLog PartitionLog => disk.PartitionLog!;
 
     /// <summary>Followers that are not in sync count against the broker's quota (KIP-73).</summary>
     public bool ThrottlesFollowers { get; set; }
@@ -30,7 +32,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (error is ErrorCode.None or ErrorCode.OffsetOutOfRange && Diverges(read)) error = ErrorCode.None;
         else if (error == ErrorCode.None) error = Find(state, read, upTo);
         if (read.Range is { IsInMemory: false }) LoadAndAnswer(state, read, upTo);
-        else read.Answer(error, state.HighWatermark, _log.LastStableOffset(state.HighWatermark), state.LogStart, upTo);
+        else read.Answer(error, state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart, upTo);
     }
 
     /// <summary>The fetch waits for more records.</summary>
@@ -65,7 +67,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     private bool Diverges(ReadRequest read)
     {
         if (read.LastFetchedEpoch.IsNone) return false;
-        var end = _log.EndOffsetForEpoch(read.LastFetchedEpoch);
+        var end = PartitionLog.EndOffsetForEpoch(read.LastFetchedEpoch);
         if (!ReplicaState.Diverges(read.LastFetchedEpoch, read.From, end.Epoch, end.EndOffset)) return false;
         read.Found(null, endsEarly: true, end);
         return true;
@@ -80,12 +82,12 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
                 var error = leader.FollowerFetched(read.Follower, read.From, read.FollowerLogStart, environment.Now, read.FollowerEpoch);
                 if (error != ErrorCode.None) return error;
                 leader.FollowerCleaned(read.Follower, read.FollowerCleanedUpTo);
-                read.Compaction = new(Offset.Min(leader.CleanedByOthers, _log.CleanedUpTo), _log.RemovedBelow);
+                read.Compaction = new(Offset.Min(leader.CleanedByOthers, PartitionLog.CleanedUpTo), PartitionLog.RemovedBelow);
                 if (IsOverQuota(leader, read)) return NothingFor(read);
             }
             else if (HasPreferredReplica(leader, read)) return ErrorCode.None;
         }
-        return Find(read, read.OnlyCommitted ? _log.LastStableOffset(upTo) : upTo);
+        return Find(read, read.OnlyCommitted ? PartitionLog.LastStableOffset(upTo) : upTo);
     }
 
     /// <summary>Followers in the ISR are never throttled, so that they stay there.</summary>
@@ -114,13 +116,13 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         {
             if (read.SkipsDamage)
             {
-                read.From = _log.AfterDamage(read.From);
+                read.From = PartitionLog.AfterDamage(read.From);
                 if (read.From >= upTo) return NothingFor(read);
             }
             IReadOnlyList<AbortedTransaction> aborted = [];
             var isFound = read.OnlyCommitted
-                ? _log.TryReadCommitted(read.From, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted)
-                : _log.TryRead(read.From, upTo, read.MaxBytes, read.MinOneBatch, out range);
+                ? PartitionLog.TryReadCommitted(read.From, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted)
+                : PartitionLog.TryRead(read.From, upTo, read.MaxBytes, read.MinOneBatch, out range);
             if (!isFound) return ErrorCode.OffsetOutOfRange;
             // Groups' offsets are loaded even then: an empty answer means that the log ends.
             if (!read.ToLogEnd && range.Handle is { } file && !environment.Handles.AllowsFetch(file))
@@ -131,7 +133,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
                 return NothingFor(read);
             }
             read.Aborted = aborted;
-            read.Found(range.IsEmpty ? null : range, endsEarly: !range.IsEmpty && _log.HasRecordsAfter(range), null);
+            read.Found(range.IsEmpty ? null : range, endsEarly: !range.IsEmpty && PartitionLog.HasRecordsAfter(range), null);
             return ErrorCode.None;
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
@@ -154,7 +156,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     private void LoadAndAnswer(ReplicaState state, ReadRequest read, Offset upTo)
     {
         var range = read.Range!;
-        var (highWatermark, lastStable, logStart) = (state.HighWatermark, _log.LastStableOffset(state.HighWatermark), state.LogStart);
+        var (highWatermark, lastStable, logStart) = (state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart);
         disk.Read(() =>
         {
             var error = ErrorCode.None;

@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>A broker's two quotas for throttled replicas (KIP-73), from its dynamic configs.</summary>
+/// <summary>A broker's quotas for throttled replicas (KIP-73) and for logs that move (KIP-113), from its dynamic configs.</summary>
 internal sealed class ReplicationQuotas(BrokerId broker, BrokerSettings settings)
 {
     /// <summary><c>leader.replication.throttled.rate</c>: for bytes that followers fetch from this broker.</summary>
@@ -14,8 +14,12 @@ internal sealed class ReplicationQuotas(BrokerId broker, BrokerSettings settings
     /// <summary><c>follower.replication.throttled.rate</c>: for bytes that this broker fetches.</summary>
     public RateQuota Follower { get; } = new();
 
+    /// <summary><c>replica.alter.log.dirs.io.max.bytes.per.second</c>: for bytes that move between this broker's data directories.</summary>
+    public RateQuota Moves { get; } = new();
+
     public void Update(MetadataImage image)
     {
+        Moves.PerSecond = RateOf("replica.alter.log.dirs.io.max.bytes.per.second", image);
         Leader.PerSecond = RateOf(ThrottledReplicas.LeaderRate, image);
         Follower.PerSecond = RateOf(ThrottledReplicas.FollowerRate, image);
     }

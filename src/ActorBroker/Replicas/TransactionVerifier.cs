@@ -1,4 +1,3 @@
-using ActorBroker.Journal;
 using ActorBroker.Protocol;
 using ActorBroker.Transactions;
 using Akka.Actor;
@@ -9,7 +8,7 @@ namespace ActorBroker.Replicas;
 /// Before the first batch of a transaction is appended, asks the transaction's coordinator whether the partition belongs to it (KIP-890). A batch
 /// that arrives after the end of its transaction would otherwise begin another one, which never ends. One of a <see cref="LeaderAppends"/>.
 /// </summary>
-internal sealed class TransactionVerifier(ReplicaEnvironment environment, PartitionLog log, IActorRef replica)
+internal sealed class TransactionVerifier(ReplicaEnvironment environment, ReplicaDisk disk, IActorRef replica)
 {
     /// <summary>Clients try again.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
@@ -30,6 +29,7 @@ internal sealed class TransactionVerifier(ReplicaEnvironment environment, Partit
             waiting.Enqueue(request);
             return true;
         }
+        var log = disk.PartitionLog!;
         if (log.Producers.IsInTransaction(id, epoch)) return false;
         waiting = new([request]);
         _waiting.Add(id, waiting);

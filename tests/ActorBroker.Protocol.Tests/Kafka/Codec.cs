@@ -86,6 +86,7 @@ internal static class Codecs
         .. Of<DeleteAclsRequest, DeleteAclsResponse>(),
         .. Of<DescribeConfigsRequest, DescribeConfigsResponse>(),
         .. Of<AlterConfigsRequest, AlterConfigsResponse>(),
+        .. Of<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(),
         .. Of<DescribeLogDirsRequest, DescribeLogDirsResponse>(),
         .. Of<SaslAuthenticateRequest, SaslAuthenticateResponse>(),
         .. Of<CreatePartitionsRequest, CreatePartitionsResponse>(),

@@ -38,6 +38,7 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new DescribeConfigsRequest([new(ConfigResourceType.Topic, "t", null)]));
         await EachVersionAsync(new AlterConfigsRequest([new(ConfigResourceType.Topic, "t", [])]));
         await EachVersionAsync(new IncrementalAlterConfigsRequest([new(ConfigResourceType.Topic, "t", [])]));
+        await EachVersionAsync(new AlterReplicaLogDirsRequest([new("/nowhere", [new("t", [0])])]));
         await EachVersionAsync(new DescribeLogDirsRequest(null));
         await EachVersionAsync(new CreatePartitionsRequest([new("t", 1, null)], 60_000));
         await EachVersionAsync(new DeleteGroupsRequest(["unknown"]));

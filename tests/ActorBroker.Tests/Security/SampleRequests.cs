@@ -82,6 +82,7 @@ internal static class SampleRequests
             TypeOf(need), NameOf(need), need == AclResourceType.Topic ? [new("exchange.type", "fanout"), new("exchange.alternate", "t")] : [])])),
         ApiKey.IncrementalAlterConfigs => FirstError(client, new IncrementalAlterConfigsRequest([new(
             TypeOf(need), NameOf(need), need == AclResourceType.Topic ? [new("exchange.bindings", ConfigOperation.Append, "t")] : [])])),
+        ApiKey.AlterReplicaLogDirs => FirstError(client, new AlterReplicaLogDirsRequest([new("/nowhere", [new("t", [0])])])),
         ApiKey.DescribeLogDirs => FirstError(client, new DescribeLogDirsRequest(Topics: null)),
         ApiKey.CreatePartitions => FirstError(client, new CreatePartitionsRequest([new("t", 2, null)], 10_000)),
         ApiKey.UpdateFeatures => FirstError(client, new UpdateFeaturesRequest([new(ApiVersionsResponse.MetadataVersion, 2)], 10_000)),

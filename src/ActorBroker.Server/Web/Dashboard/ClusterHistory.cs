@@ -45,7 +45,7 @@ internal sealed class ClusterHistory
             disk.Latest = directory;
             if (directory.UsableBytes >= 0) disk.UsedBytes.Add(nowMs, directory.TotalBytes - directory.UsableBytes);
             foreach (var topic in directory.Topics)
-                foreach (var partition in topic.Partitions)
+                foreach (var partition in topic.Partitions.Where(p => !p.IsFutureKey))
                     if (Partition(new(topic.Name, partition.PartitionIndex)) is { } known && known.Metadata.LeaderId == broker)
                         known.SizeBytes = partition.PartitionSize;
         }

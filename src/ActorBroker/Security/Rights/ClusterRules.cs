@@ -56,6 +56,8 @@ internal static class ClusterRules
                     need.Error, need.Message, resource.ResourceType, resource.ResourceName))],
             },
             static resource => resource.Configs.Select(config => (config.Name, config.Value))),
+        new ApiRule<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>().Cluster(
+            Alter, static (request, need) => AlterReplicaLogDirsResponse.To(request, (_, _) => need.Error)),
         new ApiRule<DescribeLogDirsRequest, DescribeLogDirsResponse>().Cluster(Describe, static (_, need) => new([], need.Error)),
         new ApiRule<ElectLeadersRequest, ElectLeadersResponse>().Cluster(Alter, static (request, need) => new(
             [.. (request.Topics ?? []).Select(topic => new ElectLeadersResponse.Topic(

@@ -1,0 +1,152 @@
+using System.Buffers;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Segments;
+
+namespace ActorBroker.Journal.Directories;
+
+/// <summary>
+/// Copies the files of a log into a folder of another data directory, while the log's owner appends, truncates, deletes and compacts. The copy
+/// is exact only after <see cref="Complete"/>. One thread at a time may use it.
+/// </summary>
+/// <remarks>The bytes of a segment change only by a truncation, which the log counts, and by compaction, which makes another segment. So
+/// the copied bytes of a file stay right while that count and the file's segment are the same.</remarks>
+public sealed class LogCopy
+{
+    /// <summary>Of one step, and at most of the rest for which the log's owner has to wait.</summary>
+    private const int StepBytes = 4 << 20;
+
+    private const int BufferBytes = 256 << 10;
+
+    /// <summary>A flush of a small file takes as long as copying this many bytes.</summary>
+    private const int FileCostBytes = 64 << 10;
+
+    private readonly ILogFileSystem _files;
+    private readonly Dictionary<string, Part> _copied = new(StringComparer.Ordinal);
+    private readonly Queue<Part> _planned = new();
+    private int _truncations;
+    private long _copiedBytes;
+
+    internal LogCopy(ILogFileSystem files, PartitionLog log, string folder) =>
+        (_files, Source, Folder, _truncations) = (files, log, folder, log.Truncations);
+
+    public PartitionLog Source { get; }
+
+    /// <summary>Of the segments, without indexes. Any thread may read it.</summary>
+    public long CopiedBytes => Volatile.Read(ref _copiedBytes);
+
+    internal string Folder { get; }
+
+    /// <summary>The first bytes of a file.</summary>
+    /// <param name="Segment">Null: the file may change at any time, so it is copied only from a closed log.</param>
+    private readonly record struct Part(string Name, LogSegment? Segment, long Bytes)
+    {
+        public bool IsBatches => Name.EndsWith(SegmentName.Log, StringComparison.Ordinal);
+    }
+
+    /// <summary>Copies and flushes the next few megabytes.</summary>
+    /// <returns>Their number; 0: so little is missing that the owner can close the log and wait for <see cref="Complete"/>.</returns>
+    internal long Continue()
+    {
+        if (_planned.Count == 0 && IsNearlyComplete()) return 0;
+        var cost = 0L;
+        while (cost < StepBytes && _planned.TryPeek(out var part))
+        {
+            try
+            {
+                var (bytes, isDone) = Copy(part, StepBytes - cost);
+                cost += Math.Max(bytes, FileCostBytes);
+                if (isDone) _planned.Dequeue();
+            }
+            catch (Exception e) when (e is FileNotFoundException or EndOfStreamException && HasChanged(part))
+            {
+                _planned.Clear();
+            }
+        }
+        return Math.Max(cost, 1);
+    }
+
+    /// <summary>Finds what is missing. The log may have been truncated or compacted since the last step.</summary>
+    internal bool IsNearlyComplete()
+    {
+        Plan(isClosed: false);
+        var missing = _planned.Sum(part => Math.Max(part.Bytes - _copied.GetValueOrDefault(part.Name).Bytes, FileCostBytes));
+        // The owner appends on until it closes the log.
+        return missing <= StepBytes * 2L;
+    }
+
+    /// <summary>Copies and flushes the rest of a log that is closed.</summary>
+    internal void Complete()
+    {
+        Plan(isClosed: true);
+        while (_planned.TryDequeue(out var part)) Copy(part, long.MaxValue);
+        _files.FlushDirectory(Folder);
+    }
+
+    /// <summary>The log's owner has deleted, replaced or truncated the file, or may have rebuilt an index.</summary>
+    private bool HasChanged(Part part) => Source.Truncations != _truncations || !Source.Segments.All.Contains(part.Segment!)
+        || part.Segment!.LogFile.IsDeleted || !part.IsBatches || part.Segment.SizeBytes < part.Bytes;
+
+    private void Plan(bool isClosed)
+    {
+        var truncations = Source.Truncations; // Before the segments, so that the next plan notices a truncation in between.
+        var wanted = PartsOf(Source.Segments).Where(part => isClosed || part.Segment is not null).ToDictionary(part => part.Name);
+        foreach (var (name, copied) in _copied.OrderBy(file => file.Key, StringComparer.Ordinal).ToList())
+        {
+            if (truncations == _truncations && wanted.TryGetValue(name, out var now) && now.Segment == copied.Segment
+                && (now.IsBatches ? now.Bytes >= copied.Bytes : now.Bytes == copied.Bytes)) continue;
+            _files.DeleteFile(Path.Combine(Folder, name));
+            _copied.Remove(name);
+            if (copied.IsBatches) Volatile.Write(ref _copiedBytes, _copiedBytes - copied.Bytes);
+        }
+        _truncations = truncations;
+        _planned.Clear();
+        foreach (var part in wanted.Values.OrderBy(part => part.Name, StringComparer.Ordinal))
+            if (!_copied.TryGetValue(part.Name, out var copied) || copied.Bytes < part.Bytes) _planned.Enqueue(part);
+    }
+
+    private IEnumerable<Part> PartsOf(SegmentList segments)
+    {
+        foreach (var segment in segments.All) yield return new(SegmentName.Of(segment.BaseOffset, SegmentName.Log), segment, segment.SizeBytes);
+        foreach (var file in _files.List(Source.Directory).Where(DirectoryOwnership.IsOfLog))
+        {
+            if (!SegmentName.TryParse(file.Name, out var offset, out var suffix))
+            {
+                if (!file.Name.EndsWith(WholeFile.Temporary, StringComparison.Ordinal)) yield return new(file.Name, null, file.LengthBytes);
+            }
+            else if (suffix is SegmentName.OffsetIndex or SegmentName.TimeIndex or SegmentName.TransactionIndex or SegmentName.ProducerSnapshot)
+            {
+                var segment = segments.All[segments.IndexOf(offset)];
+                yield return new(file.Name, segment.BaseOffset == offset && segment != segments.Active ? segment : null, file.LengthBytes);
+            }
+        }
+    }
+
+    private (long Bytes, bool IsDone) Copy(Part part, long maxBytes)
+    {
+        var start = _copied.GetValueOrDefault(part.Name).Bytes;
+        var end = part.Bytes - start <= maxBytes ? part.Bytes : start + maxBytes;
+        var path = Path.Combine(Source.Directory, part.Name);
+        using var from = _files.Open(path, LogFileMode.ReadExisting);
+        using var to = _files.Open(Path.Combine(Folder, part.Name), start == 0 ? LogFileMode.CreateEmpty : LogFileMode.OpenExisting);
+        _copied[part.Name] = part with { Bytes = start }; // The next plan must know the file, also if this fails.
+        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+        try
+        {
+            for (var position = start; position < end;)
+            {
+                var count = from.Read(buffer.AsSpan(0, (int)Math.Min(buffer.Length, end - position)), position);
+                if (count == 0) throw new EndOfStreamException($"{path} ends at byte {position}, before byte {part.Bytes}.");
+                to.Write(buffer.AsSpan(0, count), position);
+                position += count;
+            }
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+        to.Flush();
+        _copied[part.Name] = part with { Bytes = end };
+        if (part.IsBatches) Volatile.Write(ref _copiedBytes, _copiedBytes + end - start);
+        return (end - start, end == part.Bytes);
+    }
+}

@@ -1,0 +1,55 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Directories;
+using ActorBroker.Journal.Files;
+using ActorBroker.Replicas;
+
+namespace ActorBroker.Logs;
+
+/// <summary>The move of one log to another data directory. <see cref="LogMover"/> copies the log, and then its replica switches to the copy. All
+/// calls may block; they exclude each other, so a move that is given up never switches.</summary>
+internal sealed class LogMove(DataDirectories directories, PartitionLog log, LogDirectory target) : ILogMove
+{
+    private readonly Lock _gate = new();
+    private volatile LogCopy? _copy;
+    private bool _hasEnded;
+
+    public PartitionLog Log => log;
+
+    public LogDirectory Target => target;
+
+    public long CopiedBytes => _copy?.CopiedBytes ?? 0;
+
+    /// <inheritdoc cref="LogDirectory.ContinueCopy"/>
+    public long Continue()
+    {
+        lock (_gate)
+        {
+            if (target.Reserve.IsFull || directories.HasFailed(target.Path))
+                throw new LogStorageException(LogStorageFailure.Offline, target.Path, $"{target.Path} is full, or has failed.");
+            return target.ContinueCopy(_copy ??= target.StartCopy(log));
+        }
+    }
+
+    public bool Switch()
+    {
+        lock (_gate)
+        {
+            if (_hasEnded || !target.CompleteCopy(_copy!)) return false;
+            _hasEnded = true; // From now on the copy may be the only folder of the partition.
+            directories.Rehome(_copy!, target);
+            return true;
+        }
+    }
+
+    /// <summary>Removes the copy, unless the replica uses it.</summary>
+    /// <exception cref="LogStorageException">The next start removes the rest.</exception>
+    public void End()
+    {
+        lock (_gate)
+        {
+            if (_hasEnded) return;
+            _hasEnded = true;
+            if (_copy is { } copy) target.RemoveCopy(copy);
+        }
+    }
+}

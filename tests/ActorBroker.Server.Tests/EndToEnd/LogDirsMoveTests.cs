@@ -1,0 +1,74 @@
+using ActorBroker.Server.Tests.Support;
+
+namespace ActorBroker.Server.Tests.EndToEnd;
+
+/// <summary>Moves of replicas on a broker with two data directories.</summary>
+[Trait("Category", "Process")] // It starts no process, but the flushes of real disks take long.
+public sealed class LogDirsMoveTests : IAsyncLifetime
+{
+    private const string Rate = "replica.alter.log.dirs.io.max.bytes.per.second";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("moves").FullName;
+    private EmbeddedBroker _broker = null!; // Set before each test.
+
+    public async Task InitializeAsync() =>
+        _broker = await EmbeddedBroker.StartAsync(new() { DataDirectory = $"{_folder}/a,{_folder}/b" });
+
+    public async Task DisposeAsync()
+    {
+        await _broker.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Theory]
+    [InlineData("segment.bytes=20000")]
+    [InlineData("flush.messages=1")]
+    [InlineData("cleanup.policy=compact")]
+    public async Task A_leader_moves_back_and_forth_while_it_is_written_and_read(string config)
+    {
+        await RunAsync($"topics create t --config {config}");
+        var (lines, moves) = (new List<string>(), MoveOftenAsync());
+        while (!moves.IsCompleted)
+        {
+            string[] next = [.. Enumerable.Range(lines.Count, 200).Select(i => $"{i}:{new string('x', 100)}")];
+            var reading = RunAsync($"consume t --partition 0 --offset {lines.Count} --max-messages 200");
+            await RunAsync("produce t --acks all --key-separator :", string.Join('\n', next));
+            Assert.Equal(200, (await reading).Lines.Length);
+            lines.AddRange(next);
+        }
+        await moves;
+
+        await _broker.DisposeAsync();
+        await InitializeAsync();
+        var read = await RunAsync($"consume t --from-beginning --max-messages {lines.Count} --property print.key=true --property key.separator=:");
+        Assert.Equal(lines, read.Lines);
+        Assert.Equal((false, true), (Directory.Exists($"{_folder}/a/t-0"), Directory.Exists($"{_folder}/b/t-0")));
+
+        async Task MoveOftenAsync()
+        {
+            foreach (var directory in "babab") await RunAsync($"log-dirs move t --broker 0 --to {_folder}/{directory} --wait");
+        }
+    }
+
+    [Fact]
+    public async Task A_throttled_move_is_shown_and_can_be_cancelled()
+    {
+        await RunAsync("topics create t");
+        await RunAsync($"configs alter broker 0 --add {Rate}=0");
+        await RunAsync($"log-dirs move t --broker 0 --to {_folder}/b");
+        Assert.Contains($"Broker 0 moves t-0 to {_folder}/b", (await RunAsync("log-dirs describe")).Out, StringComparison.Ordinal);
+        await RunAsync($"log-dirs move t --broker 0 --to {_folder}/a --wait");
+        Assert.DoesNotContain("moves t-0", (await RunAsync("log-dirs describe")).Out, StringComparison.Ordinal);
+
+        var (exit, io) = await TestIo.RunAsync("", "log-dirs", "move", "t", "--broker", "0", "--to", "/nowhere", "-b", _broker.BootstrapServers);
+        Assert.Equal(1, exit);
+        Assert.Contains("no such data directory", io.Out, StringComparison.Ordinal);
+    }
+
+    private async Task<TestIo> RunAsync(string commandLine, string input = "")
+    {
+        var (exit, io) = await TestIo.RunAsync(input, [.. commandLine.Split(' '), "-b", _broker.BootstrapServers]);
+        Assert.True(exit == 0, $"{commandLine}: {io.Out}{io.Error}");
+        return io;
+    }
+}
