@@ -48,10 +48,10 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         foreach (var (record, next) in new[] { ("a", null), ("b", old), ("c", null) })
         {
             await ChildProcess.RunAsync(Repository.Broker, ["produce", "t", "-b", broker.Bootstrap], [record]);
-            await RestartAsync(broker, next);
+            await RestartAsync(broker, next, isSingle: true);
         }
         await FinalizeAsync(broker.Bootstrap);
-        Assert.Contains("newer than this broker", await RefusalAsync(broker, old), StringComparison.Ordinal);
+        Assert.Contains("newer than this broker", await RefusalAsync(broker, old, isSingle: true), StringComparison.Ordinal);
         Assert.Equal(
             ["a", "b", "c"],
             await ChildProcess.RunAsync(Repository.Broker, ["consume", "t", "--from-beginning", "--max-messages", "3", "-b", broker.Bootstrap]));
@@ -96,19 +96,22 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     /// <summary>Starts the broker with an executable that must end, and then with the new one again.</summary>
     /// <returns>What the executable has printed.</returns>
-    private static async Task<string> RefusalAsync(BrokerProcess broker, string executable)
+    private static async Task<string> RefusalAsync(BrokerProcess broker, string executable, bool isSingle = false)
     {
-        var refusal = await Assert.ThrowsAsync<ProcessFailedException>(() => RestartAsync(broker, executable));
+        var refusal = await Assert.ThrowsAsync<ProcessFailedException>(() => RestartAsync(broker, executable, isSingle));
         Assert.Contains("exited without", refusal.Message, StringComparison.Ordinal);
         broker.Executable = null;
         await broker.StartAgainAsync();
         return refusal.Message;
     }
 
-    private static async Task RestartAsync(BrokerProcess broker, string? executable)
+    private static async Task RestartAsync(BrokerProcess broker, string? executable, bool isSingle = false)
     {
         Assert.Equal(0, await broker.StopAsync());
         broker.Executable = executable;
+        // The page demands this of a single broker with voters.
+        var metadata = Path.Combine(broker.Data, "__cluster_metadata");
+        if (isSingle && executable is not null && Directory.Exists($"{metadata}/quorum")) Directory.Move($"{metadata}/quorum", $"{metadata}/journal");
         await broker.StartAgainAsync();
     }
 

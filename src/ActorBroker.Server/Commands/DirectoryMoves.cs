@@ -26,9 +26,17 @@ internal sealed class DirectoryMoves(CommandIo io, KafkaClient client)
         return outcomes;
     }
 
+    /// <summary>Lets the replicas stay where they are now.</summary>
+    public async Task<List<PartitionOutcome>> CancelAsync(IReadOnlyCollection<DirectoryMove> moves, CancellationToken cancellation) =>
+        await StartAsync(
+            from each in await UndoneAsync(moves, cancellation)
+            where each is { IsCopied: true, Present: not null }
+            select each.Move with { Directory = each.Present! },
+            cancellation);
+
     /// <summary>The moves whose replicas are not in their directories.</summary>
-    /// <returns>With each, whether the broker lists a copy, and whether it lists the replica.</returns>
-    public async Task<List<(DirectoryMove Move, bool IsCopied, bool IsListed)>> UndoneAsync(
+    /// <returns>With each, whether the broker copies the replica, and its present directory if the broker lists one.</returns>
+    public async Task<List<(DirectoryMove Move, bool IsCopied, string? Present)>> UndoneAsync(
         IReadOnlyCollection<DirectoryMove> moves, CancellationToken cancellation)
     {
         if (moves.Count == 0) return [];
@@ -45,7 +53,7 @@ internal sealed class DirectoryMoves(CommandIo io, KafkaClient client)
                let listed = logs[(move.Broker, move.Partition)]
                let target = move.Directory.TrimEnd('/')
                where !listed.Any(log => !log.IsFutureKey && log.LogDir.TrimEnd('/') == target) || listed.Any(log => log.IsFutureKey)
-               select (move, listed.Any(log => log.IsFutureKey), listed.Any()),
+               select (move, listed.Any(log => log.IsFutureKey), listed.Where(log => !log.IsFutureKey).Select(log => log.LogDir).FirstOrDefault()),
         ];
     }
 
@@ -57,8 +65,8 @@ internal sealed class DirectoryMoves(CommandIo io, KafkaClient client)
         while (await UndoneAsync(moves, cancellation) is [_, ..] undone)
         {
             rounds = undone.Exists(each => each.IsCopied) ? 0 : rounds + 1;
-            // Twice, because a response may miss the moment of the switch.
-            if (rounds > (undone.TrueForAll(each => each.IsListed) ? 2 : MaxRoundsWithoutLog))
+            // Not at once, because a response may miss the moment of the switch.
+            if (rounds > (undone.TrueForAll(each => each.Present is not null) ? 2 : MaxRoundsWithoutLog))
                 throw new KafkaException(
                     ErrorCode.KafkaStorageError,
                     $"{undone[0].Move.Partition} is not in {undone[0].Move.Directory}. Its move was cancelled, broker {undone[0].Move.Broker} "

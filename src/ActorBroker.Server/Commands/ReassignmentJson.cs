@@ -5,10 +5,11 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>The file of kafka-reassign-partitions:
-/// <c>{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]}</c>.</summary>
+/// <c>{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]}</c>. <c>log_dirs</c> may name the data directory of each replica.</summary>
 internal static class ReassignmentJson
 {
     private const int Version = 1;
+    private const string AnyDirectory = "any";
 
     private static readonly JsonSerializerOptions Style = new()
     {
@@ -25,7 +26,7 @@ internal static class ReassignmentJson
     };
 
     /// <exception cref="UsageException">The file can't be read, or is no such list; the message names the file.</exception>
-    public static Dictionary<TopicPartition, BrokerId[]> Read(string file)
+    public static (Dictionary<TopicPartition, BrokerId[]> Replicas, List<DirectoryMove> Directories) Read(string file)
     {
         try
         {
@@ -38,21 +39,26 @@ internal static class ReassignmentJson
     }
 
     /// <exception cref="JsonException">The text is no such list.</exception>
-    public static Dictionary<TopicPartition, BrokerId[]> Parse(string text)
+    public static (Dictionary<TopicPartition, BrokerId[]> Replicas, List<DirectoryMove> Directories) Parse(string text)
     {
         var content = JsonSerializer.Deserialize<Content>(text, Style) ?? throw new JsonException("The list of partitions is missing");
         if (content.Version != Version) throw new JsonException($"The version is {content.Version}, and only {Version} is known");
-        var targets = new Dictionary<TopicPartition, BrokerId[]>();
+        var (targets, directories) = (new Dictionary<TopicPartition, BrokerId[]>(), new List<DirectoryMove>());
         foreach (var entry in content.Partitions)
         {
             if (entry is null) throw new JsonException("A partition is null");
             var partition = new TopicPartition(entry.Topic, entry.Partition);
-            if (entry.LogDirs?.Any(directory => directory != "any") == true)
-                throw new JsonException($"log_dirs of {partition} may only be \"any\": a reassignment does not choose directories");
+            if (entry.LogDirs is { } paths)
+            {
+                if (paths.Length != entry.Replicas.Length || paths.Any(path => path != AnyDirectory && !Path.IsPathRooted(path)))
+                    throw new JsonException($"log_dirs of {partition} needs a whole path or \"{AnyDirectory}\" for each replica");
+                directories.AddRange(
+                    paths.Zip(entry.Replicas, (path, id) => new DirectoryMove(new(id), partition, path)).Where(m => m.Directory != AnyDirectory));
+            }
             if (!targets.TryAdd(partition, Array.ConvertAll(entry.Replicas, id => new BrokerId(id))))
                 throw new JsonException($"{partition} is listed twice");
         }
-        return targets;
+        return (targets, directories);
     }
 
     internal sealed record Content(Entry?[] Partitions, int Version = Version);

@@ -56,7 +56,7 @@ internal static class TopicsReassign
             if (parsed.GetValue(throttle) is not null && text is null && !isExecute)
                 throw new UsageException("--throttle needs --replica-assignment or --execute");
             var lists = text is null ? null : ReplicaLists.Parse(assignment.Name, text);
-            var targets = path is null ? null : ReassignmentJson.Read(path);
+            var (targets, directories) = path is null ? (null, []) : ReassignmentJson.Read(path);
 
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var (admin, reassignments, output) = (new ClusterAdmin(client), new Reassignments(io, client), cluster.Output(parsed, io));
@@ -64,7 +64,12 @@ internal static class TopicsReassign
             var moves = targets is null
                 ? await MovesAsync(client, name!, parsed.GetValue(partition), lists, cancellation)
                 : MovesOf(targets, await reassignments.ReplicasAsync(cancellation));
-            if (isVerify) return Verify(output, moves);
+            var mover = new DirectoryMoves(io, client);
+            if (isVerify) return Verify(output, moves, [.. (await mover.UndoneAsync(directories, cancellation)).Select(each => each.Move)]);
+            // The directories come first, because a broker creates a replica that it gets later in the requested directory.
+            var refused = (isCancel ? await mover.CancelAsync(directories, cancellation) : await mover.StartAsync(directories, cancellation))
+                .FindAll(outcome => outcome.Error is not (ErrorCode.None or ErrorCode.ReplicaNotAvailable));
+            if (refused.Count > 0) return PartitionOutcomes.Write(output, refused, done: "");
             var outcomes = isCancel
                 ? await admin.ReassignAsync(moves.Select(m => KeyValuePair.Create(m.Partition, (BrokerId[]?)null)), cancellation)
                 : await reassignments.StartAsync(moves, parsed.GetValue(throttle), cancellation);
@@ -72,6 +77,7 @@ internal static class TopicsReassign
                 output, outcomes, isCancel ? "its reassignment is cancelled" : "it is being reassigned", ErrorCode.NoReassignmentInProgress);
             if (!parsed.GetValue(wait) || exit != ExitCode.Ok) return exit;
             await reassignments.WaitAsync(moves, cancellation);
+            if (!isCancel) await mover.WaitAsync(directories, cancellation);
             output.Result(new { topic = name, reassigned = true }, $"The replicas of {name ?? path} are in sync.");
             return ExitCode.Ok;
         });
@@ -99,15 +105,21 @@ internal static class TopicsReassign
             : throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"There is no partition {target.Key}, so nothing is changed.")),
     ];
 
-    private static int Verify(Output output, List<ReplicaMove> moves)
+    /// <param name="undone">Replicas that are not in their data directories.</param>
+    private static int Verify(Output output, List<ReplicaMove> moves, List<DirectoryMove> undone)
     {
+        var exit = ExitCode.Ok;
         foreach (var (partition, now, target, _) in moves)
+        {
+            var lack = !now.SequenceEqual(target) ? $"its replicas are {string.Join(',', now)}"
+                : undone.Find(each => each.Partition == partition) is { } move ? $"on broker {move.Broker} it is not in {move.Directory}"
+                : null;
+            if (lack is not null) exit = ExitCode.Failed;
             output.Result(
-                new { topic = partition.Topic, partition = partition.Partition, completed = now.SequenceEqual(target) },
-                now.SequenceEqual(target)
-                    ? $"Reassignment of partition {partition} is completed."
-                    : $"Reassignment of partition {partition} is not completed: its replicas are {string.Join(',', now)}.");
-        return moves.TrueForAll(move => move.From.SequenceEqual(move.To)) ? ExitCode.Ok : ExitCode.Failed;
+                new { topic = partition.Topic, partition = partition.Partition, completed = lack is null },
+                $"Reassignment of partition {partition} is {(lack is null ? "completed" : $"not completed: {lack}")}.");
+        }
+        return exit;
     }
 
     private static async Task<int> ListAsync(ClusterAdmin admin, Output output, CancellationToken cancellation)

@@ -43,6 +43,30 @@ public sealed class KafkaFilesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Process")]
+    public async Task Brokers_with_one_seed_node_and_no_voters_are_one_cluster()
+    {
+        int[] ports = [Ports.Free(), Ports.Free(), Ports.Free()];
+        var brokers = await Task.WhenAll(ports.Select((port, id) => EmbeddedBroker.StartAsync(BrokerOptions.Load(null, new Dictionary<string, string?>
+        {
+            ["broker.id"] = $"{id}",
+            ["listeners"] = "PLAINTEXT://127.0.0.1:0",
+            ["log.dirs"] = Path.Combine(_folder, $"{id}"),
+            ["akka.cluster.seed-nodes"] = $"[\"akka.tcp://actorbroker@127.0.0.1:{ports[0]}\"]",
+            ["akka.remote.dot-netty.tcp.hostname"] = "127.0.0.1",
+            ["akka.remote.dot-netty.tcp.port"] = $"{port}",
+        })))).WaitAsync(TimeSpan.FromSeconds(120));
+        try
+        {
+            await RunAsync("topics", "create", "t", "--replication-factor", "3", "-b", brokers[2].BootstrapServers);
+        }
+        finally
+        {
+            await Task.WhenAll(brokers.Select(broker => broker.DisposeAsync().AsTask()));
+        }
+    }
+
+    [Fact]
     public void A_second_broker_with_one_zookeeper_address_is_refused_with_the_line_that_makes_a_cluster()
     {
         var address = $"localhost:2181/{Path.GetFileName(_folder)}";

@@ -65,6 +65,20 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
         Assert.Contains("no such data directory", io.Out, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_file_of_a_reassignment_names_directories()
+    {
+        await RunAsync("topics create t");
+        await File.WriteAllTextAsync(
+            $"{_folder}/plan.json", $$"""{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[0],"log_dirs":["{{_folder}}/b"]}]}""");
+        var reassign = $"kafka-reassign-partitions.sh --reassignment-json-file {_folder}/plan.json";
+        var (exit, io) = await TestIo.RunAsync("", [.. reassign.Split(' '), "--verify", "-b", _broker.BootstrapServers]);
+        Assert.Equal((1, true), (exit, io.Out.Contains("it is not in", StringComparison.Ordinal)));
+        await RunAsync($"{reassign} --execute --wait");
+        await RunAsync($"{reassign} --verify");
+        Assert.True(Directory.Exists($"{_folder}/b/t-0"));
+    }
+
     private async Task<TestIo> RunAsync(string commandLine, string input = "")
     {
         var (exit, io) = await TestIo.RunAsync(input, [.. commandLine.Split(' '), "-b", _broker.BootstrapServers]);

@@ -33,6 +33,16 @@ public sealed class KafkaClusterTests
     }
 
     [Theory]
+    [InlineData("controller.quorum.bootstrap.servers=a:9093,b:9093")]
+    [InlineData("akka.cluster.seed-nodes=[\"akka.tcp://actorbroker@a:9093\",\"akka.tcp://actorbroker@b:9093\"]")]
+    public void The_first_of_several_servers_starts_no_cluster_and_says_so(string line)
+    {
+        var options = Load($"{line} controller.listener.names=CONTROLLER listeners=PLAINTEXT://a:9092,CONTROLLER://a:9093");
+        Assert.Equal((true, 0, 2), (options.Cluster.IsClustered, options.Cluster.Voters.Length, options.Cluster.BootstrapServers.Length));
+        Assert.Contains("only joins a cluster that exists", Assert.Single(options.Warnings), StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("process.roles=broker", "needs controller.quorum.voters")]
     [InlineData($"{Voter} process.roles=broker", "its roles are broker,controller")]
     [InlineData($"{Voter} process.roles=controller", "process.roles=broker,controller")]

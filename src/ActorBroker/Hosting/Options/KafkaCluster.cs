@@ -21,7 +21,6 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
 
     private readonly int _id = settings.Int("broker.id");
     private readonly string[] _roles = ConfigRule.Elements(settings[RolesKey] ?? "");
-    private readonly string[] _bootstrap = ConfigRule.Elements(settings[BootstrapKey] ?? "");
     private readonly (ListenerOptions? Listener, string Name, string Protocol) _controller = ListenerOptions.OfController(settings);
 
     /// <summary>Their problems are reported when <see cref="BrokerOptions"/> reads them.</summary>
@@ -37,9 +36,11 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
     {
         CheckRoles();
         var cause = (_settings[VotersKey] ?? "").Length > 0 ? VotersKey
-            : _bootstrap.Length > 0 ? BootstrapKey
+            : (_settings[BootstrapKey] ?? "").Length > 0 ? BootstrapKey
             : akka.GetStringList(SeedsKey, []).Count > 0 ? SeedsKey
             : null;
+        if (cause == SeedsKey) Set(BootstrapKey, string.Join(',', akka.GetStringList(SeedsKey, []).Select(seed => seed.Split('@')[^1])));
+        if (cause is BootstrapKey or SeedsKey) FindFirstVoter(cause, akka);
         if (ClusterOptions.HasClusterProvider(akka)) return (WithControllerKeys(), akka.WithFallback(Protection(akka, isAlone: false)));
         if (cause is null)
         {
@@ -51,11 +52,11 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
             problem(cause, $"asks for a cluster, and {ProviderKey} = {akka.GetString(ProviderKey)} forbids one. Remove one of the two keys.");
             return (_settings, akka);
         }
-        if (cause == BootstrapKey && OwnAddressIn(_bootstrap) is { } only) Set(VotersKey, $"{_id}@{only}");
         var (host, address) = Address();
+        var hasOwnAddress = akka.HasPath($"{Tcp}.hostname") || akka.HasPath($"{Tcp}.port");
         AdvertiseAt(akka.GetString($"{Tcp}.hostname", host));
         var isAlone = Voters is [var voter] && voter.Id.Value == _id;
-        var translated = Protection(akka, isAlone).WithFallback(akka.HasPath($"{Tcp}.hostname") ? PortOf(address) : address);
+        var translated = Protection(akka, isAlone).WithFallback(hasOwnAddress ? WithoutBinding(address) : address);
         return (WithControllerKeys(), akka.WithFallback(translated).WithFallback(Reference.Cluster));
     }
 
@@ -72,15 +73,20 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
             problem(RolesKey, $"{VotersKey} names this broker, {_id}, so its roles are broker,controller.");
     }
 
-    /// <summary>Kafka's own server.properties has only the address of its controller listener as bootstrap server. No other broker is known, so
-    /// this one is the first voter.</summary>
-    private string? OwnAddressIn(string[] servers) =>
-        servers is [var server] && _roles.Contains("controller") && _controller.Listener is { } own
-        && VoterAddress.TryParse(BrokerId.None, server, out var address)
+    /// <summary>Kafka's own server.properties has only the address of its controller listener as bootstrap server. No other broker is known then,
+    /// so this one is the first voter. The first of several servers is not: after the loss of its disk it would start a second cluster.</summary>
+    private void FindFirstVoter(string key, Config akka)
+    {
+        var servers = ConfigRule.Elements(_settings[BootstrapKey] ?? "");
+        var own = akka.HasPath($"{Tcp}.port") ? new("", akka.GetString($"{Tcp}.hostname", ""), akka.GetInt($"{Tcp}.port"), null) : _controller.Listener;
+        if (own is null || _roles is ["broker"] || Array.Find(servers, server => IsAt(own, server)) is not { } self) return;
+        if (servers.Length == 1) Set(VotersKey, $"{_id}@{self}");
+        else warnings.Add($"With {key} alone, this broker only joins a cluster that exists. A new cluster needs {VotersKey}=ID@HOST:PORT,...");
+    }
+
+    private static bool IsAt(ListenerOptions own, string server) => VoterAddress.TryParse(BrokerId.None, server, out var address)
         && ((address.Host, address.Port) == own.Advertised || (address.Host, address.Port) == (own.Host, own.Port)
-            || (own.IsWildcard && own.Port == address.Port && (OpenPorts.IsLoopback(address.Host) || address.Host == Dns.GetHostName())))
-            ? server
-            : null;
+            || (own.IsWildcard && own.Port == address.Port && (OpenPorts.IsLoopback(address.Host) || address.Host == Dns.GetHostName())));
 
     /// <summary>A voter is reached at its entry of the voters. Another broker has the address of its controller listener, or else any free port
     /// at the host of its listener between brokers: Kafka's brokers need no such port, so their files name none.</summary>
@@ -100,10 +106,15 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
     private string HostOf(ListenerOptions listener) =>
         listener.Advertised is { Host: { Length: > 0 } advertised } ? advertised
         : !listener.IsWildcard ? listener.Host
-        : Voters is [var first, ..] && OpenPorts.IsLoopback(first.Host) ? first.Host
+        : OtherHosts().FirstOrDefault() is { } other && OpenPorts.IsLoopback(other) ? other // All brokers are on this machine.
         : Dns.GetHostName();
 
-    private static Config PortOf(Config address) => ConfigurationFactory.ParseString($"{Tcp}.port = {address.GetInt($"{Tcp}.port")}");
+    private IEnumerable<string> OtherHosts() => Voters.Select(voter => voter.Host).Concat(
+        ConfigRule.Elements(_settings[BootstrapKey] ?? "").Select(server => server[..Math.Max(0, server.LastIndexOf(':'))].Trim('[', ']')));
+
+    /// <summary>If the user gives a part of the address, Akka opens that address.</summary>
+    private static Config WithoutBinding(Config address) => ConfigurationFactory.ParseString(
+        $"{Tcp} {{ hostname = \"{address.GetString($"{Tcp}.hostname")}\", port = {address.GetInt($"{Tcp}.port")} }}");
 
     /// <summary>A listener without a host is advertised at the address that a client has connected to, which is wrong for brokers on other
     /// machines. Kafka takes the machine's name; the host at which the other brokers reach this one is known to work.</summary>
