@@ -12,6 +12,8 @@ namespace ActorBroker;
 /// <see cref="Gateway"/>. Clients that have the old gateway go on with the new one.</remarks>
 public sealed class EmbeddedBroker : IAsyncDisposable
 {
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+
     private readonly CancellationTokenSource _stop = new();
     private volatile BrokerHost _host;
 
@@ -91,13 +93,30 @@ public sealed class EmbeddedBroker : IAsyncDisposable
             await environment.Pool.SwitchTo(); // Creating an actor system blocks, and this thread may be the one that ended the last one.
             try
             {
-                _host = await BrokerHost.StartAsync(host.Options, environment, _stop.Token).ConfigureAwait(false);
+                _host = await StartAgainAsync(host.Options, environment).ConfigureAwait(false);
                 InProcessConnector.Replace(host.Gateway, _host.Gateway);
             }
             catch (Exception e) // No caller waits for this start, so the log has the cause, whatever it is.
             {
                 if (!_stop.IsCancellationRequested) Log.RejoinFailed(environment.Logging.CreateLogger<BrokerHost>(), e, host.Id);
                 return;
+            }
+        }
+    }
+
+    /// <summary>A port may be in use for a moment, for instance as the source of a connection.</summary>
+    private async Task<BrokerHost> StartAgainAsync(BrokerOptions options, BrokerEnvironment environment)
+    {
+        while (true)
+        {
+            try
+            {
+                return await BrokerHost.StartAsync(options, environment, _stop.Token).ConfigureAwait(false);
+            }
+            catch (IOException e) when (e is not LogStorageException)
+            {
+                Log.RejoinWaits(environment.Logging.CreateLogger<BrokerHost>(), options.Id, e.Message);
+                await Task.Delay(RetryDelay, environment.Time, _stop.Token).ConfigureAwait(false);
             }
         }
     }

@@ -63,7 +63,8 @@ public sealed record IsrChange(
 public sealed record IsrResult(TopicId Topic, int Partition, ErrorCode Error, PartitionImage? Now);
 
 /// <summary>The state of one replica's storage.</summary>
-public readonly record struct ReplicaStorage(TopicId Topic, int Partition, bool IsOffline);
+/// <param name="IsOnlyFull">It is offline only because its disk is full, so it can still be read.</param>
+public readonly record struct ReplicaStorage(TopicId Topic, int Partition, bool IsOffline, bool IsOnlyFull = false);
 
 /// <summary>Records that a replica has truncated, since the leader from an unclean election does not have them.</summary>
 /// <param name="LeaderEpoch">Of that leader.</param>

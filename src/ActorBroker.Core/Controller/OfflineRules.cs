@@ -17,10 +17,12 @@ internal static class OfflineRules
         foreach (var reports in command.Replicas.GroupBy(r => r.Topic))
         {
             if (sweep.Image.Topic(reports.Key) is not { } topic) continue;
-            var isOffline = new Dictionary<int, bool>();
-            foreach (var report in reports) isOffline[report.Partition] = report.IsOffline;
-            sweep.Topic(topic, p => p.Replicas.Contains(broker.Id) && isOffline.TryGetValue(p.Index, out var offline)
-                ? With(p, broker.Id, offline)
+            var latest = new Dictionary<int, ReplicaStorage>();
+            foreach (var report in reports) latest[report.Partition] = report;
+            // Two disks may fill at once, and each broker takes the other one for the last replica in sync. Without both, a replica that lacks
+            // records could be elected.
+            sweep.Topic(topic, p => p.Replicas.Contains(broker.Id) && latest.TryGetValue(p.Index, out var report)
+                ? With(p, broker.Id, report.IsOffline && !(report.IsOnlyFull && p.DependsOn(broker.Id)))
                 : null);
         }
         foreach (var lost in command.Losses)

@@ -14,6 +14,10 @@ internal sealed partial class ControllerActor
     /// <summary>A broker that lacks more events gets a snapshot.</summary>
     private const int RememberedEvents = 10_000;
 
+    /// <summary>After so many session timeouts without a commit the controller resigns. A voter that it reaches may have a broken disk, and
+    /// another broker may reach a majority that works.</summary>
+    private const int StallTimeouts = 6;
+
     private readonly MetadataHistory _history = new(RememberedEvents);
 
     /// <summary>The <see cref="Metadata.MetadataFollower"/> of each node, and the version that it had at its last heartbeat.</summary>
@@ -28,6 +32,9 @@ internal sealed partial class ControllerActor
 
     /// <summary>Null: the broker is alone.</summary>
     private readonly (BrokerSessions Sessions, NodeRules Nodes)? _cluster;
+
+    /// <summary>The decision that was being committed at the last check, and since when.</summary>
+    private (Decided? Decided, TimeSpan Since) _watched;
 
     /// <summary>From the parent: the first heartbeats of these brokers need not be waited for.</summary>
     /// <param name="Ended">Not null: no process listens at that address.</param>
@@ -96,12 +103,16 @@ internal sealed partial class ControllerActor
         change(sessions);
         foreach (var node in _followers.Keys)
             if (!sessions.Has(node)) _followers.Remove(node);
-        if (sessions.HasQuorum(_policy.Voters)) FenceMissing();
-        else
+        if (!ReferenceEquals(_committing, _watched.Decided)) _watched = (_committing, sessions.Now);
+        var isStalled = _committing is not null && sessions.Now - _watched.Since > StallTimeouts * sessions.Timeout;
+        if (sessions.HasQuorum(_policy.Voters) && !isStalled)
         {
-            Log.LacksQuorum(_log, _quorum.Epoch);
-            Context.Stop(Self);
+            FenceMissing();
+            return;
         }
+        if (isStalled) Log.CommitsNothing(_log, _quorum.Epoch);
+        else Log.LacksQuorum(_log, _quorum.Epoch);
+        Context.Stop(Self);
     }
 
     /// <summary>Fences brokers without a session. Those that were decommissioned and have stopped are removed when they have no replicas left.</summary>

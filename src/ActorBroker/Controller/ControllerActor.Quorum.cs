@@ -78,7 +78,7 @@ internal sealed partial class ControllerActor
                     _isElected = true;
                     Log.Elected(_log, won.Epoch, _quorum.Committed);
                     Recover(won);
-                    Context.Parent.Tell(new Elected(won.Epoch));
+                    Context.Parent.Tell(new Elected(won.Epoch, _state.Image.ClusterId));
                     break;
                 case CandidateEffect.Committed(var end): Committed(end); break;
                 case CandidateEffect.Lost lost: Lost(lost); break;

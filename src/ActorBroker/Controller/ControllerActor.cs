@@ -74,7 +74,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     private Decided? _committing;
 
     /// <summary>To the parent: this actor is the controller.</summary>
-    public sealed record Elected(Epoch Epoch);
+    public sealed record Elected(Epoch Epoch, string ClusterId = "");
 
     /// <param name="Request">Null: the controller itself wants it.</param>
     private sealed record Work(ControllerCommand Command, Request? Request, IActorRef Sender);

@@ -61,16 +61,20 @@ internal static class ControllerMessages
 
     /// <summary>From a broker without a controller to the voters, periodically. Answered by <see cref="ControllerElected"/> or
     /// <see cref="FoundController"/>.</summary>
-    public sealed record FindController(BrokerId Broker, ControllerSight Sight);
+    /// <param name="ClusterId">Empty: the sender has not registered yet.</param>
+    public sealed record FindController(BrokerId Broker, ControllerSight Sight, string ClusterId = "");
 
     /// <param name="Broker">The sender.</param>
     /// <param name="Controller">The address of the controller's node; null: there is none, or it is of the last release.</param>
-    public sealed record FoundController(BrokerId Broker, ControllerSight Sight, string? Controller);
+    public sealed record FoundController(BrokerId Broker, ControllerSight Sight, string? Controller, string ClusterId = "");
 
     /// <summary>The sender was elected controller in this epoch. A higher epoch replaces a lower one.</summary>
     public sealed record ControllerElected(Epoch Epoch)
     {
         /// <summary>The sender's broker; none: it is of the last release.</summary>
         public BrokerId Broker { get; init; } = BrokerId.None;
+
+        /// <summary>Empty: no broker has registered yet, or the sender is of the last release.</summary>
+        public string ClusterId { get; init; } = "";
     }
 }

@@ -14,9 +14,11 @@ namespace ActorBroker.Controller;
 /// <param name="Member">Starts a <see cref="ClusterMember"/>.</param>
 /// <param name="Ports">Starts a <see cref="PortWatch"/>.</param>
 /// <param name="NodeAt">The controller node at an address.</param>
+/// <param name="Id">Empty until this broker has registered. Until then it follows any controller, so that its start can fail with the
+/// reason.</param>
 internal sealed record ControllerCluster(
     Address Here, Func<ImmutableSortedDictionary<BrokerId, Address>> Voters, Func<ImmutableArray<Address>> Seeds, BrokerNodes Nodes,
-    TimeSpan Timeout, TimeSpan ElectionTimeout, Props Member, Props Ports, Func<Address, ICanTell> NodeAt);
+    TimeSpan Timeout, TimeSpan ElectionTimeout, Props Member, Props Ports, Func<Address, ICanTell> NodeAt, Func<string> Id);
 
 /// <summary>Finds the controller, and runs <see cref="PreVote"/> while there is none.</summary>
 internal sealed partial class ControllerNode
@@ -32,7 +34,9 @@ internal sealed partial class ControllerNode
     /// <summary>Null: the controller is of the last release, and gives no <see cref="NodeOrders"/>.</summary>
     private Address? _ordersFrom;
     private (ClusterMember.Changed State, TimeSpan Since)? _member;
+    private ControllerActor.Elected? _elected;
     private TimeSpan _warnAt;
+    private TimeSpan _warnOfForeignAt;
 
     private sealed record Search(ControllerCluster Cluster, PreVote PreVote, IActorRef Member)
     {
@@ -58,6 +62,7 @@ internal sealed partial class ControllerNode
         Receive<Tick>(_ => Check(search));
         Receive<ControllerElected>(elected =>
         {
+            if (!elected.Broker.IsNone && IsForeign(search, elected.ClusterId)) return;
             if (!_controller.Equals(Sender)) _ordersFrom = elected.Broker.IsNone ? null : Sender.Path.Address;
             Use(Sender, elected.Epoch, elected.Broker.IsNone ? BrokerAt(search, Sender.Path.Address) : elected.Broker);
         });
@@ -110,7 +115,8 @@ internal sealed partial class ControllerNode
     {
         CampaignIfAllowed();
         if (_search is not { } search) return;
-        foreach (var node in search.Cluster.Seeds()) search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight), Self);
+        foreach (var node in search.Cluster.Seeds())
+            search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight, search.Cluster.Id()), Self);
         if (search.PreVote.HasMajority(search.Voters, Now)) return;
         StopOwn();
         if (Now < _warnAt || Now < 2 * search.Cluster.Timeout) return;
@@ -120,24 +126,25 @@ internal sealed partial class ControllerNode
 
     private void Answer(Search search, FindController find)
     {
+        if (find.ClusterId.Length > 0 && IsForeign(search, find.ClusterId)) return;
         var node = Sender.Path.Address;
         search.Seekers[node] = Now;
         search.PreVote.Heard(find.Broker, find.Sight, Now);
         // Messages from one node keep their order, so its controller has stopped since it was announced.
         if (IsFollowing(node)) LoseController();
         else CampaignIfAllowed();
-        if (IsController) Sender.Tell(new ControllerElected(_epoch) { Broker = _parts.Self }, _own);
-        else Sender.Tell(new FoundController(_parts.Self, Sight, _controller.IsNobody() ? null : _ordersFrom?.ToString()));
+        if (IsController) Sender.Tell(Announcement(search), _own);
+        else Sender.Tell(new FoundController(_parts.Self, Sight, _controller.IsNobody() ? null : _ordersFrom?.ToString(), search.Cluster.Id()));
     }
 
     private void Heard(Search search, FoundController found)
     {
-        if (!_controller.IsNobody()) return;
+        if (!_controller.IsNobody() || (found.ClusterId.Length > 0 && IsForeign(search, found.ClusterId))) return;
         search.PreVote.Heard(found.Broker, found.Sight, Now);
         if (found is not { Sight: ControllerSight.Follows, Controller: null }) search.Member.Tell(ClusterMember.OrdersWillCome.Instance);
         // The controller may be on a broker that this one does not know, such as a new voter.
         if (found.Controller is { } text && Address.Parse(text) is var node && !search.Cluster.Seeds().Contains(node))
-            search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight), Self);
+            search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight, search.Cluster.Id()), Self);
         CampaignIfAllowed();
     }
 
@@ -152,12 +159,30 @@ internal sealed partial class ControllerNode
         LoseController();
     }
 
-    private void Announce(Epoch epoch)
+    private void Announce(ControllerActor.Elected elected)
     {
+        _elected = elected;
         if (_search is not { } search) return;
         _own.Tell(new ControllerActor.Absent(search.PreVote.Absent(search.Voters, Now)));
         foreach (var node in search.Cluster.Seeds().Union(search.Seekers.Keys))
-            search.Cluster.NodeAt(node).Tell(new ControllerElected(epoch) { Broker = _parts.Self }, _own);
+            search.Cluster.NodeAt(node).Tell(Announcement(search), _own);
+    }
+
+    private ControllerElected Announcement(Search search) => new(_elected!.Epoch)
+    {
+        Broker = _parts.Self,
+        ClusterId = _elected.ClusterId.Length > 0 ? _elected.ClusterId : search.Cluster.Id(),
+    };
+
+    /// <summary>An address that a configuration still names may belong to another cluster now. With that cluster's metadata, this broker would
+    /// delete its replicas.</summary>
+    private bool IsForeign(Search search, string clusterId)
+    {
+        if (search.Cluster.Id() is var own && (own.Length == 0 || own == clusterId)) return false;
+        if (Now < _warnOfForeignAt) return true;
+        _warnOfForeignAt = Now + WarningInterval;
+        Log.ForeignBroker(_parts.Log, Sender.Path.Address, clusterId, own);
+        return true;
     }
 
     private bool IsFollowing(Address node) => !_controller.IsNobody() && !IsController && _controller.Path.Address == node;

@@ -80,7 +80,7 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
             elected =>
             {
                 Timers.StartSingleTimer(ResetDelay.Instance, ResetDelay.Instance, 2 * LongestDelays * parts.RestartDelay);
-                Announce(elected.Epoch);
+                Announce(elected);
                 Use(_own, elected.Epoch, parts.Self);
             },
             _ => Sender.Equals(_own) && !_isStopping);

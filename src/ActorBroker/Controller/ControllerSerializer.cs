@@ -58,13 +58,14 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system) : Message
                 wire.TagCount(1);
                 var tag = wire.BeginTag(0);
                 wire.BrokerId(m.Broker);
+                wire.Text(m.ClusterId);
                 wire.EndTag(tag);
             },
             static (ref wire) =>
             {
                 var elected = new ControllerElected(wire.Epoch());
                 for (var tags = wire.Tags(); wire.Next(ref tags);)
-                    if (tags.Number == 0) elected = elected with { Broker = wire.BrokerId() };
+                    if (tags.Number == 0) elected = elected with { Broker = wire.BrokerId(), ClusterId = wire.Text() };
                 return elected;
             }) { HasOwnTags = true },
         new MessageCodec<Ping>("ping", static (wire, m) => wire.Int64(m.SentAt), static (ref wire) => new(wire.Int64())),
@@ -83,8 +84,9 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system) : Message
             {
                 wire.BrokerId(m.Broker);
                 wire.Int8((sbyte)m.Sight);
+                wire.Text(m.ClusterId);
             },
-            static (ref wire) => new(wire.BrokerId(), (ControllerSight)wire.Int8())),
+            static (ref wire) => new(wire.BrokerId(), (ControllerSight)wire.Int8(), wire.Text())),
         new MessageCodec<FoundController>(
             "found-controller",
             static (wire, m) =>
@@ -92,8 +94,9 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system) : Message
                 wire.BrokerId(m.Broker);
                 wire.Int8((sbyte)m.Sight);
                 wire.OptionalText(m.Controller);
+                wire.Text(m.ClusterId);
             },
-            static (ref wire) => new(wire.BrokerId(), (ControllerSight)wire.Int8(), wire.OptionalText())),
+            static (ref wire) => new(wire.BrokerId(), (ControllerSight)wire.Int8(), wire.OptionalText(), wire.Text())),
         new MessageCodec<LastRelease.FindCluster>("find-cluster", static (wire, m) => wire.BrokerId(m.Broker), static (ref wire) => new(wire.BrokerId())),
         new MessageCodec<LastRelease.FoundBroker>(
             "found-broker",

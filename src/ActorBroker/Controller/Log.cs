@@ -45,6 +45,13 @@ internal static partial class Log
     [LoggerMessage(4014, LogLevel.Warning, "Broker {Broker}, which ran the controller, has stopped")]
     public static partial void ControllerHasEnded(ILogger log, BrokerId broker);
 
+    [LoggerMessage(4090, LogLevel.Warning,
+        "{Node} belongs to cluster '{Other}', not to {Own}, and is ignored. One of the two clusters has an outdated address in its configuration")]
+    public static partial void ForeignBroker(ILogger log, Address node, string other, string own);
+
+    [LoggerMessage(4091, LogLevel.Warning, "The controller of epoch {Epoch} resigns, because the voters that it reaches commit nothing")]
+    public static partial void CommitsNothing(ILogger log, Epoch epoch);
+
     [LoggerMessage(4015, LogLevel.Warning,
         "{Count} partitions have no leader now. One of them is {Partition}: start broker {Complete} again, which has all committed "
         + "records. If its data are lost for good, another replica can lead, without the records that it lacks: actorbroker topics "

@@ -195,6 +195,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         {
             Lease = parts.Metadata.Lease,
             Voters = [.. parts.Options.Cluster.Voters.Select(v => v.Id)],
+            Unregistered = () => ControllerStart.Rejoin(parts, "it was unregistered while it was away"),
             LeaseEnded = () =>
             {
                 foreach (var replica in parts.Replicas.All) replica.Actor.Tell(Replica.EndDelayedRequests.Instance, ActorRefs.NoSender);

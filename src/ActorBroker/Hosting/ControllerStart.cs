@@ -63,7 +63,8 @@ internal static class ControllerStart
             parts.Options.Id, parts.Nodes, Seeds, why => Rejoin(parts, why), environment.Logging.CreateLogger<ClusterMember>()));
         return new ControllerCluster(
             self, Voters, Seeds, parts.Nodes, options.SessionTimeout, options.QuorumElectionTimeout, member,
-            PortWatch.Props(environment.IsRefused), node => system.ActorSelection(new RootActorPath(node) / "user" / ControllerNode.Name));
+            PortWatch.Props(environment.IsRefused), node => system.ActorSelection(new RootActorPath(node) / "user" / ControllerNode.Name),
+            () => parts.Metadata.Current.ClusterId);
 
         // A broker that was alone is a voter without an address.
         ImmutableSortedDictionary<BrokerId, Address> Voters() =>
@@ -115,7 +116,7 @@ internal static class ControllerStart
     }
 
     /// <summary>Akka admits an actor system to a cluster only once. So the broker stops, and <see cref="EmbeddedBroker"/> starts it again.</summary>
-    private static void Rejoin(BrokerParts parts, string why)
+    public static void Rejoin(BrokerParts parts, string why)
     {
         var system = parts.System.ActorSystem;
         // Akka itself begins to stop the system of a downed node. A stop for any other reason is final.

@@ -38,6 +38,9 @@ internal static partial class Log
     [LoggerMessage(5090, LogLevel.Critical, "Broker {Broker} can't join the cluster again, and stops")]
     public static partial void RejoinFailed(ILogger log, Exception cause, Protocol.BrokerId broker);
 
+    [LoggerMessage(5091, LogLevel.Error, "Broker {Broker} can't join the cluster again yet: {Reason}")]
+    public static partial void RejoinWaits(ILogger log, Protocol.BrokerId broker, string reason);
+
     [LoggerMessage(5012, LogLevel.Error,
         "Broker {Broker} does not vote in the metadata quorum, because its copy of the journal may be in a data directory that has "
         + "failed")]

@@ -123,7 +123,8 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         {
             if (alive.Exists(node => node.Address == member.Address && (node.Uid == 0 || node.Uid == member.UniqueAddress.Uid)))
                 _cluster.FailureDetector.Heartbeat(member.Address);
-            else if (isBlocking) DownIfUnreachable(member);
+            // An earlier process of this broker has the shard coordinator that this one needs.
+            else if (isBlocking || BrokerRole.Of(member) == _parts.Self) DownIfUnreachable(member);
         }
         var hadTargets = !_joinAt.IsEmpty;
         _joinAt = [.. orders.JoinAt.Select(Address.Parse)];

@@ -22,6 +22,9 @@ internal sealed record FollowerParts(
 
     public ImmutableArray<BrokerId> Voters { get; init; } = [];
 
+    /// <summary>Called when the registration of this process was removed, which is possible while it is paused or cut off.</summary>
+    public Action Unregistered { get; init; } = static () => { };
+
     /// <summary>Called when the lease has ended.</summary>
     public Action LeaseEnded { get; init; } = static () => { };
 
@@ -132,8 +135,11 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
 
     private void CheckRegistration()
     {
-        if (!Image.Brokers.TryGetValue(_parts.Broker, out var registered)) return;
-        if (registered.Incarnation == _parts.Incarnation) _wasRegistered = true;
+        if (!Image.Brokers.TryGetValue(_parts.Broker, out var registered))
+        {
+            if (_wasRegistered) _parts.Unregistered();
+        }
+        else if (registered.Incarnation == _parts.Incarnation) _wasRegistered = true;
         else if (_wasRegistered && !_wasReplaced)
         {
             _wasReplaced = true;

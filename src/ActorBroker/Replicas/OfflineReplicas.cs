@@ -20,14 +20,14 @@ internal sealed class OfflineReplicas : ReceiveActor, IWithTimers
 
     private readonly BrokerId _self;
     private readonly ILogger _log;
-    private readonly Dictionary<ReplicaId, bool> _changes = [];
+    private readonly Dictionary<ReplicaId, ReplicaStorage> _changes = [];
     private readonly List<LostRange> _losses = [];
     private IController? _controller;
     private long _brokerEpoch = -1;
     private bool _isInFlight;
 
     /// <summary>From a replica.</summary>
-    public sealed record Changed(ReplicaId Replica, bool IsOffline);
+    public sealed record Changed(ReplicaId Replica, bool IsOffline, bool IsOnlyFull = false);
 
     /// <summary>From a replica: it truncated records that an unclean election lost.</summary>
     public sealed record Lost(LostRange Range);
@@ -48,7 +48,8 @@ internal sealed class OfflineReplicas : ReceiveActor, IWithTimers
         (_self, _log) = (self, log);
         Receive<AlterPartitionManager.Use>(use => _controller = use.Controller);
         Receive<MetadataImage>(image => _brokerEpoch = image.Brokers.GetValueOrDefault(_self)?.Epoch ?? -1);
-        Receive<Changed>(changed => _changes[changed.Replica] = changed.IsOffline);
+        Receive<Changed>(changed =>
+            _changes[changed.Replica] = new(changed.Replica.Topic, changed.Replica.Partition, changed.IsOffline, changed.IsOnlyFull));
         Receive<Lost>(lost => _losses.Add(lost.Range));
         Receive<Answered>(answered =>
         {
@@ -79,7 +80,7 @@ internal sealed class OfflineReplicas : ReceiveActor, IWithTimers
     {
         _losses.InsertRange(0, report.Losses);
         // A newer change of the same replica stays.
-        foreach (var (topic, partition, isOffline) in report.Replicas) _changes.TryAdd(new ReplicaId(topic, partition), isOffline);
+        foreach (var replica in report.Replicas) _changes.TryAdd(new ReplicaId(replica.Topic, replica.Partition), replica);
         Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryDelay);
     }
 
@@ -88,9 +89,7 @@ internal sealed class OfflineReplicas : ReceiveActor, IWithTimers
         if (_isInFlight || _changes.Count + _losses.Count == 0 || _controller is null || _brokerEpoch < 0) return;
         if (Timers.IsTimerActive(Retry.Instance)) return;
         _isInFlight = true;
-        var report = new ControllerCommand.ReportReplicas(
-            _self, _brokerEpoch,
-            [.. _changes.Select(change => new ReplicaStorage(change.Key.Topic, change.Key.Partition, change.Value))], [.. _losses]);
+        var report = new ControllerCommand.ReportReplicas(_self, _brokerEpoch, [.. _changes.Values], [.. _losses]);
         _changes.Clear();
         _losses.Clear();
         _controller.AskAsync<ControllerCommand.ReportReplicas.Answer>(report, AnswerTimeout).PipeTo(

@@ -41,6 +41,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     /// <summary>The controller has this replica as offline, or a report that says so is on its way.</summary>
     private bool _isReportedOffline;
+    private bool _isReportedFull;
     private TimeSpan _nextExpiry = TimeSpan.MaxValue;
 
     // From the first Assign on.
@@ -497,9 +498,11 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void ReportStorage()
     {
         var isOffline = _isOffline || (_disk!.IsFull && !_assigned!.Image.DependsOn(_environment.Broker));
-        if (_isReportedOffline == isOffline) return;
-        _isReportedOffline = isOffline;
-        _environment.Offline.Tell(new OfflineReplicas.Changed(_replica!.Id, isOffline), Self);
+        var isOnlyFull = isOffline && !_isOffline;
+        // The controller may have ignored the report of a full disk.
+        if (_isReportedOffline == isOffline && !(_isReportedFull && _isOffline)) return;
+        (_isReportedOffline, _isReportedFull) = (isOffline, isOnlyFull);
+        _environment.Offline.Tell(new OfflineReplicas.Changed(_replica!.Id, isOffline, isOnlyFull), Self);
     }
 
     /// <summary>Does what the state asks for. This must happen before the next message, which may remove a request that an effect

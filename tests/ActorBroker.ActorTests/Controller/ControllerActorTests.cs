@@ -189,6 +189,16 @@ public class ControllerActorTests : ControllerKit
     }
 
     [Fact]
+    public void A_controller_whose_voters_send_heartbeats_but_commit_nothing_resigns()
+    {
+        var controller = Watch(Start(out _));
+        IsVoterCutOff = true;
+        controller.Tell(Ask(1, _register), ActorRefs.NoSender);
+        for (var i = 0; i < 8; i++) Pass(controller, 0.9); // The first check notices the decision, and six timeouts follow.
+        ExpectTerminated(controller);
+    }
+
+    [Fact]
     public void A_broker_that_ends_while_its_unfencing_is_committed_is_fenced_again()
     {
         var controller = Start(out _);

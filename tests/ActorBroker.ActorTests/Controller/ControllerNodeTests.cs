@@ -31,6 +31,7 @@ public sealed class ControllerNodeTests : TestKit
     /// <summary>Gets what the node sends to the other voters.</summary>
     private readonly TestProbe _others;
     private readonly TestProbe _member;
+    private volatile string _clusterId = "";
 
     public ControllerNodeTests() : base(
         ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(Reference.Document.Akka)) =>
@@ -58,6 +59,20 @@ public sealed class ControllerNodeTests : TestKit
         ExpectMsg("started");
         node.Tell(Elected(3, by: 2), At(2));
         ExpectMsg("stopped");
+        Assert.Equal(ControllerSight.Follows, SightOf(node));
+    }
+
+    [Fact]
+    public void Brokers_of_another_cluster_are_neither_followed_nor_counted()
+    {
+        _clusterId = "ours";
+        var node = StartNode();
+        node.Tell(Elected(9, by: 2) with { ClusterId = "theirs" }, At(2));
+        node.Tell(Elected(9, by: 2), At(2)); // Of a cluster that is just beginning.
+        node.Tell(new FindController(new(2), ControllerSight.Seeks, "theirs"), At(2));
+        node.Tell(new FoundController(new(3), ControllerSight.Seeks, null, "theirs"), At(3));
+        Assert.Equal(ControllerSight.Seeks, SightOf(node));
+        node.Tell(Elected(1, by: 3) with { ClusterId = "ours" }, At(3));
         Assert.Equal(ControllerSight.Follows, SightOf(node));
     }
 
@@ -184,7 +199,8 @@ public sealed class ControllerNodeTests : TestKit
         var voters = Enumerable.Range(1, 3).ToImmutableSortedDictionary(id => new BrokerId(id), NodeOf);
         var cluster = new ControllerCluster(
             NodeOf(1), () => voters, () => [NodeOf(2), NodeOf(3)], new BrokerNodes(), Timeout, TimeSpan.FromSeconds(1),
-            Props.Create(() => new Forwarding(_member)), Props.Create(() => new Forwarding(ActorRefs.Nobody)), _ => _others.Ref);
+            Props.Create(() => new Forwarding(_member)), Props.Create(() => new Forwarding(ActorRefs.Nobody)), _ => _others.Ref,
+            () => _clusterId);
         return Sys.ActorOf(ControllerNode.Props(new ControllerNodeParts(
             Self, controller ?? Props.Create(() => new Reporting(TestActor)), TimeSpan.FromMilliseconds(10), cluster, Retry, static _ => { },
             _time, NullLogger.Instance)));

@@ -52,8 +52,8 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
             orders, Assert.IsType<BrokerHeartbeatResponse>(Again<ControllerSerializer>(response with { Orders = orders })).Orders, strict: true);
         object[] plain =
         [
-            new ControllerElected(new Epoch(8)) { Broker = new(2) }, new FindController(new(3), ControllerSight.Campaigns),
-            new FoundController(new(3), ControllerSight.Follows, "a"), new LastRelease.FindCluster(new(3)),
+            new ControllerElected(new Epoch(8)) { Broker = new(2), ClusterId = "c" }, new FindController(new(3), ControllerSight.Campaigns, "c"),
+            new FoundController(new(3), ControllerSight.Follows, "a", "c"), new LastRelease.FindCluster(new(3)),
             new LastRelease.FoundBroker(new(3), IsInCluster: true),
         ];
         Assert.All(plain, message => Assert.Equal(message, Again<ControllerSerializer>(message)));

@@ -82,6 +82,15 @@ public class MetadataFollowerTests : TestKit
     }
 
     [Fact]
+    public void A_broker_learns_that_it_was_unregistered()
+    {
+        var follower = Start(TimeSpan.FromHours(1));
+        follower.Tell(Delta(0, Registered(incarnation: 7)), _controller);
+        follower.Tell(Delta(1, new MetadataEvent.BrokerUnregistered(Broker)), _controller);
+        ExpectMsg("unregistered");
+    }
+
+    [Fact]
     public void After_a_pause_a_broker_does_not_serve_until_the_controller_answers_a_later_heartbeat()
     {
         var clock = new TestClock();
@@ -138,6 +147,7 @@ public class MetadataFollowerTests : TestKit
         {
             Lease = lease ?? ServingLease.Always,
             LeaseEnded = () => TestActor.Tell("lease ended"),
+            Unregistered = () => TestActor.Tell("unregistered"),
             Others = () => others,
         }));
         _metadata.ExpectMsg<MetadataActor.Subscribe>();

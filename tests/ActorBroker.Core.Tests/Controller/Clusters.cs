@@ -101,10 +101,10 @@ internal sealed record Clusters
     }
 
     /// <summary>The broker reports that the storage of its replica has failed, or works again.</summary>
-    public ErrorCode Report(int broker, string topic, bool isOffline) =>
+    public ErrorCode Report(int broker, string topic, bool isOffline, bool isOnlyFull = false) =>
         Assert.IsType<ControllerCommand.ReportReplicas.Answer>(Do(new ControllerCommand.ReportReplicas(
             new BrokerId(broker), Image.Brokers[new BrokerId(broker)].Epoch,
-            [new ReplicaStorage(Image.Topic(topic)!.Id, 0, isOffline)], []))).Error;
+            [new ReplicaStorage(Image.Topic(topic)!.Id, 0, isOffline, isOnlyFull)], []))).Error;
 
     public ErrorCode Elect(ElectionType type, string topic) =>
         Assert.Single(Assert.IsType<ControllerCommand.ElectLeaders.Answer>(

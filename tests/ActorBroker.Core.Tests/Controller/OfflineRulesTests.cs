@@ -38,6 +38,16 @@ public sealed class OfflineRulesTests
     }
 
     [Fact]
+    public void Of_two_replicas_in_sync_whose_disks_fill_at_once_the_last_one_stays()
+    {
+        var cluster = LeaderElectionTests.With("1");
+        cluster.Alter("t", 0, 1);
+        cluster.Report(0, "t", isOffline: true, isOnlyFull: true);
+        cluster.Report(1, "t", isOffline: true, isOnlyFull: true);
+        LeaderElectionTests.Expect(cluster, "[0,1,2] isr [1] elr [] leader 1 epoch 1");
+    }
+
+    [Fact]
     public void After_a_registration_all_disks_count_as_working()
     {
         var cluster = LeaderElectionTests.With("1");

@@ -49,6 +49,7 @@ public sealed class KafkaClusterTests
     [InlineData($"{Voter} akka.actor.provider=local", "forbids one")]
     [InlineData("controller.quorum.voters=a:9093", "is not ID@HOST:PORT")]
     [InlineData("node.id=1 broker.id=2", "mean the same")]
+    [InlineData($"{Voter} akka.cluster.min-nr-of-members=3", "must be 1")]
     [InlineData("cluster.id=a/b", "random-uuid")]
     [InlineData($"{Voter} {Map}=CONTROLLER:SASL_PLAINTEXT", "its port would be open")]
     [InlineData($"{Voter} {Map}=CONTROLLER:SASL_PLAINTEXT akka.actor.provider=cluster", "its port would be open")]

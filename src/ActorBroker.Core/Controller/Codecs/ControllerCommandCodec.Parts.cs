@@ -8,6 +8,9 @@ namespace ActorBroker.Core.Controller.Codecs;
 /// <summary>Parts of commands.</summary>
 public static partial class ControllerCommandCodec
 {
+    /// <summary>The last release reads this state of a replica as "offline".</summary>
+    private const sbyte OnlyFull = 2;
+
     private static void Write(WireWriter wire, ControllerCommand.RegisterBroker command)
     {
         wire.BrokerId(command.Broker);
@@ -117,10 +120,14 @@ public static partial class ControllerCommandCodec
     {
         wire.TopicId(replica.Topic);
         wire.Int32(replica.Partition);
-        wire.Boolean(replica.IsOffline);
+        wire.Int8(replica.IsOnlyFull ? OnlyFull : replica.IsOffline ? (sbyte)1 : (sbyte)0);
     }
 
-    private static ReplicaStorage ReadReplicaStorage(ref WireReader wire) => new(wire.TopicId(), wire.Int32(), wire.Boolean());
+    private static ReplicaStorage ReadReplicaStorage(ref WireReader wire)
+    {
+        var (topic, partition, state) = (wire.TopicId(), wire.Int32(), wire.Int8());
+        return new(topic, partition, IsOffline: state != 0, IsOnlyFull: state == OnlyFull);
+    }
 
     private static void Write(WireWriter wire, PartitionSize size)
     {

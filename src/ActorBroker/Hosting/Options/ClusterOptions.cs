@@ -27,6 +27,7 @@ public sealed record ClusterOptions(
 
     private const string BootstrapKey = "controller.quorum.bootstrap.servers";
     private const string VotersKey = "controller.quorum.voters";
+    private const string MinMembersKey = "akka.cluster.min-nr-of-members";
     private const string SeedsKey = "akka.cluster.seed-nodes";
     private const string EntriesKey = "controller.quorum.fetch.max.bytes";
     private const string SnapshotsKey = "controller.quorum.fetch.snapshot.max.bytes";
@@ -41,6 +42,8 @@ public sealed record ClusterOptions(
         var bootstrap = isClustered ? BootstrapOf(settings[BootstrapKey] ?? "", problem) : [];
         if (isClustered && ConfigRule.Elements(settings[VotersKey] ?? "").Length + ConfigRule.Elements(settings[BootstrapKey] ?? "").Length == 0)
             problem(VotersKey, $"a cluster (akka.actor.provider = cluster) needs at least one voter, or {BootstrapKey} to find it.");
+        if (isClustered && config.GetInt(MinMembersKey, 1) > 1)
+            problem(MinMembersKey, "must be 1, because brokers join one after the other. The voters decide when a cluster can start.");
         var limits = new QuorumLimits(settings.Int(EntriesKey), settings.Int(SnapshotsKey));
         if (isClustered && config.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size") is { } frame)
         {
