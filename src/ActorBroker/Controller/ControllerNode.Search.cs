@@ -35,6 +35,7 @@ internal sealed partial class ControllerNode
     private Address? _ordersFrom;
     private (ClusterMember.Changed State, TimeSpan Since)? _member;
     private ControllerActor.Elected? _elected;
+    private TimeSpan _seeksSince;
     private TimeSpan _warnAt;
     private TimeSpan _warnOfForeignAt;
 
@@ -108,7 +109,6 @@ internal sealed partial class ControllerNode
             search.PreVote.Gone(_controllerBroker);
             LoseController();
         }
-        else _warnAt = Now + (2 * search.Cluster.Timeout);
     }
 
     private void Seek()
@@ -119,7 +119,7 @@ internal sealed partial class ControllerNode
             search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight, search.Cluster.Id()), Self);
         if (search.PreVote.HasMajority(search.Voters, Now)) return;
         StopOwn();
-        if (Now < _warnAt || Now < 2 * search.Cluster.Timeout) return;
+        if (Now - _seeksSince < 2 * search.Cluster.Timeout || Now < _warnAt) return;
         _warnAt = Now + WarningInterval;
         Log.HasNoController(_parts.Log, string.Join(", ", search.PreVote.Silent(search.Voters, Now)));
     }

@@ -158,7 +158,7 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
 
     private void LoseController()
     {
-        _controller = ActorRefs.Nobody;
+        (_controller, _seeksSince) = (ActorRefs.Nobody, Now);
         _parts.ControllerIs(BrokerId.None);
         Seek();
     }

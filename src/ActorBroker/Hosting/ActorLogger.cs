@@ -17,6 +17,9 @@ internal sealed class LoggingSetup(ILoggerFactory factory) : Setup
 /// reference.conf.</summary>
 internal sealed class ActorLogger : ReceiveActor
 {
+    /// <summary>How the lines start that Akka.Remote logs every few seconds about a node that is paused or cut off.</summary>
+    private static readonly string[] OfSilentNode = ["No response from remote", "Half-close failed"];
+
     private readonly ConcurrentDictionary<Type, ILogger> _loggers = new();
 
     public ActorLogger()
@@ -40,9 +43,10 @@ internal sealed class ActorLogger : ReceiveActor
     /// supervisor logs, concern messages and stay errors.
     /// </summary>
     private static bool IsConnectionAttempt(LogEvent logged) =>
-        (logged is not Error || logged.LogClass == typeof(OneForOneStrategy))
-        && (logged.LogSource.StartsWith("remoting ", StringComparison.Ordinal)
-            || logged.LogSource.Contains("/system/endpointManager/", StringComparison.Ordinal));
+        ((logged is not Error || logged.LogClass == typeof(OneForOneStrategy))
+            && (logged.LogSource.StartsWith("remoting ", StringComparison.Ordinal)
+                || logged.LogSource.Contains("/system/endpointManager/", StringComparison.Ordinal)))
+        || (logged.Message?.ToString() is { } text && Array.Exists(OfSilentNode, start => text.StartsWith(start, StringComparison.Ordinal)));
 
     private static LogLevel LevelOf(Akka.Event.LogLevel level) => level switch
     {
