@@ -8,13 +8,19 @@ namespace ActorBroker.Core.Controller;
 public static class VoterRules
 {
     /// <param name="node">The address of the broker's actor system; not known: the broker has no cluster, or has sent no heartbeat.</param>
-    public static Verdict MayAdd(MetadataImage image, ControllerCommand.AddVoter command, VoterAddress node)
+    /// <param name="hasFixedPort">The address is the same after a restart. Otherwise no candidate would find the voter then.</param>
+    public static Verdict MayAdd(MetadataImage image, ControllerCommand.AddVoter command, VoterAddress node, bool hasFixedPort = true)
     {
         var verdict = BrokerRules.Find(image, command.Broker, out var broker);
         if (!verdict.IsOk) return verdict;
         if (!broker!.IsActive || !node.IsKnown)
             return new(ErrorCode.BrokerNotAvailable, $"Broker {broker.Id} does not serve in a cluster. Start it, and wait until it is ready.");
         if (broker.IsDraining) return new(ErrorCode.InvalidRequest, $"Broker {broker.Id} is being decommissioned.");
+        if (!hasFixedPort)
+            return new(
+                ErrorCode.InvalidRequest,
+                $"Broker {broker.Id} takes another port for other brokers at each start. Add CONTROLLER://:9093 to its listeners and "
+                + "controller.listener.names=CONTROLLER, or set akka.remote.dot-netty.tcp.port, and restart it.");
         // The host is not compared, because Kafka's tool sends the host on which a listener is bound if the file advertises none.
         return command.Listeners.IsEmpty || command.Listeners.Any(listener => listener.Port == node.Port)
             ? Verdict.Ok

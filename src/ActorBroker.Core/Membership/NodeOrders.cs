@@ -23,7 +23,8 @@ public enum NodeStatus : byte
 /// <param name="Uid">Identifies the actor system among all that had its address.</param>
 /// <param name="Age">For how long it has had this status.</param>
 /// <param name="Members">The uids of the members of its cluster.</param>
-public sealed record NodeReport(long Uid, NodeStatus Status, TimeSpan Age, ImmutableArray<long> Members);
+/// <param name="HasFixedPort">It will have the same address after a restart, as a voter must.</param>
+public sealed record NodeReport(long Uid, NodeStatus Status, TimeSpan Age, ImmutableArray<long> Members, bool HasFixedPort = true);
 
 /// <summary>What the controller wants a node to do.</summary>
 public enum NodeStep : byte

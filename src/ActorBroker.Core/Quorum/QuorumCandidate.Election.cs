@@ -11,7 +11,7 @@ public sealed partial class QuorumCandidate
     private LogTail _sourceTail;
 
     /// <summary>The voters with which the campaign began, in the order of their ids.</summary>
-    private ImmutableArray<BrokerId> _expected = [];
+    private ImmutableArray<VoterAddress> _expected = [];
     private readonly SnapshotParts _snapshot = new();
 
     /// <summary>Asks the voters that were not asked yet, or were asked at another address.</summary>
@@ -57,7 +57,7 @@ public sealed partial class QuorumCandidate
     /// <summary>The journal has the voters that this broker expected, or this broker's own disk has it. Otherwise it may be that of
     /// another cluster whose only voter has the address of one of ours, and would elect this candidate alone.</summary>
     private bool IsOwn(VoterSet voters) =>
-        voters.Disks.Keys.SequenceEqual(_expected)
+        voters.Disks.Keys.SequenceEqual(_expected.Select(voter => voter.Id))
         || (_voters.GetValueOrDefault(_self.Broker)?.Journal is { } own && (own == voters.Journal || JournalId.Replaces(voters.Journal, own)));
 
     /// <summary>The state of each voter, for the log entry that says why there is no controller.</summary>
@@ -102,8 +102,15 @@ public sealed partial class QuorumCandidate
             return;
         }
         Invariant.Holds(_log.Tail == _sourceTail);
-        Lead(_log.Voters!, now);
+        Lead(Moved(_log.Voters!), now);
     }
+
+    /// <summary>If this broker is not where the journal has it, the cluster has moved, and the journal gets the new addresses.</summary>
+    private VoterSet Moved(VoterSet voters) =>
+        voters.Disks.GetValueOrDefault(_self.Broker).Address is { } stored && !_expected.Contains(stored)
+        && _expected.All(voter => voter.IsKnown) && voters.Disks.Keys.SequenceEqual(_expected.Select(voter => voter.Id))
+            ? voters.With(_expected)
+            : voters;
 
     private void Lead(VoterSet voters, TimeSpan now)
     {

@@ -91,7 +91,7 @@ public sealed partial class QuorumCandidate
         Committed = Offset.Zero;
         _source = null;
         _change = null;
-        _expected = [.. voters.Select(voter => voter.Id).Order()];
+        _expected = [.. voters.OrderBy(voter => voter.Id)];
         _foreign.Clear();
         _voters.Clear();
         RequestVotes(voters, now);

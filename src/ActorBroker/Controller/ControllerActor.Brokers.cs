@@ -54,6 +54,8 @@ internal sealed partial class ControllerActor
         if (isBehind && (heartbeat.HasGap || before < 0 || before == heartbeat.Version)) SendChangesSince(heartbeat.Version, Sender);
         var session = _cluster?.Sessions.Heard(node, heartbeat.Broker, heartbeat.Incarnation, heartbeat.Node);
         var orders = session?.Report is null ? null : _cluster?.Nodes.OrdersFor(session, _state.Image);
+        // The journal was restored or recovered while that broker ran. The next changes would not fit its image.
+        if (orders is not null && heartbeat.Version > _state.Image.Version) orders = orders with { Step = NodeStep.Rejoin };
         Sender.Tell(new BrokerHeartbeatResponse(_state.Image.Version) { SentAt = heartbeat.SentAt, Orders = orders });
         if (session is not null) UnfenceIfReady(heartbeat);
     }

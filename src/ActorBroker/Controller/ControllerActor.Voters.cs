@@ -41,7 +41,8 @@ internal sealed partial class ControllerActor
             ? new VoterAddress(add.Broker, host, port)
             : VoterAddress.Unknown(add.Broker);
         // For a broker that is a voter already, the quorum has the better reason.
-        return _quorum.Voters.All(voter => voter.Id != add.Broker) && VoterRules.MayAdd(_state.Image, add, node) is { IsOk: false } refused
+        return _quorum.Voters.All(voter => voter.Id != add.Broker)
+            && VoterRules.MayAdd(_state.Image, add, node, session?.Report?.HasFixedPort ?? true) is { IsOk: false } refused
             ? new VoterOutcome(refused, IsPending: false)
             : _quorum.AddVoter(node, Now);
     }

@@ -18,7 +18,11 @@ namespace ActorBroker.Controller;
 /// reason.</param>
 internal sealed record ControllerCluster(
     Address Here, Func<ImmutableSortedDictionary<BrokerId, Address>> Voters, Func<ImmutableArray<Address>> Seeds, BrokerNodes Nodes,
-    TimeSpan Timeout, TimeSpan ElectionTimeout, Props Member, Props Ports, Func<Address, ICanTell> NodeAt, Func<string> Id);
+    TimeSpan Timeout, TimeSpan ElectionTimeout, Props Member, Props Ports, Func<Address, ICanTell> NodeAt, Func<string> Id)
+{
+    /// <summary>The configuration names the port of this node.</summary>
+    public bool HasFixedPort { get; init; } = true;
+}
 
 /// <summary>Finds the controller, and runs <see cref="PreVote"/> while there is none.</summary>
 internal sealed partial class ControllerNode
@@ -87,11 +91,17 @@ internal sealed partial class ControllerNode
     }
 
     private NodeReport? Report() =>
-        _member is var (state, since) ? new NodeReport(state.Uid, state.Status, Now - since, state.Members) : null;
+        _member is var (state, since) ? new(state.Uid, state.Status, Now - since, state.Members, _search!.Cluster.HasFixedPort) : null;
 
-    /// <summary>A second process with the id of a voter is none. With one voter, it would begin a cluster of its own.</summary>
-    private bool MayCampaign() => _search is not { } search
-        || (search.Cluster.Voters().GetValueOrDefault(_parts.Self) == search.Cluster.Here && search.PreVote.MayCampaign(search.Voters, Now));
+    private bool MayCampaign()
+    {
+        if (_search is not { } search) return true;
+        // A second process with the id of a voter is none. With one voter, it would begin a cluster of its own.
+        if (search.Cluster.Voters().GetValueOrDefault(_parts.Self) != search.Cluster.Here) return false;
+        // The disk may be a backup from the time when this broker was the only voter. Then the other nodes have a controller.
+        if (search.Voters.Count == 1 && !search.Cluster.Seeds().IsEmpty && Now < search.Cluster.Timeout) return false;
+        return search.PreVote.MayCampaign(search.Voters, Now);
+    }
 
     private void Check(Search search)
     {

@@ -29,6 +29,7 @@ internal static class HeartbeatCodec
         wire.Int8((sbyte)node.Status);
         wire.Int64(node.Age.Ticks);
         wire.Items(node.Members, static (w, uid) => w.Int64(uid));
+        wire.Boolean(node.HasFixedPort);
         wire.EndTag(tag);
     }
 
@@ -41,7 +42,9 @@ internal static class HeartbeatCodec
             if (tags.Number == NodeTag)
                 heartbeat = heartbeat with
                 {
-                    Node = new(wire.Int64(), (NodeStatus)wire.Int8(), TimeSpan.FromTicks(wire.Int64()), wire.Items(static (ref w) => w.Int64())),
+                    Node = new(
+                        wire.Int64(), (NodeStatus)wire.Int8(), TimeSpan.FromTicks(wire.Int64()), wire.Items(static (ref w) => w.Int64()),
+                        wire.Boolean()),
                 };
         }
         return heartbeat;

@@ -36,7 +36,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
         if (foundId is not null && image.ClusterId.Length > 0) CheckIs(foundId, image.ClusterId);
         if (_options.Settings["cluster.id"] is { } wanted && (image.ClusterId.Length > 0 ? image.ClusterId : newId) is var id && id != wanted)
             throw new BrokerConfigException([$"cluster.id = {wanted}: the cluster has the id {id}. Correct this key or CLUSTER_ID, or remove it."]);
-        if (!_options.Cluster.IsClustered && image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
+        if (image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
         var registration = RegisterAsync(newId, stopped, registered);
         Registration = registration;
         var answer = await registration.ConfigureAwait(false);

@@ -64,7 +64,10 @@ internal static class ControllerStart
         return new ControllerCluster(
             self, Voters, Seeds, parts.Nodes, options.SessionTimeout, options.QuorumElectionTimeout, member,
             PortWatch.Props(environment.IsRefused), node => system.ActorSelection(new RootActorPath(node) / "user" / ControllerNode.Name),
-            () => parts.Metadata.Current.ClusterId);
+            () => parts.Metadata.Current.ClusterId)
+        {
+            HasFixedPort = system.Settings.Config.GetInt("akka.remote.dot-netty.tcp.port") != 0,
+        };
 
         // A broker that was alone is a voter without an address.
         ImmutableSortedDictionary<BrokerId, Address> Voters() =>
@@ -96,15 +99,17 @@ internal static class ControllerStart
                 cluster.QuorumLimits, environment.Time, log)
             {
                 Known = cluster.IsClustered ? parts.Voters : null,
-                OpenFailed = cluster.IsClustered ? null : cause => StartFailed(parts, cause),
+                OpenFailed = IsOnlyVoter(parts) ? parts.StartFailed.Set : null,
             }),
             QuorumVoterActor.Name);
     }
 
-    /// <summary>In a cluster, another broker may be able to read the journal, or this one later.</summary>
+    private static bool IsOnlyVoter(BrokerParts parts) => parts.Voters.Current is [var only] && only.Id == parts.Options.Id;
+
+    /// <summary>With other voters, another broker may be able to read the journal, or this one later.</summary>
     private static void StartFailed(BrokerParts parts, Exception cause)
     {
-        if (!parts.Options.Cluster.IsClustered) parts.StartFailed.Set(cause);
+        if (IsOnlyVoter(parts)) parts.StartFailed.Set(cause);
     }
 
     private static string PathOf(ActorSystem system, VoterAddress voter, string actor) => $"{AddressOf(system, voter)}/user/{actor}";

@@ -52,11 +52,11 @@ internal static class ControllerStorage
             throw new LogStorageException(LogStorageFailure.Directory, folder,
                 $"None of the working data directories has the broker's metadata ({Folder}). Repair the failed directory "
                 + "(see the log), or remove it from log.dirs if it never had them.");
-        // In a cluster, the other brokers have the metadata, and the cluster id shows if the partitions belong to it.
+        // In a cluster, other brokers may have the metadata. The same check follows when the controller has answered.
         if (!isClustered && !files.DirectoryExists(folder)) CheckIsNew(directories);
     }
 
-    /// <summary>Checks that a single broker without a journal has no partitions.</summary>
+    /// <summary>Checks that a broker whose cluster has no metadata yet has no partitions.</summary>
     /// <exception cref="LogStorageException">It has partitions, so the journal is lost.</exception>
     public static void CheckIsNew(DataDirectories directories)
     {

@@ -17,13 +17,14 @@ internal sealed partial class DataDirectories
     public ErrorCode RequestMove(TopicPartition partition, string path)
     {
         if (_paths.FirstOrDefault(own => IsSame(own, path)) is not { } found) return ErrorCode.LogDirNotFound;
+        var room = SpaceOf(found).UsableBytes; // A copy that fills the disk would take the other replicas there offline.
         lock (_gate)
         {
             var hasHome = _homes.TryGet(partition, out var home);
             if (_failures.ContainsKey(found) || _unopened.Contains(partition) || (hasHome && _failures.ContainsKey(home!.Path)))
                 return ErrorCode.KafkaStorageError;
             var target = _directories.First(d => d.Path == found);
-            if (target != home && target.Reserve.IsFull) return ErrorCode.KafkaStorageError;
+            if (target != home && (target.Reserve.IsFull || (room >= 0 && home?.LogOf(partition)?.SizeBytes > room))) return ErrorCode.KafkaStorageError;
             _targets[partition] = target;
             return hasHome ? ErrorCode.None : ErrorCode.ReplicaNotAvailable;
         }

@@ -136,7 +136,9 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
                 Log.FoundsCluster(_parts.Log, _parts.Self);
                 _cluster.Join(_cluster.SelfAddress);
                 break;
-            case NodeStep.Rejoin: _parts.Rejoin("the other brokers are in another Akka cluster, or its cluster does not admit it"); break;
+            case NodeStep.Rejoin:
+                _parts.Rejoin("it is not in the Akka cluster of the others, or its metadata are newer than the controller's journal");
+                break;
         }
     }
 

@@ -171,13 +171,23 @@ public class ControllerActorTests : ControllerKit
     {
         var controller = Start(out _);
         controller.Tell(Ask(1, _register with { Incarnation = 5, IsFenced = true }), TestActor);
-        var heartbeat = new BrokerHeartbeat(Self, 5, long.MaxValue, ExpectMsg<Response>().Version, HasGap: false);
+        var version = ExpectMsg<Response>().Version;
+        var heartbeat = new BrokerHeartbeat(Self, 5, version, version, HasGap: false);
         controller.Tell(heartbeat with { Node = new(1, NodeStatus.Outside, TimeSpan.Zero, []) }, TestActor);
         Assert.Equal(NodeStep.Found, ExpectMsg<BrokerHeartbeatResponse>().Orders!.Step);
         ExpectNoMsg(TimeSpan.FromMilliseconds(50));
         controller.Tell(heartbeat with { Node = new(1, NodeStatus.Up, TimeSpan.Zero, [1]) }, TestActor);
         Assert.Equal(NodeStep.Stay, ExpectMsg<BrokerHeartbeatResponse>().Orders!.Step);
         Assert.Equal(IsFenced(false), Change());
+    }
+
+    [Fact]
+    public void A_broker_with_newer_metadata_than_the_journal_starts_anew()
+    {
+        var controller = Start(out var image);
+        var node = new NodeReport(1, NodeStatus.Up, TimeSpan.Zero, [1]);
+        controller.Tell(new BrokerHeartbeat(Self, 5, image.Version + 1, 0, HasGap: false) { Node = node }, TestActor);
+        Assert.Equal(NodeStep.Rejoin, ExpectMsg<BrokerHeartbeatResponse>().Orders!.Step);
     }
 
     [Fact]

@@ -77,6 +77,15 @@ public sealed class ControllerNodeTests : TestKit
     }
 
     [Fact]
+    public void The_only_voter_first_asks_the_other_nodes_of_its_configuration()
+    {
+        var node = StartNode(voterCount: 1);
+        Assert.Equal(ControllerSight.Seeks, SightOf(node));
+        _time.Advance(Timeout);
+        ExpectMsg("started");
+    }
+
+    [Fact]
     public void A_controller_that_failed_is_started_again()
     {
         StartCandidate();
@@ -194,9 +203,9 @@ public sealed class ControllerNodeTests : TestKit
         return node;
     }
 
-    private IActorRef StartNode(Props? controller = null)
+    private IActorRef StartNode(Props? controller = null, int voterCount = 3)
     {
-        var voters = Enumerable.Range(1, 3).ToImmutableSortedDictionary(id => new BrokerId(id), NodeOf);
+        var voters = Enumerable.Range(1, voterCount).ToImmutableSortedDictionary(id => new BrokerId(id), NodeOf);
         var cluster = new ControllerCluster(
             NodeOf(1), () => voters, () => [NodeOf(2), NodeOf(3)], new BrokerNodes(), Timeout, TimeSpan.FromSeconds(1),
             Props.Create(() => new Forwarding(_member)), Props.Create(() => new Forwarding(ActorRefs.Nobody)), _ => _others.Ref,

@@ -45,7 +45,7 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
         Assert.Equal(new Ping(12), Again<ControllerSerializer>(new Ping(12)));
         var pong = new Pong(new BrokerId(2), 12, 8);
         Assert.Equal(pong, Again<ControllerSerializer>(pong));
-        var node = new NodeReport(5, NodeStatus.Joining, TimeSpan.FromSeconds(3), [5, 6]);
+        var node = new NodeReport(5, NodeStatus.Joining, TimeSpan.FromSeconds(3), [5, 6], HasFixedPort: false);
         Assert.Equivalent(node, Assert.IsType<BrokerHeartbeat>(Again<ControllerSerializer>(heartbeat with { Node = node })).Node, strict: true);
         var orders = new NodeOrders(NodeStep.Join, ["a"], [new(new(1), "a", 6)], IsAnyoneWaiting: true);
         Assert.Equivalent(

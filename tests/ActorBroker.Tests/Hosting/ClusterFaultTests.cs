@@ -57,6 +57,18 @@ public sealed class ClusterFaultTests
     }
 
     [Fact]
+    public async Task The_only_voter_does_not_start_with_partitions_whose_journal_is_lost()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(1);
+        await CreateAsync(cluster, "t", 1);
+        await cluster.StopAsync(1);
+        cluster.DiskOf(1).DeleteDirectory("data/__cluster_metadata");
+        var refused = await Assert.ThrowsAsync<LogStorageException>(() => cluster.StartOneAsync(1)).WaitAsync(BrokerCluster.Patience);
+        Assert.Contains("has a partition", refused.Message, StringComparison.Ordinal);
+        Assert.True(cluster.DiskOf(1).DirectoryExists("data/t-0"));
+    }
+
+    [Fact]
     public async Task A_voter_that_lost_its_disk_gets_the_journal_from_the_others_and_votes()
     {
         await using var cluster = await BrokerCluster.StartAsync(3);

@@ -107,6 +107,19 @@ public sealed class KafkaClusterTests
         Assert.Equal(("a", "abc"), (options.Settings["sasl.users.Ann"], options.Settings["cluster.id"]));
     }
 
+    [Fact]
+    public void Variables_neither_open_the_listeners_of_a_file_nor_drop_a_demand_for_certificates_nor_come_from_Kubernetes()
+    {
+        using var folder = new TempFolder();
+        var file = Path.Combine(folder.Path, "server.properties");
+        File.WriteAllText(file, "listeners=PLAINTEXT://127.0.0.1:9092");
+        var options = BrokerOptions.Load(file, variables: Pairs(
+            "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k:9092 KAFKA_TLS_CLIENT_AUTH=required KAFKA_TLS_EXTERNAL_CLIENT_AUTH=requested "
+            + "KAFKA_SSL_SERVICE_HOST=10.0.0.1 KAFKA_SSL_PORT=tcp://10.0.0.1:9093 KAFKA_SSL_PORT_9093_TCP_PROTO=tcp"));
+        Assert.Equal("127.0.0.1", Assert.Single(options.Listeners).Host);
+        Assert.Equal(("required", "requested"), (options.Settings["ssl.client.auth"], options.Settings.OfListener("EXTERNAL")["ssl.client.auth"]));
+    }
+
     [Theory]
     [InlineData("KAFKA_NUM_PARTITIONS=many", "KAFKA_NUM_PARTITIONS: Invalid value 'many'")]
     [InlineData("KAFKA_CFG_SSL_ENGINE_FACTORY_CLASS=x", "asks for a setting of TLS")]

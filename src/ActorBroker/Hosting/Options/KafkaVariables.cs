@@ -1,11 +1,12 @@
+using System.Text.RegularExpressions;
 using ActorBroker.Core.Configs;
 
 namespace ActorBroker.Hosting.Options;
 
 /// <summary>Reads environment variables as Kafka's images do: <c>KAFKA_NUM_PARTITIONS</c> of Apache and Confluent, and
 /// <c>KAFKA_CFG_NUM_PARTITIONS</c> of Bitnami, are <c>num.partitions</c>. Two underscores are one, and three are a dash.</summary>
-/// <remarks>An unknown name is only a warning, because other programs use the same prefix.</remarks>
-internal sealed class KafkaVariables(IReadOnlyDictionary<string, string> variables, List<string> warnings, List<string> problems)
+/// <remarks>An unknown name is only a warning, because other programs use the same prefix, unless it asks for a feature of security.</remarks>
+internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string> variables, List<string> warnings, List<string> problems)
 {
     private const string Prefix = "KAFKA_";
     private const string BitnamiPrefix = "KAFKA_CFG_";
@@ -17,12 +18,14 @@ internal sealed class KafkaVariables(IReadOnlyDictionary<string, string> variabl
     private static readonly string[] OfClients = ["security.protocol", "sasl.mechanism", "sasl.mechanisms", "sasl.username", "sasl.password"];
 
     private readonly Dictionary<string, string> _left = variables.Where(v => v.Key.StartsWith(Prefix, StringComparison.Ordinal))
+        .Where(v => !OfKubernetesService().IsMatch(v.Key) && !v.Value.StartsWith("tcp://", StringComparison.Ordinal))
         .ToDictionary(StringComparer.Ordinal);
 
     private readonly List<GivenValue> _values = [];
 
     /// <summary>A later value overrides an earlier one with the same key.</summary>
-    public List<GivenValue> Read()
+    /// <param name="hasListeners">The user's file names the listeners, so they are not derived from the advertised ones.</param>
+    public List<GivenValue> Read(bool hasListeners)
     {
         ReadSecrets();
         ReadBitnami();
@@ -37,7 +40,7 @@ internal sealed class KafkaVariables(IReadOnlyDictionary<string, string> variabl
         if (unknown.Count > 0) warnings.Add($"These variables are no keys of a broker, and have no effect: {string.Join(", ", unknown)}.");
         // Other programs use this name too, so it counts only beside Kafka's variables.
         if (_values.Count > 0 && variables.GetValueOrDefault("CLUSTER_ID") is { Length: > 0 } id) _values.Insert(0, new("cluster.id", id, "CLUSTER_ID"));
-        CompleteListeners();
+        CompleteListeners(hasListeners);
         return _values;
     }
 
@@ -46,12 +49,12 @@ internal sealed class KafkaVariables(IReadOnlyDictionary<string, string> variabl
     private static bool IsKnown(string key) => !OfClients.Contains(key) && (key == "node.id" || ConfigDocument.IsOfAkka(key)
         || BrokerConfigs.Find(key) is not null || ForeignKeys.WhyIgnored(key) is not null || ForeignKeys.WhyRefused(key) is not null);
 
-    /// <summary>The two keys belong together, so one of them never comes from a variable and the other from a file or the image.</summary>
-    private void CompleteListeners()
+    /// <summary>The two keys belong together, so one of them never comes from a variable and the other from the image.</summary>
+    private void CompleteListeners(bool hasListeners)
     {
         var (listeners, advertised) = (_values.FindLast(v => v.Key == "listeners"), _values.FindLast(v => v.Key == "advertised.listeners"));
         if (listeners.Value is not null && advertised.Value is null) _values.Add(new("advertised.listeners", null, listeners.Where));
-        if (listeners.Value is not null || advertised.Value is null) return;
+        if (hasListeners || listeners.Value is not null || advertised.Value is null) return;
         var opened = IsOfBitnami(advertised.Where)
             ? "PLAINTEXT://:9092" // Bitnami's default.
             : string.Join(',', ConfigRule.Elements(advertised.Value).Select(a => $"{a.Split("://")[0]}://0.0.0.0:{a.Split(':')[^1]}"));
@@ -75,6 +78,9 @@ internal sealed class KafkaVariables(IReadOnlyDictionary<string, string> variabl
         // Each voter is ID@HOST:PORT:DIRECTORY there.
         Take("KAFKA_INITIAL_CONTROLLERS", KafkaCluster.VotersKey, voters =>
             string.Join(',', ConfigRule.Elements(voters).Select(voter => voter[..Math.Max(0, voter.LastIndexOf(':'))])));
+        Take("KAFKA_TLS_CLIENT_AUTH", "ssl.client.auth", auth => auth);
+        foreach (var name in _left.Keys.Select(name => ClientAuthOfListener().Match(name)).Where(name => name.Success).ToList())
+            Take(name.Value, $"{BrokerConfigs.ListenerPrefix}{name.Groups[1].Value.ToLowerInvariant()}.ssl.client.auth", auth => auth);
         TakeUsers("KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS");
         if (_left.GetValueOrDefault("KAFKA_INTER_BROKER_USER") is { Length: > 0 } user)
             _values.Add(new("sasl.inter.broker.username", user, "KAFKA_INTER_BROKER_USER"));
@@ -102,4 +108,11 @@ internal sealed class KafkaVariables(IReadOnlyDictionary<string, string> variabl
             problems.Add($"{name}: {e.Message}");
         }
     }
+
+    /// <summary>Kubernetes sets such variables for each service whose name starts with kafka.</summary>
+    [GeneratedRegex(@"_SERVICE_(HOST\z|PORT)|_PORT_[0-9]+_(TCP|UDP)")]
+    private static partial Regex OfKubernetesService();
+
+    [GeneratedRegex(@"^KAFKA_TLS_(\w+)_CLIENT_AUTH\z")]
+    private static partial Regex ClientAuthOfListener();
 }

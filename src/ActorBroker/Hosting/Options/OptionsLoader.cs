@@ -17,7 +17,9 @@ internal sealed class OptionsLoader
     public BrokerOptions Load(string? file, IEnumerable<KeyValuePair<string, string?>> keys, IReadOnlyDictionary<string, string> variables)
     {
         if (file is not null) Take(ConfigDocument.Read(file));
-        Take(new KafkaVariables(variables, _warnings, _problems).Read());
+        // The image gives its listeners by that variable.
+        var hasListeners = _given.ContainsKey("listeners") && !variables.ContainsKey("ACTORBROKER_LISTENERS");
+        Take(new KafkaVariables(variables, _warnings, _problems).Read(hasListeners));
         Take([.. keys.Select(key => new GivenValue(key.Key, key.Value, CommandLine))]);
         ThrowIfInvalid(); // Before the values are parsed.
 
