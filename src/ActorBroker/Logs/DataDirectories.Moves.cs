@@ -17,7 +17,8 @@ internal sealed partial class DataDirectories
     public ErrorCode RequestMove(TopicPartition partition, string path)
     {
         if (_paths.FirstOrDefault(own => IsSame(own, path)) is not { } found) return ErrorCode.LogDirNotFound;
-        var room = SpaceOf(found).UsableBytes; // A copy that fills the disk would take the other replicas there offline.
+        // A copy that fills the disk would take the other replicas there offline.
+        var room = Healthy.FirstOrDefault(d => d.Path == found) is { } open ? SpaceOf(open).UsableBytes : -1;
         lock (_gate)
         {
             var hasHome = _homes.TryGet(partition, out var home);

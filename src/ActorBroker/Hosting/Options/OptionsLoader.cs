@@ -17,8 +17,8 @@ internal sealed class OptionsLoader
     public BrokerOptions Load(string? file, IEnumerable<KeyValuePair<string, string?>> keys, IReadOnlyDictionary<string, string> variables)
     {
         if (file is not null) Take(ConfigDocument.Read(file));
-        // The image gives its listeners by that variable.
-        var hasListeners = _given.ContainsKey("listeners") && !variables.ContainsKey("ACTORBROKER_LISTENERS");
+        // The listeners of the files that the image has are only defaults.
+        var hasListeners = _given.ContainsKey("listeners") && Path.GetFileName(file) is not ("standalone.conf" or "cluster.conf");
         Take(new KafkaVariables(variables, _warnings, _problems).Read(hasListeners));
         Take([.. keys.Select(key => new GivenValue(key.Key, key.Value, CommandLine))]);
         ThrowIfInvalid(); // Before the values are parsed.
