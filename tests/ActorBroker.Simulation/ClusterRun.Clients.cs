@@ -129,7 +129,11 @@ internal sealed partial class ClusterRun
         if (_features.Compaction) others.Add(KeyValueTable.Topic);
         if (_features.Transactions) others.Add(Teller.Topic);
         if (_features.Exchanges) others.AddRange([ExchangeTopic, BoundTopics[0]]);
-        var view = new AdministratorView(ConsumedByAll, MadePartition, _features.Flushes, others) { IsBalanced = _features.Balancing };
+        var view = new AdministratorView(ConsumedByAll, MadePartition, _features.Flushes, others)
+        {
+            IsBalanced = _features.Balancing,
+            Directories = SimulatedBroker.FoldersOf(_features.Disks),
+        };
         _administrator = new Administrator(client, _recorder, view, Topic, BrokerCount);
         Watch(_administrator.RunAsync());
 

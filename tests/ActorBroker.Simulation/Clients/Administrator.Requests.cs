@@ -9,7 +9,7 @@ namespace ActorBroker.Simulation.Clients;
 internal sealed partial class Administrator
 {
     private const short ReassignVersion = 1, ElectVersion = 2, CreateTopicsVersion = 5, DeleteTopicsVersion = 6,
-        CreatePartitionsVersion = 3, ConfigsVersion = 1, DeleteRecordsVersion = 2, ProduceVersion = 12;
+        CreatePartitionsVersion = 3, ConfigsVersion = 1, DeleteRecordsVersion = 2, ProduceVersion = 12, LogDirsVersion = 2;
 
     private const int TimeoutMs = 5000;
 
@@ -24,6 +24,15 @@ internal sealed partial class Administrator
         Check($"{partition} to {where}", answer.ErrorCode, answer.ErrorMessage);
         foreach (var result in answer.Topics.SelectMany(t => t.Partitions))
             Check($"{partition} to {where}", result.ErrorCode, result.ErrorMessage);
+    }
+
+    /// <summary>Moves all replicas of a topic on one broker to one of its disks.</summary>
+    private async Task MoveToDiskAsync(Link link)
+    {
+        var (name, directory) = (Any().Topic, view.Directories[Random.Next(view.Directories.Count)]);
+        int[] partitions = [.. Enumerable.Range(0, Math.Max(1, cluster.PartitionsOf(name)))];
+        var answer = await link.AskAsync(new AlterReplicaLogDirsRequest([new(directory, [new(name, partitions)])]), LogDirsVersion, Patience);
+        Check($"{name} to {directory}", answer.Results[0].Partitions[0].ErrorCode);
     }
 
     private async Task ElectAsync(Link link)

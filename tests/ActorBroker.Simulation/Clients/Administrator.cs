@@ -13,6 +13,9 @@ internal sealed record AdministratorView(
 {
     /// <summary>The controller balances replicas, so it would change a last reassignment that leaves a broker out.</summary>
     public bool IsBalanced { get; init; }
+
+    /// <summary>The data directories of each broker.</summary>
+    public IReadOnlyList<string> Directories { get; init; } = [];
 }
 
 /// <summary>Creates and deletes topics, adds and reassigns partitions, changes configs, elects leaders and deletes records during
@@ -42,6 +45,7 @@ internal sealed partial class Administrator(ClusterClient cluster, Recorder reco
         {
             await cluster.PauseAsync(2);
             await TryAsync(ActAsync);
+            if (view.Directories.Count > 1) await TryAsync(MoveToDiskAsync);
         }
         await cluster.PauseAsync(LateSeconds);
         while (true) // Not only until it is done once: a broker that was paused answers with old metadata.
