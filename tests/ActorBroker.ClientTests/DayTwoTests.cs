@@ -5,7 +5,8 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.ClientTests;
 
-/// <summary>Grows, shrinks, restores and recovers clusters of processes by the commands of ops/voters.md, backup.md and disasters.md.</summary>
+/// <summary>Grows, shrinks, restores and recovers clusters of processes by the commands of ops/voters.md, backup.md and
+/// disasters.md.</summary>
 [Collection(Alone.Name)]
 public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
 {
@@ -57,7 +58,8 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.DoesNotContain(producer.Events, e => e.Event == "refused");
         var (sent, acknowledged) = (ValuesOf(producer, "sent"), ValuesOf(producer, "acked"));
         Assert.Equal(sent, acknowledged);
-        await UntilAsync(() => ValuesOf(member, "record").Distinct().Count() == sent.Count, () => $"The group lacks records: {member.Errors}");
+        await UntilAsync(() => ValuesOf(member, "record").Distinct().Count() == sent.Count,
+            () => $"The group lacks records: {member.Errors}");
         Assert.Equal(sent, await StoredAsync());
         Assert.Empty(_cluster.Ended);
         output.WriteLine($"{sent.Count} records");
@@ -101,15 +103,18 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         await StartThreeAsync();
         await _cluster.StopAsync(1);
         Assert.Contains(
-            "these brokers accept connections: 2, 3", await _cluster.RunAsync("actorbroker cluster recover --data $DATA --execute", 1, expectedCode: 1),
+            "these brokers accept connections: 2, 3",
+            await _cluster.RunAsync("actorbroker cluster recover --data $DATA --execute", 1, expectedCode: 1),
             StringComparison.Ordinal);
-        Assert.Contains("is in use", await _cluster.RunAsync("actorbroker cluster recover --data $DATA", 2, expectedCode: 1), StringComparison.Ordinal);
+        Assert.Contains(
+            "is in use", await _cluster.RunAsync("actorbroker cluster recover --data $DATA", 2, expectedCode: 1), StringComparison.Ordinal);
         await ProduceAsync("lost");
         await _cluster.RunAsync("actorbroker topics create lost -b $B");
         foreach (var id in (int[])[2, 3]) await _cluster.StopAsync(id, "KILL");
 
         Assert.Contains(
-            "as no remaining replica was in sync: 1 (t-0)", await _cluster.FollowAsync("disasters.md", "## A majority of the voters is lost", 1),
+            "as no remaining replica was in sync: 1 (t-0)",
+            await _cluster.FollowAsync("disasters.md", "## A majority of the voters is lost", 1),
             StringComparison.Ordinal);
         await _cluster.RepeatAsync("echo b | actorbroker produce t --acks 1 -b $B");
         foreach (var id in (int[])[2, 3]) _cluster.Start(id); // They are a majority of the old voters, and have a longer log.
@@ -153,5 +158,6 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
     private Task<string> ProduceAsync(string value) => _cluster.RunAsync($"echo {value} | actorbroker produce t --acks all -b $B");
 
     private async Task<IEnumerable<string>> StoredAsync() =>
-        (await ChildProcess.RunAsync("kcat", ["-C", "-e", "-q", "-o", "beginning", "-b", _cluster.Bootstrap, "-t", "t"])).Order(StringComparer.Ordinal);
+        (await ChildProcess.RunAsync("kcat", ["-C", "-e", "-q", "-o", "beginning", "-b", _cluster.Bootstrap, "-t", "t"]))
+            .Order(StringComparer.Ordinal);
 }

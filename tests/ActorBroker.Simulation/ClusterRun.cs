@@ -78,8 +78,8 @@ internal sealed partial class ClusterRun : IDisposable
         $"seed {Seed}: {World.Steps} steps in {World.Now.TotalSeconds:F1} s, {_recorder.AcknowledgedCount} of "
         + $"{_recorder.ProducedCount} records, {_recorder.ConsumedCount} consumed ({_recorder.FollowerReads} from followers), "
         + $"{_recorder.CommitCount} offsets, {_recorder.DeliveryCount} deliveries, "
-        + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, {_leaders.Count} leader epochs{_features}, "
-        + $"hashes {World.TraceHash:x} {_recorder.Hash:x}");
+        + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, {_leaders.Count} "
+        + $"leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
 
     public void Dispose()
     {
@@ -112,7 +112,8 @@ internal sealed partial class ClusterRun : IDisposable
             Inflict(fault);
         }
         Run(begin + TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds) - World.Now);
-        if (!CompletesVoters()) return Failed(Violation() ?? $"the voters are not complete {SettleLimit} after the last fault: {Unhealthy()}");
+        if (!CompletesVoters())
+            return Failed(Violation() ?? $"the voters are not complete {SettleLimit} after the last fault: {Unhealthy()}");
         if (ServesWithLastingFault() is { } stuck) return Failed(Violation() ?? stuck);
         Heal(Brokers);
         _recorder.IsEnding = true;
@@ -141,7 +142,8 @@ internal sealed partial class ClusterRun : IDisposable
         return null;
     }
 
-    /// <summary>Fewer than three voters need not survive a lasting fault. So they must recover from the other faults first, and grow again.</summary>
+    /// <summary>Fewer than three voters need not survive a lasting fault. So they must recover from the other faults first, and
+    /// grow again.</summary>
     private bool CompletesVoters()
     {
         if (_voterChanger is not { } changer) return true;

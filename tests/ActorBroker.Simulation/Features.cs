@@ -35,7 +35,8 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>The controller moves replicas by itself, also away from a broker that is down for a few seconds.</summary>
     public bool Balancing { get; init; }
 
-    /// <summary>An administrator removes and adds voters. Only in runs with one disk, because two voters don't survive the loss of one.</summary>
+    /// <summary>An administrator removes and adds voters. Only in runs with one disk, because two voters don't survive the loss
+    /// of one.</summary>
     public bool VoterChanges { get; init; }
 
     /// <summary>Each topic gets its own codec, flushes, timestamps and segment size, or the broker's.</summary>

@@ -39,7 +39,8 @@ internal sealed class QuorumAdmin(KafkaClient client)
         {
             return (await DescribeAsync(cancellation), false);
         }
-        catch (KafkaException e) when (e.Code is ErrorCode.UnsupportedVersion or ErrorCode.ClusterAuthorizationFailed or ErrorCode.RequestTimedOut)
+        catch (KafkaException e)
+            when (e.Code is ErrorCode.UnsupportedVersion or ErrorCode.ClusterAuthorizationFailed or ErrorCode.RequestTimedOut)
         {
             return (null, e.Code == ErrorCode.RequestTimedOut);
         }

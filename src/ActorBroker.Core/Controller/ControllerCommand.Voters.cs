@@ -4,7 +4,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;
 
-/// <summary>Commands about the voters. <see cref="QuorumCandidate"/> decides the first three, because the voters are a state of the journal.</summary>
+/// <summary>Commands about the voters. <see cref="QuorumCandidate"/> decides the first three, because the voters are a state of
+/// the journal.</summary>
 public abstract partial record ControllerCommand
 {
     public sealed record DescribeQuorum : ControllerCommand

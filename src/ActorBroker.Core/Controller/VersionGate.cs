@@ -34,10 +34,12 @@ public static class VersionGate
         ReportSizes => Needs(image, MetadataVersion.V2, "Balancing by bytes") is { IsOk: false } no ? new ReportSizes.Answer(no) : null,
         RaiseMetadataVersion c => VersionRules.Check(image, c.Level) is { IsOk: false } no ? new RaiseMetadataVersion.Answer(no) : null,
         RecordVoters => null, // Only the controller itself issues it.
-        DescribeQuorum => Needs(image, MetadataVersion.V2, "DescribeQuorum") is { IsOk: false } no ? new DescribeQuorum.Answer(no, null) : null,
+        DescribeQuorum =>
+            Needs(image, MetadataVersion.V2, "DescribeQuorum") is { IsOk: false } no ? new DescribeQuorum.Answer(no, null) : null,
         AddVoter => Needs(image, MetadataVersion.V2, "A new voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,
         RemoveVoter =>
-            Needs(image, MetadataVersion.V2, "The removal of a voter") is { IsOk: false } no ? new RemoveVoter.Answer(new(no, false)) : null,
+            Needs(image, MetadataVersion.V2, "The removal of a voter") is { IsOk: false } no ? new RemoveVoter.Answer(new(no, false))
+                : null,
         _ => throw new ArgumentOutOfRangeException(nameof(command), command, "A command without a metadata.version."),
     };
 

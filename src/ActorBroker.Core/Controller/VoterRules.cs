@@ -14,7 +14,8 @@ public static class VoterRules
         var verdict = BrokerRules.Find(image, command.Broker, out var broker);
         if (!verdict.IsOk) return verdict;
         if (!broker!.IsActive || !node.IsKnown)
-            return new(ErrorCode.BrokerNotAvailable, $"Broker {broker.Id} does not serve in a cluster. Start it, and wait until it is ready.");
+            return new(
+                ErrorCode.BrokerNotAvailable, $"Broker {broker.Id} does not serve in a cluster. Start it, and wait until it is ready.");
         if (broker.IsDraining) return new(ErrorCode.InvalidRequest, $"Broker {broker.Id} is being decommissioned.");
         if (!hasFixedPort)
             return new(
@@ -24,7 +25,8 @@ public static class VoterRules
         // The host is not compared, because Kafka's tool sends the host on which a listener is bound if the file advertises none.
         return command.Listeners.IsEmpty || command.Listeners.Any(listener => listener.Port == node.Port)
             ? Verdict.Ok
-            : new(ErrorCode.InvalidRequest, $"Other brokers reach broker {broker.Id} at {node.Host}:{node.Port}, and no given listener has that port.");
+            : new(ErrorCode.InvalidRequest,
+                $"Other brokers reach broker {broker.Id} at {node.Host}:{node.Port}, and no given listener has that port.");
     }
 
     /// <summary>Ends the wait for a broker that the controller would add; see <see cref="RecordedVoters.Awaited"/>.</summary>

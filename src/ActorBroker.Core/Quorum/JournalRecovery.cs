@@ -93,7 +93,8 @@ public sealed class JournalRecovery
         var next = p with { LeaderEpoch = Jumped(p.LeaderEpoch), PartitionEpoch = p.PartitionEpoch + 1 };
         if (!p.Replicas.Any(Lost.Contains)) return next;
         var last = p.Leader.IsNone ? p.LastLeader : p.Leader;
-        if (Remaining(p.Replicas).IsEmpty) return next with { Leader = BrokerId.None, LastLeader = last, Isr = [], Elr = [.. p.Isr.Union(p.Elr)] };
+        if (Remaining(p.Replicas).IsEmpty)
+            return next with { Leader = BrokerId.None, LastLeader = last, Isr = [], Elr = [.. p.Isr.Union(p.Elr)] };
         var (isr, elr) = (Remaining(p.Isr), Remaining(p.Elr));
         ImmutableArray<BrokerId> best = Remaining([.. last.IsNone ? [] : new[] { last }, .. isr, .. elr, .. p.Replicas]);
         return next with

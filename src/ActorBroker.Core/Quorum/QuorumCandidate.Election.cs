@@ -58,7 +58,8 @@ public sealed partial class QuorumCandidate
     /// another cluster whose only voter has the address of one of ours, and would elect this candidate alone.</summary>
     private bool IsOwn(VoterSet voters) =>
         voters.Disks.Keys.SequenceEqual(_expected.Select(voter => voter.Id))
-        || (_voters.GetValueOrDefault(_self.Broker)?.Journal is { } own && (own == voters.Journal || JournalId.Replaces(voters.Journal, own)));
+        || (_voters.GetValueOrDefault(_self.Broker)?.Journal is { } own
+            && (own == voters.Journal || JournalId.Replaces(voters.Journal, own)));
 
     /// <summary>The state of each voter, for the log entry that says why there is no controller.</summary>
     public string Describe()

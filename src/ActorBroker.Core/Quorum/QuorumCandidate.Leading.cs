@@ -24,7 +24,8 @@ public sealed partial class QuorumCandidate
     /// <summary>Removes a voter; see <see cref="VoterChange"/>.</summary>
     /// <param name="disk">Of the voter; 0: any.</param>
     /// <inheritdoc cref="AddVoter"/>
-    public VoterOutcome RemoveVoter(BrokerId voter, UInt128 disk, TimeSpan now) => Change(VoterAddress.Unknown(voter), adds: false, disk, now);
+    public VoterOutcome RemoveVoter(BrokerId voter, UInt128 disk, TimeSpan now) =>
+        Change(VoterAddress.Unknown(voter), adds: false, disk, now);
 
     /// <summary>Only a leader knows it.</summary>
     public QuorumStatus Status(TimeSpan now)

@@ -210,7 +210,8 @@ public abstract record CandidateEffect
     /// <summary>The voter has lost entries that it acknowledged. It counts again when it has them and its disk is recorded anew.</summary>
     public sealed record RestoredVoter(BrokerId Voter) : CandidateEffect;
 
-    /// <summary>The voter has a journal that was recovered from this leader's journal, so this one must not go on. The candidate is idle.</summary>
+    /// <summary>The voter has a journal that was recovered from this leader's journal, so this one must not go on. The candidate
+    /// is idle.</summary>
     public sealed record JournalReplaced(BrokerId Voter) : CandidateEffect;
 }
 

@@ -86,7 +86,8 @@ public static partial class QuorumCodec
             _ => throw new WireException($"The request {kind} is newer than this voter."),
         };
         for (var tags = wire.Tags(); wire.Next(ref tags);)
-            if (tags.Number == RestoredDiskTag && request is QuorumRequest.Append append) request = append with { RestoredDisk = wire.UInt128() };
+            if (tags.Number == RestoredDiskTag && request is QuorumRequest.Append append)
+                request = append with { RestoredDisk = wire.UInt128() };
         return request;
     }
 

@@ -16,7 +16,8 @@ public sealed record RecordedVoters(ImmutableArray<VoterAddress> Voters, Immutab
     /// <param name="voters">The committed voters of the journal.</param>
     /// <returns>Null: this record is still true.</returns>
     public RecordedVoters? Next(ImmutableArray<VoterAddress> voters, ImmutableArray<BrokerId> configured, LogTail at) =>
-        voters.SequenceEqual(Voters) ? null : new(voters, [.. (Voters.IsEmpty ? configured : Awaited).Except(voters.Select(v => v.Id))], at);
+        voters.SequenceEqual(Voters) ? null
+            : new(voters, [.. (Voters.IsEmpty ? configured : Awaited).Except(voters.Select(v => v.Id))], at);
 
     /// <summary>The voters as far as one broker knows them: those of its own log, committed or not, unless this record is newer; without
     /// both, the configured ones.</summary>

@@ -25,7 +25,8 @@ public sealed record VoterAddress(BrokerId Id, string Host, int Port)
     {
         voter = Unknown(BrokerId.None);
         var colon = text.LastIndexOf(':');
-        if (colon <= 0 || !int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)) return false;
+        if (colon <= 0 || !int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port))
+            return false;
         if (port is < 1 or > ushort.MaxValue) return false;
         voter = new VoterAddress(id, text[..colon].Trim('[', ']'), port);
         return true;

@@ -26,10 +26,12 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
     {
         var isVoter = voters.Disks.TryGetValue(voter, out var known);
         if (adds) return isVoter ? new(ErrorCode.DuplicateVoter, $"Broker {voter} is a voter already.") : Verdict.Ok;
-        if (!isVoter) return new(ErrorCode.VoterNotFound, $"Broker {voter} is no voter; the voters are {string.Join(", ", voters.Disks.Keys)}.");
+        if (!isVoter)
+            return new(ErrorCode.VoterNotFound, $"Broker {voter} is no voter; the voters are {string.Join(", ", voters.Disks.Keys)}.");
         if (disk != UInt128.Zero && disk != known.Disk)
             return new(ErrorCode.VoterNotFound, $"Voter {voter} has the directory id {new TopicId(known.Disk)}, not {new TopicId(disk)}.");
-        return voters.Disks.Count == 1 ? new(ErrorCode.InvalidRequest, $"Broker {voter} is the last voter. Add another one first.") : Verdict.Ok;
+        return voters.Disks.Count == 1 ? new(ErrorCode.InvalidRequest, $"Broker {voter} is the last voter. Add another one first.")
+            : Verdict.Ok;
     }
 
     /// <param name="progress">Of the voters, and of the broker to add.</param>
@@ -56,7 +58,8 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
         if (!Answers(added))
             return new(new(ErrorCode.RequestTimedOut, $"Broker {added.Address} does not answer; its log may say why."), mayWait);
         return added.Match >= committed && !added.HasForgotten ? default : new(
-            new(ErrorCode.RequestTimedOut, $"Broker {Voter} has not caught up: it has {added.Match} of {committed} entries of the journal."),
+            new(ErrorCode.RequestTimedOut,
+                $"Broker {Voter} has not caught up: it has {added.Match} of {committed} entries of the journal."),
             IsPending: true);
 
         bool Answers(VoterProgress voter) => voter.LastAnswered >= firstRequest && now - voter.LastAnswerAt <= patience;

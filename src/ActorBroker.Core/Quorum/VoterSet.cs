@@ -77,7 +77,8 @@ public sealed class VoterSet(UInt128 journal, ImmutableSortedDictionary<BrokerId
     public VoterSet With(ImmutableArray<VoterAddress> addresses) => new(
         Journal, Disks.SetItems(addresses.Where(a => a.IsKnown).Select(a => KeyValuePair.Create(a.Id, Disks[a.Id] with { Address = a }))));
 
-    public VoterSet Add(VoterAddress voter, UInt128 disk) => new(Journal, Disks.Add(voter.Id, new VoterDisk(disk, IsFounding: true, voter)));
+    public VoterSet Add(VoterAddress voter, UInt128 disk) =>
+        new(Journal, Disks.Add(voter.Id, new VoterDisk(disk, IsFounding: true, voter)));
 
     public VoterSet Remove(BrokerId id) => new(Journal, Disks.Remove(id));
 }

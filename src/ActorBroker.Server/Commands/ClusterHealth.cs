@@ -29,7 +29,8 @@ internal sealed record ClusterHealth(
         var (quorum, isSilent) = cluster.ControllerId.IsNone ? default : await admin.Quorum.TryDescribeAsync(cancellation);
         var leaderless = topics.Where(t => t.Partitions.Any(p => p.LeaderId.IsNone)).Select(t => t.Name!).ToList();
         return Of(
-            isSilent ? cluster with { ControllerId = BrokerId.None } : cluster, silent, topics, await MovingAsync(admin, cancellation), minimum,
+            isSilent ? cluster with { ControllerId = BrokerId.None } : cluster, silent, topics,
+            await MovingAsync(admin, cancellation), minimum,
             leaderless.Count > 0 ? await admin.PartitionsAsync(leaderless, cancellation) : [], quorum);
     }
 
@@ -99,8 +100,8 @@ internal sealed record ClusterHealth(
         }
         if (missing.Length > 0) yield return $"Unreachable: broker {missing}. Start it, or read in its log why it does not serve clients.";
         if (VotersNotCounting.Except(UnreachableBrokers).ToList() is { Count: > 0 } behind)
-            yield return $"The vote of broker {string.Join(", ", behind)} does not count: it is catching up with the controller's journal, or "
-                + "its log says why not. Stop no other voter meanwhile: actorbroker cluster voters";
+            yield return $"The vote of broker {string.Join(", ", behind)} does not count: it is catching up with the "
+                + "controller's journal, or its log says why not. Stop no other voter meanwhile: actorbroker cluster voters";
         foreach (var advice in LeaderAdvice.For(details)) yield return advice;
         if (UnavailablePartitions > 0 && details.Count == 0)
             yield return "Some partitions have no leader: actorbroker topics describe --unavailable-partitions";

@@ -9,7 +9,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>cluster recover</c>: makes a cluster of one voter's disk; see <see cref="JournalRecovery"/>. It needs no running broker.</summary>
+/// <summary><c>cluster recover</c>: makes a cluster of one voter's disk; see <see cref="JournalRecovery"/>. It needs no running
+/// broker.</summary>
 internal static class ClusterRecover
 {
     private const int NamedPartitions = 20;
@@ -46,7 +47,8 @@ internal static class ClusterRecover
             foreach (var line in Report(journal, voters)) output.Line(line);
             if (await RunningAsync(journal, cancellation) is { Count: > 0 } running)
             {
-                io.Fail($"Nothing was changed, because these brokers accept connections: {string.Join(", ", running)}. While a majority of the "
+                io.Fail(
+                    $"Nothing was changed, because these brokers accept connections: {string.Join(", ", running)}. While a majority of the "
                     + "voters has its disks, the cluster needs no recovery. Otherwise stop all brokers first.");
                 return ExitCode.Failed;
             }
@@ -69,19 +71,22 @@ internal static class ClusterRecover
         var (recovery, tail) = (journal.Recovery, journal.Voter.Tail);
         var image = recovery.Image;
         yield return $"Cluster: {image.ClusterId}  Disk of broker: {journal.Broker}  Voters: {string.Join(',', voters)}";
-        yield return $"Journal: epoch {tail.LastEpoch}, end offset {tail.End}. Of several disks, recover the one with the highest epoch, then offset.";
+        yield return $"Journal: epoch {tail.LastEpoch}, end offset {tail.End}. Of several disks, recover the one with "
+            + "the highest epoch, then offset.";
         yield return $"Topics: {image.Topics.Count}  Partitions: {image.Topics.Values.Sum(t => t.Partitions.Length)}  "
             + $"Brokers whose partitions count as lost: {(recovery.Lost.IsEmpty ? "none" : string.Join(',', recovery.Lost))}";
-        yield return "May be lost: changes of topics, configs, ACLs and users that the other voters made without this one, and records that "
-            + "the remaining replicas had not copied.";
+        yield return "May be lost: changes of topics, configs, ACLs and users that the other voters made without this "
+            + "one, and records that the remaining replicas had not copied.";
         yield return $"Partitions that lose their newest records, as no remaining replica was in sync: {Named(recovery.Behind)}";
         yield return $"Partitions that lose all records, as no replica remains: {Named(recovery.Gone)}";
     }
 
     private static string Named(IReadOnlyList<TopicPartition> partitions) => partitions.Count == 0 ? "none"
-        : $"{partitions.Count} ({string.Join(", ", partitions.Take(NamedPartitions))}{(partitions.Count > NamedPartitions ? ", ..." : "")})";
+        : $"{partitions.Count} "
+            + $"({string.Join(", ", partitions.Take(NamedPartitions))}{(partitions.Count > NamedPartitions ? ", ..." : "")})";
 
-    /// <summary>The other brokers that accept a connection, at their address for voters or at one for clients. A broker that is no voter must
+    /// <summary>The other brokers that accept a connection, at their address for voters or at one for clients. A broker that is
+    /// no voter must
     /// not run either: its metadata may be newer than those of this disk.</summary>
     private static async Task<List<BrokerId>> RunningAsync(OfflineJournal journal, CancellationToken cancellation)
     {

@@ -28,7 +28,8 @@ internal static class ClusterVoters
         {
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var (quorum, output) = (await new QuorumAdmin(client).DescribeAsync(cancellation), cluster.Output(parsed, io));
-            if (parsed.GetValue(status)) WriteStatus(output, (await new ClusterAdmin(client).DescribeAsync(cancellation)).ClusterId, quorum);
+            if (parsed.GetValue(status))
+                WriteStatus(output, (await new ClusterAdmin(client).DescribeAsync(cancellation)).ClusterId, quorum);
             else if (parsed.GetValue(replication)) WriteReplication(output, quorum.Journal);
             else Write(output, quorum);
             return ExitCode.Ok;
@@ -40,7 +41,8 @@ internal static class ClusterVoters
     {
         var cluster = new ClusterFlags();
         var id = new Argument<int?>("ID") { Description = "The id of a broker that serves", Arity = ArgumentArity.ZeroOrOne };
-        var config = new Option<string?>("--config") { Description = "The broker's configuration file, instead of its id", HelpName = "FILE" };
+        var config =
+            new Option<string?>("--config") { Description = "The broker's configuration file, instead of its id", HelpName = "FILE" };
         var command = new Command("add-voter", "Make a broker a voter; ends when it has the controller's journal") { id, config };
         cluster.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
@@ -68,7 +70,8 @@ internal static class ClusterVoters
             Description = "Remove the voter only if it has this directory id",
             HelpName = "ID",
         };
-        var command = new Command("remove-voter", "Remove a running or dead broker from the voters; it keeps its partitions") { id, directory };
+        var command =
+            new Command("remove-voter", "Remove a running or dead broker from the voters; it keeps its partitions") { id, directory };
         cluster.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -126,7 +129,8 @@ internal static class ClusterVoters
         var times = journal.CurrentVoters.Select(voter => voter.LastCaughtUpTimestamp).ToList();
         (string Name, object Value)[] lines =
         [
-            ("ClusterId", clusterId), ("LeaderId", journal.LeaderId), ("LeaderEpoch", journal.LeaderEpoch), ("HighWatermark", journal.HighWatermark),
+            ("ClusterId", clusterId), ("LeaderId", journal.LeaderId), ("LeaderEpoch", journal.LeaderEpoch),
+            ("HighWatermark", journal.HighWatermark),
             ("MaxFollowerLag", journal.CurrentVoters.Max(voter => LagOf(journal, voter))),
             ("MaxFollowerLagTimeMs", times.Min() < 0 ? -1 : times.Max() - times.Min()),
             ("CurrentVoters", ListOf(journal.CurrentVoters)), ("CurrentObservers", ListOf(journal.Observers)),

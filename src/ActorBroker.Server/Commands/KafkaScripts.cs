@@ -95,7 +95,8 @@ internal static class KafkaScripts
         };
     }
 
-    /// <summary>kafka-metadata-quorum has its flags before the verb. It takes the id of a new voter from the file of <c>--command-config</c>.</summary>
+    /// <summary>kafka-metadata-quorum has its flags before the verb. It takes the id of a new voter from the file of
+    /// <c>--command-config</c>.</summary>
     private static string[] QuorumOf(string[] args)
     {
         var at = Array.FindIndex(args, arg => arg is "describe" or "add-controller" or "remove-controller");

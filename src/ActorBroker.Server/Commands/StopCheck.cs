@@ -19,7 +19,8 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
     public bool LacksVote { get; init; }
 
     /// <summary>Null: the broker can be stopped.</summary>
-    public string? Harm => EndsCluster ? "Without this broker, a majority of the voters would be missing, and the cluster would refuse clients."
+    public string? Harm =>
+        EndsCluster ? "Without this broker, a majority of the voters would be missing, and the cluster would refuse clients."
         : NeededBy > 0 ? $"Partitions that would have fewer than min.insync.replicas without this broker: {NeededBy}"
         : null;
 
@@ -35,7 +36,8 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
         var (quorum, isSilent) = await new QuorumAdmin(client).TryDescribeAsync(cancellation);
         var voters = cluster.Brokers.Any(b => b.BrokerId == broker && b.IsFenced) ? []
             : quorum?.Voters ?? await ConfiguredVotersAsync(client, broker, cancellation);
-        return Of(broker, isSilent ? cluster with { ControllerId = BrokerId.None } : cluster, voters, quorum?.NotCounting ?? [], topics, minimum);
+        return Of(
+            broker, isSilent ? cluster with { ControllerId = BrokerId.None } : cluster, voters, quorum?.NotCounting ?? [], topics, minimum);
     }
 
     /// <summary>A partition that needs all of its replicas does not count, nor does a quorum that needs all of its voters. Otherwise their brokers

@@ -74,7 +74,8 @@ internal sealed partial class ControllerActor
             Log.Resigns(_log, _parts.Self);
             Context.Stop(Self);
         }
-        else if (_state.Image.Voters.Awaited.Where(_state.Image.IsActive).DefaultIfEmpty(BrokerId.None).First() is { IsNone: false } awaited)
+        else if (_state.Image.Voters.Awaited.Where(_state.Image.IsActive).DefaultIfEmpty(BrokerId.None).First()
+            is { IsNone: false } awaited)
         {
             Handle(new AddVoter(awaited, []));
         }

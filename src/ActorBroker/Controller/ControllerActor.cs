@@ -21,7 +21,8 @@ namespace ActorBroker.Controller;
 /// <param name="ElectionTimeout">After which an election without a winner is repeated.</param>
 /// <param name="RecoveryFailed">Called when the journal can't be read.</param>
 internal sealed record ControllerParts(
-    BrokerId Self, ControllerPolicy Policy, Func<long> NewRun, Func<ImmutableArray<VoterAddress>> Voters, Func<VoterAddress, ICanTell> VoterAt,
+    BrokerId Self, ControllerPolicy Policy, Func<long> NewRun, Func<ImmutableArray<VoterAddress>> Voters,
+    Func<VoterAddress, ICanTell> VoterAt,
     TimeSpan Retry, TimeSpan RequestTimeout, TimeSpan ElectionTimeout, QuorumLimits Limits, TimeProvider Time, Action<Exception> RecoveryFailed,
     ILogger Log)
 {

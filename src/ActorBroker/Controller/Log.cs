@@ -69,8 +69,8 @@ internal static partial class Log
     public static partial void Replaced(ILogger log, BrokerId winner, Epoch epoch, Epoch other);
 
     [LoggerMessage(4104, LogLevel.Warning,
-        "The voters are {Found}, and controller.quorum.voters of this broker names {Configured}. Correct that key on all brokers before their "
-        + "next start: a broker that has lost its disk relies on it")]
+        "The voters are {Found}, and controller.quorum.voters of this broker names {Configured}. Correct that key on "
+        + "all brokers before their next start: a broker that has lost its disk relies on it")]
     public static partial void OtherVoters(ILogger log, string found, string configured);
 
     [LoggerMessage(4105, LogLevel.Error,
@@ -105,7 +105,8 @@ internal static partial class Log
     public static partial void DiskFailed(ILogger log, Exception cause, string folder);
 
     [LoggerMessage(4180, LogLevel.Warning,
-        "Voter {Voter} has lost entries of the controller's journal, as after a restore from a backup. It counts again when it has caught up")]
+        "Voter {Voter} has lost entries of the controller's journal, as after a restore from a backup. It counts again "
+        + "when it has caught up")]
     public static partial void RestoredVoter(ILogger log, BrokerId voter);
 
     [LoggerMessage(4181, LogLevel.Error,
@@ -113,8 +114,8 @@ internal static partial class Log
     public static partial void JournalReplaced(ILogger log, BrokerId voter);
 
     [LoggerMessage(4182, LogLevel.Warning,
-        "The controller's journal in {Folder} is from before `actorbroker cluster recover`, and was renamed to {NewName}; this voter gets the "
-        + "recovered one")]
+        "The controller's journal in {Folder} is from before `actorbroker cluster recover`, and was renamed to "
+        + "{NewName}; this voter gets the recovered one")]
     public static partial void OutdatedJournal(ILogger log, string folder, string newName);
 
     [LoggerMessage(4183, LogLevel.Information, "Broker {Broker} is no voter, so its controller stops; the voters elect another one")]

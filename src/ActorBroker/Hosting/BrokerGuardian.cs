@@ -204,13 +204,15 @@ internal sealed class BrokerGuardian : ReceiveActor
         };
     }
 
-    /// <summary>A new folder would hide that the one with the journal is in a failed directory, so the voters are not stored then.</summary>
+    /// <summary>A new folder would hide that the one with the journal is in a failed directory, so the voters are not stored
+    /// then.</summary>
     private static Props VotersFileOf(BrokerParts parts)
     {
         var (files, directories) = (parts.Environment.Files, parts.Directories);
         var folder = ControllerStorage.FolderIn(files, directories);
         return VotersFile.Props(
-            parts.Voters, files.MakePrivate(Path.Combine(folder, VotersFile.FileName)), ControllerStorage.MayBeLost(files, folder, directories) ? null : folder,
+            parts.Voters, files.MakePrivate(Path.Combine(folder, VotersFile.FileName)),
+            ControllerStorage.MayBeLost(files, folder, directories) ? null : folder,
             parts.Environment.Logging.CreateLogger<VotersFile>());
     }
 

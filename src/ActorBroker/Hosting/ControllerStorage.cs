@@ -27,7 +27,8 @@ internal static class ControllerStorage
 
     /// <summary>Checks that the metadata fit the configuration, and that they are not lost. Without this check, the broker would treat all its
     /// partitions as stray.</summary>
-    /// <remarks>A single broker that starts as the only voter of a cluster keeps its journal: it is a journal with one voter already.</remarks>
+    /// <remarks>A single broker that starts as the only voter of a cluster keeps its journal: it is a journal with one voter
+    /// already.</remarks>
     /// <exception cref="LogStorageException">The metadata are lost, or belong to another kind of broker.</exception>
     public static void Prepare(ILogFileSystem files, string folder, DataDirectories directories, BrokerOptions options)
     {
@@ -42,9 +43,10 @@ internal static class ControllerStorage
             // With other voters in the list, several single brokers would each go on as a cluster of its own.
             if (options.Cluster.Voters is not [var only] || only.Id != options.Id || files.DirectoryExists(quorum))
                 throw new LogStorageException(LogStorageFailure.Directory, folder,
-                    $"{folder} has the metadata of a single broker, which can't join another cluster. Correct the configuration or log.dirs. "
-                    + $"To grow a cluster from this broker, start it with only itself in controller.quorum.voters ({options.Id}@HOST:PORT), "
-                    + "start the others with empty directories, and run: actorbroker cluster add-voter");
+                    $"{folder} has the metadata of a single broker, which can't join another cluster. Correct the "
+                    + "configuration or log.dirs. "
+                    + $"To grow a cluster from this broker, start it with only itself in controller.quorum.voters "
+                    + $"({options.Id}@HOST:PORT), start the others with empty directories, and run: actorbroker cluster add-voter");
             files.RenameDirectory(single, quorum);
             files.FlushDirectory(folder);
         }

@@ -28,13 +28,15 @@ internal sealed class OfflineJournal : IDisposable
     /// <param name="intact">See <see cref="JournalRecovery"/>.</param>
     /// <exception cref="LogStorageException">The journal is in use, or can't be read.</exception>
     /// <exception cref="InvalidDataException">The directories have no journal of a cluster, or a damaged one.</exception>
-    public static OfflineJournal Open(ILogFileSystem files, IReadOnlyList<string> directories, IEnumerable<BrokerId> intact, TimeProvider time)
+    public static OfflineJournal Open(
+        ILogFileSystem files, IReadOnlyList<string> directories, IEnumerable<BrokerId> intact, TimeProvider time)
     {
         var none = $"{string.Join(", ", directories)} has no journal of a cluster's controller. Give the data directories of a voter.";
         var directory = directories.FirstOrDefault(d => files.DirectoryExists(JournalIn(d))) ?? throw new InvalidDataException(none);
         var broker = DirectoryOwnership.IdentityOf(files, directory)?.Broker ?? throw new InvalidDataException(none);
         var store = VoterStore.Open(
-            files.MakePrivate(JournalIn(directory)), JournalIn(directory), () => time.GetUtcNow().ToUnixTimeMilliseconds(), NullLogger.Instance);
+            files.MakePrivate(JournalIn(directory)), JournalIn(directory),
+            () => time.GetUtcNow().ToUnixTimeMilliseconds(), NullLogger.Instance);
         OfflineJournal? opened = null;
         try
         {

@@ -322,7 +322,8 @@ public class ControllerJournalTests : TestKit
     private IActorRef Start(int broker) => Sys.ActorOf(ControllerNode.Props(new ControllerNodeParts(
         new BrokerId(broker), ControllerActor.Props(new ControllerParts(
             new BrokerId(broker), ControllerPolicy.From(Reference.Settings), () => Interlocked.Increment(ref _unique),
-            () => [.. Voters.Select(v => new VoterAddress(v, "host", 1))], v => Sys.ActorSelection($"/user/voter-{v.Id}-*"), Patience, Soon, 5 * Soon,
+            () => [.. Voters.Select(v => new VoterAddress(v, "host", 1))],
+            v => Sys.ActorSelection($"/user/voter-{v.Id}-*"), Patience, Soon, 5 * Soon,
             QuorumLimits.Default with { LargestEntryBytes = MaxEntryBytes }, TimeProvider.System, _ => { }, _log)),
         RestartDelay: TimeSpan.FromHours(1), Cluster: null, Patience, static _ => { }, TimeProvider.System, _log)));
 

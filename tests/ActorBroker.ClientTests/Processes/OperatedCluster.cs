@@ -2,13 +2,15 @@ using System.Text;
 
 namespace ActorBroker.ClientTests.Processes;
 
-/// <summary>Brokers on which a test runs the commands of a page of <c>ops</c>, as an operator does. The test stands in for systemd.</summary>
+/// <summary>Brokers on which a test runs the commands of a page of <c>ops</c>, as an operator does. The test stands in for
+/// systemd.</summary>
 internal sealed class OperatedCluster : IAsyncDisposable
 {
     private const int MaxBrokers = 5;
 
     private readonly TempFolder _folder = new();
-    private readonly (int Clients, int Brokers)[] _ports = [.. Enumerable.Range(0, MaxBrokers + 1).Select(_ => (Ports.Free(), Ports.Free()))];
+    private readonly (int Clients, int Brokers)[] _ports =
+        [.. Enumerable.Range(0, MaxBrokers + 1).Select(_ => (Ports.Free(), Ports.Free()))];
     private readonly Dictionary<int, string[]> _settings = [];
     private readonly Dictionary<int, ChildProcess> _running = [];
     private readonly StringBuilder _endedLogs = new();
@@ -24,7 +26,8 @@ internal sealed class OperatedCluster : IAsyncDisposable
     public string DataOf(int id) => _folder[$"data-{id}"];
 
     /// <summary>The setting that names these voters.</summary>
-    public string Voters(params int[] ids) => "controller.quorum.voters=" + string.Join(',', ids.Select(id => $"{id}@127.0.0.1:{_ports[id].Brokers}"));
+    public string Voters(params int[] ids) =>
+        "controller.quorum.voters=" + string.Join(',', ids.Select(id => $"{id}@127.0.0.1:{_ports[id].Brokers}"));
 
     public string BootstrapServer(int id) => $"controller.quorum.bootstrap.servers=127.0.0.1:{_ports[id].Brokers}";
 
@@ -34,12 +37,14 @@ internal sealed class OperatedCluster : IAsyncDisposable
     /// <summary>Does not wait until the broker serves.</summary>
     public void Start(int id)
     {
-        string[] cluster = _settings.TryGetValue(id, out var settings) ? [$"akka.remote.dot-netty.tcp.port={_ports[id].Brokers}", .. settings] : [];
+        string[] cluster = _settings.TryGetValue(id, out var settings)
+            ? [$"akka.remote.dot-netty.tcp.port={_ports[id].Brokers}", .. settings] : [];
         string[] all = [$"broker.id={id}", "group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=3", .. cluster];
         _running.Add(id, ChildProcess.Start(Repository.Broker,
         [
             "serve", "--no-http", "--data", DataOf(id), "--listen", $"127.0.0.1:{_ports[id].Clients}",
-            .. settings is null ? [] : new[] { "--config", Repository.ClusterConfig }, .. all.SelectMany(setting => new[] { "--set", setting }),
+            .. settings is null ? [] : new[] { "--config", Repository.ClusterConfig },
+            .. all.SelectMany(setting => new[] { "--set", setting }),
         ]));
     }
 
@@ -60,7 +65,8 @@ internal sealed class OperatedCluster : IAsyncDisposable
     /// <returns>What the commands have printed.</returns>
     public async Task<string> FollowAsync(string page, string heading, int id)
     {
-        var lines = File.ReadLines(Repository.Page(page)).SkipWhile(line => line != heading).Skip(1).TakeWhile(line => !line.StartsWith('#'))
+        var lines = File.ReadLines(Repository.Page(page)).SkipWhile(line => line != heading).Skip(1)
+            .TakeWhile(line => !line.StartsWith('#'))
             .Where(line => line.StartsWith("    ", StringComparison.Ordinal)).Select(line => line.Trim()).ToList();
         Assert.NotEmpty(lines);
         var printed = new StringBuilder();
@@ -99,7 +105,8 @@ internal sealed class OperatedCluster : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private static string LogOf(int id, ChildProcess process) => $"--- broker {id}\n{string.Join('\n', process.Errors.Split('\n').TakeLast(60))}";
+    private static string LogOf(int id, ChildProcess process) =>
+        $"--- broker {id}\n{string.Join('\n', process.Errors.Split('\n').TakeLast(60))}";
 
     private async Task<(int Code, string Text)> TryAsync(string line, int id)
     {

@@ -68,7 +68,8 @@ public class CommandCodecTests
         ControllerAnswer[] answers =
         [
             new ControllerCommand.DescribeQuorum.Answer(
-                Verdict.Ok, new(new(1), new Epoch(2), new Offset(3), [new(new(new(4), "h", 5), 6, new Offset(7), TimeSpan.FromSeconds(8), true)])),
+                Verdict.Ok,
+                new(new(1), new Epoch(2), new Offset(3), [new(new(new(4), "h", 5), 6, new Offset(7), TimeSpan.FromSeconds(8), true)])),
             new ControllerCommand.DescribeQuorum.Answer(verdict, null),
             new ControllerCommand.AddVoter.Answer(new(verdict, IsPending: true)),
             new ControllerCommand.RemoveVoter.Answer(default),

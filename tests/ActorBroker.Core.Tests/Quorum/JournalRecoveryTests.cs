@@ -54,7 +54,8 @@ public sealed class JournalRecoveryTests
         Assert.Equal([0, 0, 1], [LeaderOf("led-elsewhere"), LeaderOf("behind"), LeaderOf("gone")]);
         Assert.All(state.Image.Topics.Values, topic => Assert.True(topic.Partitions[0].LeaderEpoch > new Epoch(10_000)));
 
-        void Do(ControllerCommand command) => state = state.Handle(command, Clusters.DefaultPolicy).Events.Aggregate(state, (s, e) => s.Apply(e));
+        void Do(ControllerCommand command) =>
+            state = state.Handle(command, Clusters.DefaultPolicy).Events.Aggregate(state, (s, e) => s.Apply(e));
 
         int LeaderOf(string topic) => state.Image.Topic(topic)!.Partitions[0].Leader.Value;
     }

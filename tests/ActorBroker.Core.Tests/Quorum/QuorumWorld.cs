@@ -28,7 +28,8 @@ internal sealed class QuorumWorld
     private readonly Dictionary<Epoch, QuorumCandidate> _committers = [];
     private readonly List<int> _states = [0];
 
-    /// <summary>The sets of voters that a leader has appended and a later leader may still use: the last committed one and those after it.</summary>
+    /// <summary>The sets of voters that a leader has appended and a later leader may still use: the last committed one and those
+    /// after it.</summary>
     private readonly List<BrokerId[]> _sets = [];
     private int _changed;
     private long _run;
@@ -91,7 +92,8 @@ internal sealed class QuorumWorld
             if (leader is null or { Stage: CandidateStage.Idle } || (round % 20 == 19 && !leader.MayAppend))
             {
                 // A broker with an empty disk may not know the voters; the broker with the newest log does.
-                var broker = Enumerable.Range(0, _count).MaxBy(i => (_voters[i].Voter.Tail.LastEpoch.Value, _voters[i].Voter.Tail.End.Value));
+                var broker = Enumerable.Range(0, _count)
+                    .MaxBy(i => (_voters[i].Voter.Tail.LastEpoch.Value, _voters[i].Voter.Tail.End.Value));
                 if (leader is null) _candidates[0] = NewCandidate(0, broker);
                 leader = _candidates[0];
                 leader.Campaign(KnownOn(_brokers[0]), _now);

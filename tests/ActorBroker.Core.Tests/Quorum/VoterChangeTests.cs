@@ -105,7 +105,8 @@ public sealed class VoterChangeTests
     {
         var own = VoterSet.Founding([KeyValuePair.Create(new BrokerId(1), (UInt128)1)]);
         var recorded = new RecordedVoters([VoterNode.AddressOf(2)], [], new LogTail(new Epoch(3), new Offset(9)));
-        Assert.Equal(VoterNode.AddressOf(1), Assert.Single(recorded.Known(own, recorded.At, [VoterNode.AddressOf(1), VoterNode.AddressOf(5)])));
+        Assert.Equal(
+            VoterNode.AddressOf(1), Assert.Single(recorded.Known(own, recorded.At, [VoterNode.AddressOf(1), VoterNode.AddressOf(5)])));
         Assert.Equal(VoterNode.AddressOf(2), Assert.Single(recorded.Known(own, recorded.At with { End = new Offset(8) }, [])));
         Assert.Equal(VoterNode.AddressOf(5), Assert.Single(RecordedVoters.None.Known(null, default, [VoterNode.AddressOf(5)])));
     }

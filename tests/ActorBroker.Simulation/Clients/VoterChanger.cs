@@ -10,7 +10,8 @@ internal sealed class VoterChanger(ClusterClient cluster, Recorder recorder, int
     private const short DescribeVersion = 2;
     private const int TimeoutMs = 5000;
 
-    /// <summary>A broker that was paused may still have a request for a removal, so the voters must stay complete for some checks.</summary>
+    /// <summary>A broker that was paused may still have a request for a removal, so the voters must stay complete for some
+    /// checks.</summary>
     private const int CompleteChecks = 15;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -35,7 +36,8 @@ internal sealed class VoterChanger(ClusterClient cluster, Recorder recorder, int
             try
             {
                 using var link = await cluster.ConnectAnyAsync();
-                await (IsEnding ? CompleteAsync(link) : ChangeAsync(link, new(1 + cluster.Node.Random.Next(brokers)), cluster.Node.Random.Next(2) == 0));
+                await (IsEnding ? CompleteAsync(link)
+                    : ChangeAsync(link, new(1 + cluster.Node.Random.Next(brokers)), cluster.Node.Random.Next(2) == 0));
             }
             catch (IOException)
             {
@@ -47,7 +49,8 @@ internal sealed class VoterChanger(ClusterClient cluster, Recorder recorder, int
     private async Task CompleteAsync(Link link)
     {
         var answer = await link.AskAsync(DescribeQuorumRequest.OfMetadata(), DescribeVersion, Patience);
-        var counting = answer.Topics.SelectMany(t => t.Partitions).SelectMany(p => p.CurrentVoters).Where(v => v.LastCaughtUpTimestamp >= 0);
+        var counting = answer.Topics.SelectMany(t => t.Partitions).SelectMany(p => p.CurrentVoters)
+            .Where(v => v.LastCaughtUpTimestamp >= 0);
         var missing = Enumerable.Range(1, brokers).Select(id => new BrokerId(id)).Except(counting.Select(v => v.Id)).ToList();
         _completeChecks = missing.Count == 0 ? _completeChecks + 1 : 0;
         foreach (var broker in missing) await ChangeAsync(link, broker, adds: true);
@@ -58,8 +61,10 @@ internal sealed class VoterChanger(ClusterClient cluster, Recorder recorder, int
         var answer = await (adds
             ? link.AskAsync(new AddRaftVoterRequest(null, TimeoutMs, broker, TopicId.None, []), 0, Patience)
             : link.AskAsync(new RemoveRaftVoterRequest(null, broker, TopicId.None), 0, Patience));
-        cluster.Say($"administrator: {answer.ErrorCode} for the {(adds ? "addition" : "removal")} of voter {broker}. {answer.ErrorMessage}");
+        cluster.Say(
+            $"administrator: {answer.ErrorCode} for the {(adds ? "addition" : "removal")} of voter {broker}. {answer.ErrorMessage}");
         if (answer.ErrorCode == ErrorCode.None) Changes++;
-        if (answer.ErrorCode == ErrorCode.UnknownServerError) recorder.Violations.Add($"a change of voter {broker} failed: {answer.ErrorMessage}");
+        if (answer.ErrorCode == ErrorCode.UnknownServerError)
+            recorder.Violations.Add($"a change of voter {broker} failed: {answer.ErrorMessage}");
     }
 }

@@ -1,6 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
-/// <summary>AddRaftVoter: key 80, version 0, flexible (KIP-853). Version 1, which only Kafka's own controllers send, is not supported.</summary>
+/// <summary>AddRaftVoter: key 80, version 0, flexible (KIP-853). Version 1, which only Kafka's own controllers send, is not
+/// supported.</summary>
 /// <param name="ClusterId">Null: any cluster.</param>
 public sealed record AddRaftVoterRequest(
     string? ClusterId, int TimeoutMs, BrokerId VoterId, TopicId VoterDirectoryId, VoterListener[] Listeners)
@@ -11,7 +12,8 @@ public sealed record AddRaftVoterRequest(
     public static AddRaftVoterRequest Read(ref WireReader wire, short version)
     {
         var request = new AddRaftVoterRequest(
-            wire.NullableString(flexible: true), wire.Int32(), wire.BrokerId(), wire.TopicId(), wire.Array<VoterListener>(flexible: true, version));
+            wire.NullableString(flexible: true), wire.Int32(), wire.BrokerId(), wire.TopicId(),
+            wire.Array<VoterListener>(flexible: true, version));
         wire.SkipTags();
         return request;
     }
@@ -52,7 +54,8 @@ public sealed record RemoveRaftVoterRequest(string? ClusterId, BrokerId VoterId,
 }
 
 /// <summary>The response of AddRaftVoter and of RemoveRaftVoter.</summary>
-public sealed record RaftVoterResponse(ErrorCode ErrorCode, string? ErrorMessage = null, int ThrottleTimeMs = 0) : IWireValue<RaftVoterResponse>
+public sealed record RaftVoterResponse(ErrorCode ErrorCode, string? ErrorMessage = null, int ThrottleTimeMs = 0)
+    : IWireValue<RaftVoterResponse>
 {
     public static RaftVoterResponse Read(ref WireReader wire, short version)
     {

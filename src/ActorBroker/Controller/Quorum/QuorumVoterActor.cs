@@ -24,7 +24,8 @@ internal sealed record VoterParts(
 }
 
 /// <summary>
-/// <c>/user/controller-voter</c>: runs <see cref="QuorumVoter"/> on a <see cref="VoterStore"/>. Each broker has one, because the controller may
+/// <c>/user/controller-voter</c>: runs <see cref="QuorumVoter"/> on a <see cref="VoterStore"/>. Each broker has one, because the
+/// controller may
 /// add it to the voters; it creates no file before its first request. Everything that it acknowledges is
 /// durable. When a disk operation fails, for example as the disk is full, the voter ignores all requests for a while
 /// (<see cref="DiskBackoff"/>), then reads the journal again and goes on; the leader repeats its requests.

@@ -8,7 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Controller.Quorum;
 
 /// <summary>Takes the voters from each image, and stores them. So a broker without the journal finds its cluster after a restart, even if
-/// all voters of its configuration were removed. The configuration can replace the file, so the broker goes on if it can't be read or written.</summary>
+/// all voters of its configuration were removed. The configuration can replace the file, so the broker goes on if it can't be read or
+/// written.</summary>
 internal sealed class VotersFile : ReceiveActor
 {
     public const string FileName = "voters";

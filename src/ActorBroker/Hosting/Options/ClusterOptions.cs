@@ -40,7 +40,8 @@ public sealed record ClusterOptions(
         var isClustered = HasClusterProvider(config);
         var voters = isClustered ? VotersOf(settings[VotersKey] ?? "", problem) : [];
         var bootstrap = isClustered ? BootstrapOf(settings[BootstrapKey] ?? "", problem) : [];
-        if (isClustered && ConfigRule.Elements(settings[VotersKey] ?? "").Length + ConfigRule.Elements(settings[BootstrapKey] ?? "").Length == 0)
+        if (isClustered && ConfigRule.Elements(settings[VotersKey] ?? "").Length
+            + ConfigRule.Elements(settings[BootstrapKey] ?? "").Length == 0)
             problem(VotersKey, $"a cluster (akka.actor.provider = cluster) needs at least one voter, or {BootstrapKey} to find it.");
         if (isClustered && config.GetInt(MinMembersKey, 1) > 1)
             problem(MinMembersKey, "must be 1, because brokers join one after the other. The voters decide when a cluster can start.");
@@ -88,7 +89,8 @@ public sealed record ClusterOptions(
         var servers = ImmutableArray.CreateBuilder<VoterAddress>();
         foreach (var element in ConfigRule.Elements(text))
         {
-            if (!element.Contains('@', StringComparison.Ordinal) && VoterAddress.TryParse(BrokerId.None, element, out var server)) servers.Add(server);
+            if (!element.Contains('@', StringComparison.Ordinal) && VoterAddress.TryParse(BrokerId.None, element, out var server))
+                servers.Add(server);
             else problem(BootstrapKey, $"'{element}' is not HOST:PORT.");
         }
         return servers.DrainToImmutable();

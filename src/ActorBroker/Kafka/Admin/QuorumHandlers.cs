@@ -19,7 +19,8 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
     protected override async ValueTask<DescribeQuorumResponse> HandleAsync(DescribeQuorumRequest request, RequestContext context)
     {
         if (request.Topics is not [{ Name: DescribeQuorumRequest.MetadataTopic, Partitions: [{ Index: 0 }] }])
-            return new(ErrorCode.UnknownTopicOrPartition, $"Only partition 0 of {DescribeQuorumRequest.MetadataTopic} has a quorum.", [], []);
+            return new(
+                ErrorCode.UnknownTopicOrPartition, $"Only partition 0 of {DescribeQuorumRequest.MetadataTopic} has a quorum.", [], []);
         try
         {
             var answer = await controller.AskAsync<ControllerCommand.DescribeQuorum.Answer>(new ControllerCommand.DescribeQuorum(), Timeout)
@@ -51,13 +52,15 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
     }
 }
 
-/// <summary>AddRaftVoter: key 80, version 0. The directory id of the request is not needed: the broker tells the controller its own.</summary>
+/// <summary>AddRaftVoter: key 80, version 0. The directory id of the request is not needed: the broker tells the controller its
+/// own.</summary>
 internal sealed class AddRaftVoterHandler(VoterRequests requests) : ApiHandler<AddRaftVoterRequest, RaftVoterResponse>
 {
     protected override ValueTask<RaftVoterResponse> HandleAsync(AddRaftVoterRequest request, RequestContext context) =>
         requests.ChangeAsync<ControllerCommand.AddVoter.Answer>(
             context, request.ClusterId, request.TimeoutMs, $"addition of voter {request.VoterId}",
-            new ControllerCommand.AddVoter(request.VoterId, [.. request.Listeners.Select(l => new VoterAddress(request.VoterId, l.Host, l.Port))]),
+            new ControllerCommand.AddVoter(
+                request.VoterId, [.. request.Listeners.Select(l => new VoterAddress(request.VoterId, l.Host, l.Port))]),
             static answer => answer.Outcome);
 }
 
@@ -78,7 +81,8 @@ internal sealed class VoterRequests(MetadataCache metadata, IController controll
 
     /// <param name="what">For the audit log.</param>
     public async ValueTask<RaftVoterResponse> ChangeAsync<TAnswer>(
-        RequestContext context, string? clusterId, int timeoutMs, string what, ControllerCommand command, Func<TAnswer, VoterOutcome> outcomeOf)
+        RequestContext context, string? clusterId, int timeoutMs, string what, ControllerCommand command,
+        Func<TAnswer, VoterOutcome> outcomeOf)
         where TAnswer : ControllerAnswer
     {
         var cluster = metadata.Current.ClusterId;
@@ -97,7 +101,8 @@ internal sealed class VoterRequests(MetadataCache metadata, IController controll
         {
             while (true)
             {
-                var outcome = outcomeOf(await controller.AskAsync<TAnswer>(command, timeout - time.GetElapsedTime(started)).ConfigureAwait(false));
+                var outcome =
+                    outcomeOf(await controller.AskAsync<TAnswer>(command, timeout - time.GetElapsedTime(started)).ConfigureAwait(false));
                 // The last tenth of the time is left, so that the sender gets this reason before its own timeout.
                 if (!outcome.IsPending || time.GetElapsedTime(started) + Pause > 0.9 * timeout) return outcome.Verdict;
                 await Task.Delay(Pause, time).ConfigureAwait(false);

@@ -70,7 +70,8 @@ internal static class ClusterRules
         new ApiRule<DecommissionBrokerRequest, DecommissionBrokerResponse>().Cluster(
             Alter, static (_, need) => new(need.Error, need.Message)),
         new ApiRule<UpdateFeaturesRequest, UpdateFeaturesResponse>().Cluster(Alter, static (_, need) => new(need.Error, need.Message, [])),
-        new ApiRule<DescribeQuorumRequest, DescribeQuorumResponse>().Cluster(Describe, static (_, need) => new(need.Error, need.Message, [], [])),
+        new ApiRule<DescribeQuorumRequest, DescribeQuorumResponse>().Cluster(Describe,
+            static (_, need) => new(need.Error, need.Message, [], [])),
         new ApiRule<AddRaftVoterRequest, RaftVoterResponse>().Cluster(Alter, static (_, need) => new(need.Error, need.Message)),
         new ApiRule<RemoveRaftVoterRequest, RaftVoterResponse>().Cluster(Alter, static (_, need) => new(need.Error, need.Message)),
         new ApiRule<UnregisterBrokerRequest, UnregisterBrokerResponse>().Cluster(Alter, static (_, need) => new(need.Error, need.Message)),
