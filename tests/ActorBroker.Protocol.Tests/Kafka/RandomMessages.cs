@@ -37,6 +37,7 @@ internal sealed class RandomMessages(int seed)
         if (type == typeof(bool)) return Random.Next(2) == 0;
         if (type == typeof(sbyte)) return (sbyte)Random.Next(sbyte.MinValue, sbyte.MaxValue + 1);
         if (type == typeof(short)) return (short)Random.Next(short.MinValue, short.MaxValue + 1);
+        if (type == typeof(ushort)) return (ushort)Random.Next(ushort.MinValue, ushort.MaxValue + 1);
         if (type == typeof(int)) return Random.Next(4) == 0 ? -1 : (int)Random.NextInt64(int.MinValue, int.MaxValue + 1L);
         if (type == typeof(long)) return Random.Next(4) == 0 ? -1L : Random.NextInt64(long.MinValue, long.MaxValue);
         if (type == typeof(double)) return Random.NextDouble();
