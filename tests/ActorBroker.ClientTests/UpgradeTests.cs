@@ -6,7 +6,8 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.ClientTests;
 
-/// <summary>Upgrades from the executable, the configuration and the data of the last release, by the commands of ops/upgrading.md.</summary>
+/// <summary>Upgrades from the executable, the configuration and the data of the last release, by the commands of
+/// ops/upgrading.md.</summary>
 [Collection(Alone.Name)]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {
@@ -28,7 +29,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         }
         catch
         {
-            foreach (var node in cluster.Nodes) output.WriteLine($"--- broker {node.Id}\n{string.Join('\n', node.Process.AllLogs.Split('\n').TakeLast(80))}");
+            foreach (var node in cluster.Nodes) output.WriteLine(
+                $"--- broker {node.Id}\n{string.Join('\n', node.Process.AllLogs.Split('\n').TakeLast(80))}");
             throw;
         }
     }
@@ -54,7 +56,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         Assert.Contains("newer than this broker", await RefusalAsync(broker, old, isSingle: true), StringComparison.Ordinal);
         Assert.Equal(
             ["a", "b", "c"],
-            await ChildProcess.RunAsync(Repository.Broker, ["consume", "t", "--from-beginning", "--max-messages", "3", "-b", broker.Bootstrap]));
+            await ChildProcess.RunAsync(
+                Repository.Broker, ["consume", "t", "--from-beginning", "--max-messages", "3", "-b", broker.Bootstrap]));
     }
 
     private async Task UpgradeAsync(ChaosCluster cluster, Load load, string old)
@@ -75,7 +78,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
         async Task ReplaceAsync(int id, string? executable)
         {
-            output.WriteLine($"Broker {id} gets the {(executable is null ? "new" : "old")} release; the controller is {cluster.Controller()}");
+            output.WriteLine(
+                $"Broker {id} gets the {(executable is null ? "new" : "old")} release; the controller is {cluster.Controller()}");
             foreach (var line in CommandsOf("## Replace the brokers"))
             {
                 if (line.StartsWith("systemctl restart", StringComparison.Ordinal)) await RestartAsync(cluster[id].Process, executable);
@@ -111,7 +115,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
         broker.Executable = executable;
         // The page demands this of a single broker with voters.
         var metadata = Path.Combine(broker.Data, "__cluster_metadata");
-        if (isSingle && executable is not null && Directory.Exists($"{metadata}/quorum")) Directory.Move($"{metadata}/quorum", $"{metadata}/journal");
+        if (isSingle && executable is not null && Directory.Exists($"{metadata}/quorum"))
+            Directory.Move($"{metadata}/quorum", $"{metadata}/journal");
         await broker.StartAgainAsync();
     }
 
@@ -141,7 +146,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
     private static async Task<(int Code, string Text)> RunAsync(string line, string bootstrap)
     {
-        await using var command = ChildProcess.Start(Repository.Broker, line.Replace("$B", bootstrap, StringComparison.Ordinal).Split(' ')[1..]);
+        await using var command = ChildProcess.Start(
+            Repository.Broker, line.Replace("$B", bootstrap, StringComparison.Ordinal).Split(' ')[1..]);
         var code = await command.ExitAsync();
         return (code, command.Errors + string.Join('\n', await command.RestOfLinesAsync().ToListAsync()));
     }
@@ -162,7 +168,8 @@ public sealed class UpgradeTests(ITestOutputHelper output)
 
         var failed = await load.EndAsync();
         var end = await cluster.HealAsync(_healing);
-        output.WriteLine($"{await bank.AuditAsync()} transfers are committed, {await reminders.CheckAsync()} delayed records were delivered.");
+        output.WriteLine(
+            $"{await bank.AuditAsync()} transfers are committed, {await reminders.CheckAsync()} delayed records were delivered.");
         var deliveries = await workers.EndAsync(
             [.. load.Producers.SelectMany(producer => producer.Events).Where(e => e.Event == "acked").Select(e => e.Value!)]);
         await observer.DisposeAsync();

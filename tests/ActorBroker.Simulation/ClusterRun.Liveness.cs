@@ -97,7 +97,8 @@ internal sealed partial class ClusterRun
     }
 
     private void Restart(SimulatedBroker broker) => Inflict(new Fault(
-        FaultPlan.LastFaultSeconds, World.Random.Next(2) == 0 ? FaultKind.Crash : FaultKind.Stop, [broker.Host], [], World.Random.NextDouble() * 5));
+        FaultPlan.LastFaultSeconds, World.Random.Next(2) == 0
+            ? FaultKind.Crash : FaultKind.Stop, [broker.Host], [], World.Random.NextDouble() * 5));
 
     /// <summary>Why the brokers that reach the controller don't serve all that they can; null: they do.</summary>
     private static string? NotServedBy(SimulatedBroker[] brokers, MetadataImage image, Func<SimulatedBroker, SimulatedBroker, bool> reaches)
@@ -106,7 +107,8 @@ internal sealed partial class ClusterRun
         foreach (var (topic, p) in image.Topics.Values.SelectMany(topic => topic.Partitions.Select(p => (topic.Name, p))))
         {
             var replicas = brokers.Where(b => p.Replicas.Contains(b.Id)).ToArray();
-            if (!replicas.Any(b => p.Isr.Contains(b.Id) || p.Elr.Contains(b.Id)) && p.Leader.IsNone) continue; // Only the broken one has all.
+            // Only the broken one has all.
+            if (!replicas.Any(b => p.Isr.Contains(b.Id) || p.Elr.Contains(b.Id)) && p.Leader.IsNone) continue;
             if (replicas.FirstOrDefault(b => b.Id == p.Leader) is not { } leader || !leader.Serves(topic, p.Index))
                 return $"{topic}-{p.Index} is led by {p.Leader}";
             if (replicas.FirstOrDefault(b => reaches(b, leader) && !p.Isr.Contains(b.Id)) is { } behind)

@@ -27,7 +27,8 @@ internal sealed partial class ClusterRun
                 foreach (var replica in replicas)
                     if (Difference(expected, Read(replica)) is { } difference)
                     {
-                        foreach (var each in replicas) World.Trace?.Invoke($"### {each.Broker.Host}:\n{string.Join('\n', each.Committed().Batches)}");
+                        foreach (var each in replicas) World.Trace?.Invoke(
+                            $"### {each.Broker.Host}:\n{string.Join('\n', each.Committed().Batches)}");
                         return $"{replica.Partition} reads differently on {replica.Broker.Host}: {difference}";
                     }
             }

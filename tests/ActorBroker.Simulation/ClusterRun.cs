@@ -13,7 +13,8 @@ namespace ActorBroker.Simulation;
 
 /// <summary>
 /// Runs three brokers, producers and consumers under the faults of one seed. Then the faults of a majority end, which must
-/// serve while the other broker stays broken. Then all faults end, and the cluster must recover with all replicas in sync and all acknowledged records.
+/// serve while the other broker stays broken. Then all faults end, and the cluster must recover with all replicas in sync and all
+/// acknowledged records.
 /// </summary>
 internal sealed partial class ClusterRun : IDisposable
 {

@@ -120,7 +120,8 @@ internal static partial class Regressions
             AreOneAkkaCluster(withinSeconds: 1);
         }
 
-        public SimulatedWorld World { get; } = new(1, Environment.GetEnvironmentVariable("SIMULATION_TRACE") is null ? null : Console.WriteLine);
+        public SimulatedWorld World { get; } = new(
+            1, Environment.GetEnvironmentVariable("SIMULATION_TRACE") is null ? null : Console.WriteLine);
 
         public SimulatedBroker[] All { get; }
 

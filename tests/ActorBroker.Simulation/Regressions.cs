@@ -165,7 +165,8 @@ internal static partial class Regressions
         run.World.RunFor(TimeSpan.FromSeconds(1));
         broker.Start();
         var cluster = Akka.Cluster.Cluster.Get(run.Brokers[0].Node!.System);
-        Assert.True(run.World.RunUntil(() => cluster.State.Members.Count(member => member.Status == Akka.Cluster.MemberStatus.Up) == 2, Limit));
+        Assert.True(
+            run.World.RunUntil(() => cluster.State.Members.Count(member => member.Status == Akka.Cluster.MemberStatus.Up) == 2, Limit));
         Assert.False(broker.IsMember);
         broker.Node!.Time.ShiftTimeOfDay(-TimeSpan.FromHours(1));
         run.World.RunFor(TimeSpan.FromSeconds(100));

@@ -42,7 +42,8 @@ internal sealed class LogDirsAdmin(KafkaClient client)
             var connection = await client.BrokerAsync(broker, Purpose.General, token);
             return await connection.SendAsync(request, token);
         }, cancellation);
-        return [.. response.Results.SelectMany(t => t.Partitions, (t, p) => new PartitionOutcome(new(t.Name, p.Index), p.ErrorCode, p.ErrorCode switch
+        return [.. response.Results.SelectMany(
+            t => t.Partitions, (t, p) => new PartitionOutcome(new(t.Name, p.Index), p.ErrorCode, p.ErrorCode switch
         {
             ErrorCode.LogDirNotFound => $"Broker {broker} has no such data directory. Give a path that log-dirs describe shows.",
             ErrorCode.ReplicaNotAvailable => $"Broker {broker} has no replica of this partition.",
@@ -54,10 +55,11 @@ internal sealed class LogDirsAdmin(KafkaClient client)
     /// <summary>As <see cref="DescribeWithFuturesAsync"/>, but each replica is listed only in the directory from which it serves.</summary>
     public async Task<List<(BrokerId Broker, DescribeLogDirsResponse.Result[] Directories)>> DescribeAsync(
         BrokerId[]? brokers, string[]? topics, CancellationToken cancellation) =>
-        (await DescribeWithFuturesAsync(brokers, topics, cancellation)).ConvertAll(b => (b.Broker, Array.ConvertAll(b.Directories, d => d with
-        {
-            Topics = Array.ConvertAll(d.Topics, t => t with { Partitions = Array.FindAll(t.Partitions, p => !p.IsFutureKey) }),
-        })));
+        (await DescribeWithFuturesAsync(brokers, topics, cancellation))
+            .ConvertAll(b => (b.Broker, Array.ConvertAll(b.Directories, d => d with
+            {
+                Topics = Array.ConvertAll(d.Topics, t => t with { Partitions = Array.FindAll(t.Partitions, p => !p.IsFutureKey) }),
+            })));
 
     /// <summary>The data directories with their replicas, and with the copies of replicas that move there.</summary>
     /// <param name="brokers">Null: all brokers of the metadata.</param>

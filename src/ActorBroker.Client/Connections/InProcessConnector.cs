@@ -43,7 +43,8 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
         try
         {
             var answer = gateway.Ask(new Session.OpenInProcess(served, user, address), cancellation);
-            if (await Task.WhenAny(answer, stopped).ConfigureAwait(false) == stopped) throw new IOException("The broker in this process has stopped");
+            if (await Task.WhenAny(answer, stopped).ConfigureAwait(false) == stopped)
+                throw new IOException("The broker in this process has stopped");
             switch (await answer.ConfigureAwait(false))
             {
                 case Session.OpenedInProcess opened:

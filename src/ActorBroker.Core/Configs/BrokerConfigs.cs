@@ -25,7 +25,8 @@ public static class BrokerConfigs
 
     /// <summary>Kafka checks the signatures of tokens only with this class.</summary>
     private const string TokenHandlerClass = "org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler";
-    private const string OlderTokenHandlerClass = "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler";
+    private const string OlderTokenHandlerClass =
+        "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler";
 
     public static readonly ImmutableArray<ConfigKey> All =
     [

@@ -5,9 +5,10 @@ using static ActorBroker.Core.Metadata.MetadataEvent;
 
 namespace ActorBroker.Core.Controller;
 
-/// <summary>The <see cref="MetadataVersion"/> that each event and each command needs, so that no broker receives one that it can't read.</summary>
-/// <remarks>A new event or command needs a line here; a test fails without it. A rule that adds new events to an old command, and an actor that
-/// sends a new message, ask <see cref="MetadataImage.Allows"/> first.</remarks>
+/// <summary>The <see cref="MetadataVersion"/> that each event and each command needs, so that no broker receives one that it can't
+/// read.</summary>
+/// <remarks>A new event or command needs a line here; a test fails without it. A rule that adds new events to an old command, and an actor
+/// that sends a new message, ask <see cref="MetadataImage.Allows"/> first.</remarks>
 public static class VersionGate
 {
     /// <summary>The level from which on the controller may commit the event.</summary>
@@ -43,7 +44,8 @@ public static class VersionGate
         _ => throw new ArgumentOutOfRangeException(nameof(command), command, "A command without a metadata.version."),
     };
 
-    /// <summary>Refuses a feature until the cluster has its level. A line of <see cref="Refusal"/> puts the verdict into its command's answer.</summary>
+    /// <summary>Refuses a feature until the cluster has its level. A line of <see cref="Refusal"/> puts the verdict into its command's
+    /// answer.</summary>
     /// <param name="what">The subject of the error's sentence, for example "A change of the voters".</param>
     public static Verdict Needs(MetadataImage image, MetadataVersion level, string what) => image.Allows(level)
         ? Verdict.Ok

@@ -25,7 +25,8 @@ public static class VersionRules
         if (level == image.MetadataVersion) return Verdict.Ok;
         if (!MetadataVersions.Supported.Contains(level))
             return new Verdict(
-                ErrorCode.InvalidUpdateVersion, $"This release supports metadata.version {MetadataVersions.Supported}, not {(short)level}.");
+                ErrorCode.InvalidUpdateVersion,
+                $"This release supports metadata.version {MetadataVersions.Supported}, not {(short)level}.");
         var behind = image.Brokers.Values.Where(b => !b.Versions.Contains(level))
             .Select(b => $"broker {b.Id}{(b.IsFenced ? " (not running)" : "")} supports {b.Versions}").ToList();
         return behind.Count == 0

@@ -67,7 +67,8 @@ public sealed class NodeRules(BrokerSessions sessions, string here)
     private bool MustMove(BrokerSession session, BrokerSession youngest, MetadataImage image)
     {
         var pause = PauseTimeouts * sessions.Timeout;
-        if (IsWith(session, youngest) || _waitingSince.Count > 0 || AgeOf(youngest) < pause || sessions.Now - _movedAt < pause) return false;
+        if (IsWith(session, youngest) || _waitingSince.Count > 0 || AgeOf(youngest) < pause || sessions.Now - _movedAt < pause)
+            return false;
         if (session.Node != here && sessions.All.Any(s => s.Node == here && IsUp(s) && !IsWith(s, youngest))) return false;
         // While a replica is missing, a partition may need this broker to take writes.
         if (image.Topics.Values.Any(topic => topic.Partitions.Any(p => p.Isr.Length < p.Replicas.Length))) return false;

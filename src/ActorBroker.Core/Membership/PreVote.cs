@@ -25,9 +25,9 @@ public enum ControllerSight : byte
 /// <listheader><term>among the voters without a controller</term><description>this voter campaigns</description></listheader>
 /// <item><term>no majority</term><description>never</description></item>
 /// <item><term>this one has the lowest id</term><description>at once</description></item>
-/// <item><term>another one has a lower id</term><description>after the election timeout, as that one may reach no majority</description></item>
-/// <item><term>another one campaigns</term><description>after <see cref="CandidateTimeouts"/> election timeouts</description></item>
-/// </list>
+/// <item><term>another one has a lower id</term><description>after the election timeout, as that one may reach no
+/// majority</description></item> <item><term>another one campaigns</term><description>after <see cref="CandidateTimeouts"/> election
+/// timeouts</description></item> </list>
 /// These waits only avoid split votes. The voters' epochs keep the journal safe whoever campaigns.
 /// </remarks>
 /// <param name="timeout">For how long the word of another broker counts.</param>

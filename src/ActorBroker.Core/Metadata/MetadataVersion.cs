@@ -2,8 +2,9 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Metadata;
 
-/// <summary>The cluster-wide version, as Kafka's <c>metadata.version</c>: it says which events and messages all brokers can read. It only rises,
-/// and only when all registered brokers support the new level. <see cref="Controller.VersionGate"/> says what needs which level.</summary>
+/// <summary>The cluster-wide version, as Kafka's <c>metadata.version</c>: it says which events and messages all brokers can read. It only
+/// rises, and only when all registered brokers support the new level. <see cref="Controller.VersionGate"/> says what needs which
+/// level.</summary>
 public enum MetadataVersion : short
 {
     /// <summary>Not known. No cluster has this level.</summary>
@@ -31,7 +32,8 @@ public readonly record struct MetadataVersions(MetadataVersion Min, MetadataVers
 
     public override string ToString() => Min == Max ? $"{(short)Min}" : $"{(short)Min} to {(short)Max}";
 
-    /// <summary>Writes the tagged fields that end a message. A broker that knows only <see cref="MetadataVersion.V1"/> skips them.</summary>
+    /// <summary>Writes the tagged fields that end a message. A broker that knows only <see cref="MetadataVersion.V1"/> skips
+    /// them.</summary>
     public void WriteAsTags(WireWriter wire)
     {
         wire.TagCount(1);

@@ -5,8 +5,8 @@ using ActorBroker.Journal.Segments;
 namespace ActorBroker.Journal.Directories;
 
 /// <summary>
-/// Copies the files of a log into a folder of another data directory, while the log's owner appends, truncates, deletes and compacts. The copy
-/// is exact only after <see cref="Complete"/>. One thread at a time may use it.
+/// Copies the files of a log into a folder of another data directory, while the log's owner appends, truncates, deletes and compacts. The
+/// copy is exact only after <see cref="Complete"/>. One thread at a time may use it.
 /// </summary>
 /// <remarks>The bytes of a segment change only by a truncation, which the log counts, and by compaction, which makes another segment. So
 /// the copied bytes of a file stay right while that count and the file's segment are the same.</remarks>
@@ -106,14 +106,16 @@ public sealed class LogCopy
 
     private IEnumerable<Part> PartsOf(SegmentList segments)
     {
-        foreach (var segment in segments.All) yield return new(SegmentName.Of(segment.BaseOffset, SegmentName.Log), segment, segment.SizeBytes);
+        foreach (var segment in segments.All) yield return new(
+            SegmentName.Of(segment.BaseOffset, SegmentName.Log), segment, segment.SizeBytes);
         foreach (var file in _files.List(Source.Directory).Where(DirectoryOwnership.IsOfLog))
         {
             if (!SegmentName.TryParse(file.Name, out var offset, out var suffix))
             {
                 if (!file.Name.EndsWith(WholeFile.Temporary, StringComparison.Ordinal)) yield return new(file.Name, null, file.LengthBytes);
             }
-            else if (suffix is SegmentName.OffsetIndex or SegmentName.TimeIndex or SegmentName.TransactionIndex or SegmentName.ProducerSnapshot)
+            else if (suffix is SegmentName.OffsetIndex or SegmentName.TimeIndex or SegmentName.TransactionIndex
+                or SegmentName.ProducerSnapshot)
             {
                 var segment = segments.All[segments.IndexOf(offset)];
                 yield return new(file.Name, segment.BaseOffset == offset && segment != segments.Active ? segment : null, file.LengthBytes);

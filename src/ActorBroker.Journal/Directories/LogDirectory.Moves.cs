@@ -6,8 +6,9 @@ namespace ActorBroker.Journal.Directories;
 
 /// <summary>Receives logs that move here from another data directory of the broker (KIP-113).</summary>
 /// <remarks>
-/// A log is copied into a <c>-future</c> folder, which gets a mark when it is complete. Then the other directory deletes its folder, and only then
-/// does this one rename the copy. So a partition never has two folders, and after a crash a marked copy counts only if no directory has a folder.
+/// A log is copied into a <c>-future</c> folder, which gets a mark when it is complete. Then the other directory deletes its folder, and
+/// only then does this one rename the copy. So a partition never has two folders, and after a crash a marked copy counts only if no
+/// directory has a folder.
 /// </remarks>
 public sealed partial class LogDirectory
 {
@@ -44,7 +45,8 @@ public sealed partial class LogDirectory
             log.Close(clean: true);
             copy.Complete();
             _files.FlushDirectory(Path);
-            WholeFile.Write(_files, System.IO.Path.Combine(copy.Folder, CompleteMark), Encoding.UTF8.GetBytes($"{log.Partition}"), durable: true);
+            WholeFile.Write(
+                _files, System.IO.Path.Combine(copy.Folder, CompleteMark), Encoding.UTF8.GetBytes($"{log.Partition}"), durable: true);
             _checkpoints.Write([log]); // After the mark, by which a later start finds these entries if the copy is not used.
         });
         return log.IsClosed;
@@ -53,7 +55,8 @@ public sealed partial class LogDirectory
     /// <summary>Deletes a log whose copy in another directory is complete.</summary>
     /// <exception cref="LogStorageException">The folder may still be there. On a failed disk it only seems to be missing.</exception>
     public void DeleteCopied(PartitionLog log) =>
-        RenameFolder(log.Partition, id => PartitionFolderName.OfDeleted(log.Partition, id), log.TopicId.ToString(), "Moving", mustExist: true);
+        RenameFolder(
+            log.Partition, id => PartitionFolderName.OfDeleted(log.Partition, id), log.TopicId.ToString(), "Moving", mustExist: true);
 
     /// <summary>Makes a complete copy the partition's folder. The other directory must have deleted its folder.</summary>
     /// <exception cref="LogStorageException">The folder may still have its name. The next start renames it.</exception>
@@ -63,8 +66,8 @@ public sealed partial class LogDirectory
     /// <exception cref="LogStorageException">The next start removes the rest.</exception>
     public void RemoveCopy(LogCopy copy) => WhileOpen("Removing a copy from", () => RemoveCopy(copy.Folder));
 
-    /// <summary>Uses or removes the copies that the last process has left. All directories of the broker must be open, because a failed one may
-    /// have the partition's folder.</summary>
+    /// <summary>Uses or removes the copies that the last process has left. All directories of the broker must be open, because a failed one
+    /// may have the partition's folder.</summary>
     /// <param name="hasFolder">Returns whether any directory has the partition.</param>
     /// <exception cref="LogStorageException">A folder can't be renamed or removed.</exception>
     public void ResolveCopies(Predicate<TopicPartition> hasFolder) => WhileOpen("Finishing the moves of logs to", () =>
@@ -75,13 +78,15 @@ public sealed partial class LogDirectory
             else
             {
                 UseCopy(folder, partition);
-                Found = [.. Found, _unopened[partition] = new(partition, TopicOf(FolderOf(partition)) ?? TopicId.None, FolderOf(partition))];
+                Found =
+                    [.. Found, _unopened[partition] = new(partition, TopicOf(FolderOf(partition)) ?? TopicId.None, FolderOf(partition))];
             }
         }
     });
 
     private IEnumerable<string> FutureFolders() => _files.List(Path)
-        .Where(entry => entry.IsDirectory && PartitionFolderName.IsFuture(entry.Name)).Select(entry => System.IO.Path.Combine(Path, entry.Name))
+        .Where(entry => entry.IsDirectory && PartitionFolderName.IsFuture(entry.Name))
+            .Select(entry => System.IO.Path.Combine(Path, entry.Name))
         .Order(StringComparer.Ordinal);
 
     private TopicPartition? CompletedIn(string folder) =>

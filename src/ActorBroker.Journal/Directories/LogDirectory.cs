@@ -48,7 +48,8 @@ public sealed partial class LogDirectory : IDisposable
         // The last process may have stopped between the removal and the next checkpoint.
         var copied = FutureFolders().Select(CompletedIn).ToHashSet();
         foreach (var folder in folders)
-            if (PartitionFolderName.TryParseRemoved(folder, out var partition) && !_unopened.ContainsKey(partition) && !copied.Contains(partition))
+            if (PartitionFolderName.TryParseRemoved(folder, out var partition) && !_unopened.ContainsKey(partition)
+                && !copied.Contains(partition))
                 _checkpoints.Remove(partition);
         Found = [.. _unopened.Values];
         Reserve.ReleaseIfFull(); // The start of a broker writes to the controller's journal.

@@ -13,7 +13,8 @@ internal static class ClusterFeatures
     public static Command Describe(CommandIo io)
     {
         var (cluster, lines) = (new ClusterFlags(), KafkaScripts.Lines());
-        var command = new Command("features", "Show the cluster's metadata.version and other features, and the levels that a broker supports")
+        var command = new Command(
+            "features", "Show the cluster's metadata.version and other features, and the levels that a broker supports")
         {
             lines,
         };
@@ -23,7 +24,8 @@ internal static class ClusterFeatures
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var (features, output) = (await new FeatureAdmin(client).DescribeAsync(cancellation), cluster.Output(parsed, io));
             if (!parsed.GetValue(lines))
-                output.Rows(["Feature", "Level", "SupportedMin", "SupportedMax"], features.Select(f => new object?[] { f.Name, f.Level, f.Min, f.Max }));
+                output.Rows(["Feature", "Level", "SupportedMin", "SupportedMax"],
+                    features.Select(f => new object?[] { f.Name, f.Level, f.Min, f.Max }));
             else
                 foreach (var f in features)
                     output.Line(
@@ -44,7 +46,8 @@ internal static class ClusterFeatures
         };
         var features = new Option<string[]>("--feature") { Description = "The same, as kafka-features writes it", HelpName = "NAME=LEVEL" };
         var dryRun = new Option<bool>("--dry-run") { Description = "Only check that all brokers support the level" };
-        var command = new Command("upgrade", "Finalize an upgrade: raise metadata.version. Afterwards no broker of an older release can start")
+        var command = new Command(
+            "upgrade", "Finalize an upgrade: raise metadata.version. Afterwards no broker of an older release can start")
         {
             level, features, dryRun,
         };
@@ -55,8 +58,10 @@ internal static class ClusterFeatures
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var admin = new FeatureAdmin(client);
             var version = await admin.MetadataVersionAsync(cancellation) ?? throw new KafkaException(
-                ErrorCode.UnsupportedVersion, "The broker runs a release without metadata.version. Start each broker with the new release first.");
-            if (updates.Count == 0 || parsed.GetValue(level) is not null) updates.Add(new(version.Name, parsed.GetValue(level) ?? version.Max));
+                ErrorCode.UnsupportedVersion,
+                "The broker runs a release without metadata.version. Start each broker with the new release first.");
+            if (updates.Count == 0 || parsed.GetValue(level) is not null)
+                updates.Add(new(version.Name, parsed.GetValue(level) ?? version.Max));
             var isDry = parsed.GetValue(dryRun);
             await admin.UpdateAsync([.. updates], isDry, cancellation);
             foreach (var update in updates)
@@ -68,7 +73,8 @@ internal static class ClusterFeatures
         return command;
     }
 
-    /// <summary>The line of <c>cluster status</c>. An upgrade in progress is no problem, because scripts wait for that status between restarts.</summary>
+    /// <summary>The line of <c>cluster status</c>. An upgrade in progress is no problem, because scripts wait for that status between
+    /// restarts.</summary>
     public static string StatusOf(Feature version) => $"{version.Name}: {version.Level}" + (version.Level < version.Max
         ? $"  The upgrade to {version.Max} is not finalized. When all brokers run the new release: actorbroker cluster upgrade"
         : "");

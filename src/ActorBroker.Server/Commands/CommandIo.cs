@@ -34,7 +34,8 @@ internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error
         OpenInput(), OpenOutput(), Console.Error, !Console.IsInputRedirected, !Console.IsErrorRedirected)
     {
         OutIsTerminal = !Console.IsOutputRedirected,
-        Variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().ToDictionary(v => (string)v.Key, v => (string?)v.Value ?? ""),
+        Variables = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
+            .ToDictionary(v => (string)v.Key, v => (string?)v.Value ?? ""),
     };
 
     public void Warn(string message) => WriteError("warning:", "33", message);

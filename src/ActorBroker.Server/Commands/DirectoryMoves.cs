@@ -22,7 +22,8 @@ internal sealed class DirectoryMoves(CommandIo io, KafkaClient client)
     {
         List<PartitionOutcome> outcomes = [];
         foreach (var ofBroker in moves.GroupBy(move => move.Broker))
-            outcomes.AddRange(await _admin.MoveAsync(ofBroker.Key, ofBroker.Select(move => (move.Partition, move.Directory)), cancellation));
+            outcomes.AddRange(
+                await _admin.MoveAsync(ofBroker.Key, ofBroker.Select(move => (move.Partition, move.Directory)), cancellation));
         return outcomes;
     }
 
@@ -45,7 +46,8 @@ internal sealed class DirectoryMoves(CommandIo io, KafkaClient client)
                     from directory in broker.Directories
                     from topic in directory.Topics
                     from partition in topic.Partitions
-                    select (Id: (broker.Broker, new TopicPartition(topic.Name, partition.PartitionIndex)), Log: (directory.LogDir, partition.IsFutureKey)))
+                    select (Id: (broker.Broker, new TopicPartition(topic.Name, partition.PartitionIndex)),
+                        Log: (directory.LogDir, partition.IsFutureKey)))
             .ToLookup(log => log.Id, log => log.Log);
         return
         [
@@ -53,7 +55,8 @@ internal sealed class DirectoryMoves(CommandIo io, KafkaClient client)
                let listed = logs[(move.Broker, move.Partition)]
                let target = move.Directory.TrimEnd('/')
                where !listed.Any(log => !log.IsFutureKey && log.LogDir.TrimEnd('/') == target) || listed.Any(log => log.IsFutureKey)
-               select (move, listed.Any(log => log.IsFutureKey), listed.Where(log => !log.IsFutureKey).Select(log => log.LogDir).FirstOrDefault()),
+               select (move, listed.Any(log => log.IsFutureKey), listed.Where(log => !log.IsFutureKey).Select(log => log.LogDir)
+                   .FirstOrDefault()),
         ];
     }
 
@@ -69,7 +72,8 @@ internal sealed class DirectoryMoves(CommandIo io, KafkaClient client)
             if (rounds > (undone.TrueForAll(each => each.Present is not null) ? 2 : MaxRoundsWithoutLog))
                 throw new KafkaException(
                     ErrorCode.KafkaStorageError,
-                    $"{undone[0].Move.Partition} is not in {undone[0].Move.Directory}. Its move was cancelled, broker {undone[0].Move.Broker} "
+                    $"{undone[0].Move.Partition} is not in {undone[0].Move.Directory}. "
+                    + $"Its move was cancelled, broker {undone[0].Move.Broker} "
                     + "has restarted, or the broker's log says why the move has failed.");
             await pause.WaitForNextTickAsync(cancellation);
         }

@@ -73,7 +73,8 @@ internal static class KafkaScripts
     }
 
     /// <summary>The script in <c>ops/bin</c> has removed <c>-daemon</c>. Any other word with one dash is taken for the file, as Kafka does;
-    /// <c>serve</c> would read <c>-daemon../server.properties</c> as <c>-d aemon../server.properties</c>, and start without the file.</summary>
+    /// <c>serve</c> would read <c>-daemon../server.properties</c> as <c>-d aemon../server.properties</c>, and start without the
+    /// file.</summary>
     private static string[] ServerStart(string[] args) =>
         args is [var file, ..] && !file.StartsWith("--", StringComparison.Ordinal) && file != "-h"
             ? ["serve", $"--config={file}", .. args[1..]]
@@ -89,7 +90,8 @@ internal static class KafkaScripts
         {
             "describe" => ["cluster", "features", "--kafka-lines", .. flags],
             "upgrade" => ["cluster", "upgrade", .. flags],
-            _ when !flags.Any(flag => flag.Split('=')[0] is "--feature" or "--metadata") => ["cluster", "upgrade", .. flags, "--metadata", "0"],
+            _ when !flags.Any(flag => flag.Split('=')[0] is "--feature" or "--metadata") =>
+                ["cluster", "upgrade", .. flags, "--metadata", "0"],
             "disable" => ["cluster", "upgrade", .. flags.Select((flag, i) => i > 0 && flags[i - 1] == "--feature" ? $"{flag}=0" : flag)],
             _ => ["cluster", "upgrade", .. flags],
         };

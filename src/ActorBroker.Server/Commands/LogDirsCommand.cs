@@ -27,14 +27,18 @@ internal static class LogDirsCommand
             Required = true,
         };
         var wait = new Option<bool>("--wait") { Description = "Wait until the replicas are there" };
-        var command = new Command("move", "Move replicas to another data directory of their broker, while they serve") { partition, broker, to, wait };
+        var command = new Command("move", "Move replicas to another data directory of their broker, while they serve")
+        {
+            partition, broker, to, wait,
+        };
         topic.AddTo(command);
         cluster.AddTo(command);
         command.SetAction(async (parsed, cancellation) =>
         {
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var (name, id, directory) = (topic.Single(parsed)!, new BrokerId(parsed.GetValue(broker)), parsed.GetValue(to)!);
-            if (!Path.IsPathRooted(directory)) throw new UsageException($"--to: '{directory}' is not a whole path, as log-dirs describe shows it");
+            if (!Path.IsPathRooted(directory))
+                throw new UsageException($"--to: '{directory}' is not a whole path, as log-dirs describe shows it");
             var moves = (await new TopicAdmin(client).ListAsync([name], cancellation)).RequireTopic(name).Partitions
                 .Where(p => p.ReplicaNodes.Contains(id) && p.Index == (parsed.GetValue(partition) ?? p.Index))
                 .Select(p => new DirectoryMove(id, new(name, p.Index), directory)).ToList();
@@ -81,7 +85,8 @@ internal static class LogDirsCommand
                 topics = d.Topics.Select(t => new
                 {
                     topic = t.Name,
-                    partitions = t.Partitions.Select(p => new { partition = p.PartitionIndex, bytes = p.PartitionSize, isFuture = p.IsFutureKey }),
+                    partitions = t.Partitions.Select(
+                        p => new { partition = p.PartitionIndex, bytes = p.PartitionSize, isFuture = p.IsFutureKey }),
                 }),
             })).ToList();
             var output = cluster.Output(parsed, io);
@@ -93,7 +98,8 @@ internal static class LogDirsCommand
             }));
             foreach (var row in output.IsJson ? [] : rows)
                 foreach (var (name, copy) in row.topics.SelectMany(t => t.partitions.Where(p => p.isFuture), (t, p) => (t.topic, p)))
-                    output.Line($"Broker {row.broker} moves {name}-{copy.partition} to {row.logDir}: {ByteSize.Text(copy.bytes)} are copied.");
+                    output.Line(
+                        $"Broker {row.broker} moves {name}-{copy.partition} to {row.logDir}: {ByteSize.Text(copy.bytes)} are copied.");
             return rows.All(r => r.state == "ok") ? ExitCode.Ok : ExitCode.Failed;
         });
         return command;

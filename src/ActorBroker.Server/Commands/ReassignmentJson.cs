@@ -5,7 +5,8 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>The file of kafka-reassign-partitions:
-/// <c>{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]}</c>. <c>log_dirs</c> may name the data directory of each replica.</summary>
+/// <c>{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[1,2]}]}</c>. <c>log_dirs</c> may name the data directory of each
+/// replica.</summary>
 internal static class ReassignmentJson
 {
     private const int Version = 1;
@@ -53,7 +54,8 @@ internal static class ReassignmentJson
                 if (paths.Length != entry.Replicas.Length || paths.Any(path => path != AnyDirectory && !Path.IsPathRooted(path)))
                     throw new JsonException($"log_dirs of {partition} needs a whole path or \"{AnyDirectory}\" for each replica");
                 directories.AddRange(
-                    paths.Zip(entry.Replicas, (path, id) => new DirectoryMove(new(id), partition, path)).Where(m => m.Directory != AnyDirectory));
+                    paths.Zip(entry.Replicas, (path, id) => new DirectoryMove(new(id), partition, path))
+                        .Where(m => m.Directory != AnyDirectory));
             }
             if (!targets.TryAdd(partition, Array.ConvertAll(entry.Replicas, id => new BrokerId(id))))
                 throw new JsonException($"{partition} is listed twice");

@@ -126,9 +126,11 @@ internal static class ServeCommand
         string? file, List<KeyValuePair<string, string?>> keys, HostAndPort? listen, IReadOnlyDictionary<string, string> variables)
     {
         if (listen is null) return BrokerOptions.Load(file, keys, variables);
-        var source = variables.Keys.FirstOrDefault(name => name is "KAFKA_LISTENERS" or "KAFKA_CFG_LISTENERS" or "KAFKA_ADVERTISED_LISTENERS") ?? file;
+        var source = variables.Keys.FirstOrDefault(
+            name => name is "KAFKA_LISTENERS" or "KAFKA_CFG_LISTENERS" or "KAFKA_ADVERTISED_LISTENERS") ?? file;
         if (source is not null && BrokerOptions.Load(file, keys, variables).Listeners.Any(l => l.Tls is not null || l.Sasl is not null))
-            throw new UsageException($"--listen would replace the listeners of {source} by one without TLS and login. Change listeners there instead.");
+            throw new UsageException(
+                $"--listen would replace the listeners of {source} by one without TLS and login. Change listeners there instead.");
         return BrokerOptions.Load(file, [new("listeners", $"PLAINTEXT://{listen}"), .. keys], variables);
     }
 

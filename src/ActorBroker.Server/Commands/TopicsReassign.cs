@@ -67,7 +67,8 @@ internal static class TopicsReassign
             var mover = new DirectoryMoves(io, client);
             if (isVerify) return Verify(output, moves, [.. (await mover.UndoneAsync(directories, cancellation)).Select(each => each.Move)]);
             // The directories come first, because a broker creates a replica that it gets later in the requested directory.
-            var refused = (isCancel ? await mover.CancelAsync(directories, cancellation) : await mover.StartAsync(directories, cancellation))
+            var refused =
+                (isCancel ? await mover.CancelAsync(directories, cancellation) : await mover.StartAsync(directories, cancellation))
                 .FindAll(outcome => outcome.Error is not (ErrorCode.None or ErrorCode.ReplicaNotAvailable));
             if (refused.Count > 0) return PartitionOutcomes.Write(output, refused, done: "");
             var outcomes = isCancel

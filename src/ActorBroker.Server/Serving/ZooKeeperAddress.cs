@@ -5,8 +5,8 @@ using ActorBroker.Hosting.Options;
 
 namespace ActorBroker.Server.Serving;
 
-/// <summary>Kafka's brokers with one <c>zookeeper.connect</c> are one cluster. Here each would run alone, so only a single broker may start with
-/// that key and without voters.</summary>
+/// <summary>Kafka's brokers with one <c>zookeeper.connect</c> are one cluster. Here each would run alone, so only a single broker may start
+/// with that key and without voters.</summary>
 internal static class ZooKeeperAddress
 {
     private const string Key = "zookeeper.connect";
@@ -22,7 +22,8 @@ internal static class ZooKeeperAddress
         var isLocal = ConfigRule.Elements(address.Split('/')[0]).All(server => OpenPorts.IsLoopback(HostOf(server)));
         // Brokers on other machines can't be seen. Of three brokers, one has an id above 1, and a cluster has replicas.
         if (!isLocal && options.Id.Value > 1) throw Refusal(options, isLocal, $"broker {options.Id} seems to be one of several brokers");
-        if (!isLocal && options.Settings.Given.Any(IsReplicated)) throw Refusal(options, isLocal, "a replication factor needs several brokers");
+        if (!isLocal && options.Settings.Given.Any(IsReplicated))
+            throw Refusal(options, isLocal, "a replication factor needs several brokers");
         var name = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(address.Replace("localhost", "127.0.0.1"))))[..16];
         var path = Path.Combine(Path.GetTempPath(), $"actorbroker-zookeeper-{name}.lock");
         try
@@ -48,7 +49,8 @@ internal static class ZooKeeperAddress
         return new BrokerConfigException(
         [
             $"{Key} = {options.Settings[Key]}: {reason}, but there is no ZooKeeper by which they could form one cluster.",
-            "Add this line to the file of each broker, with the ids and hosts of your brokers (in a container: KAFKA_CONTROLLER_QUORUM_VOTERS):",
+            "Add this line to the file of each broker, with the ids and hosts of your brokers "
+            + "(in a container: KAFKA_CONTROLLER_QUORUM_VOTERS):",
             $"    {KafkaCluster.VotersKey}={string.Join(',', voters)}",
             $"Then start all of them with empty data directories. If this broker is meant to run alone, remove {Key} instead.",
         ]);

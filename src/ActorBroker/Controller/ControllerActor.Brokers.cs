@@ -117,7 +117,8 @@ internal sealed partial class ControllerActor
         Context.Stop(Self);
     }
 
-    /// <summary>Fences brokers without a session. Those that were decommissioned and have stopped are removed when they have no replicas left.</summary>
+    /// <summary>Fences brokers without a session. Those that were decommissioned and have stopped are removed when they have no replicas
+    /// left.</summary>
     private void FenceMissing()
     {
         if (_cluster is not var (sessions, _)) return;

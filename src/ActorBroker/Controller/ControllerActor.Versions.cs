@@ -22,7 +22,8 @@ internal sealed partial class ControllerActor
             if (heartbeat.Version == 0) Sender.Tell(new BrokerHeartbeatResponse(0) { SentAt = heartbeat.SentAt });
             return false;
         }
-        // Each controller stores the levels again until the upgrade is finalized: an older one may have sent them to some brokers and not to others.
+        // Each controller stores the levels again until the upgrade is finalized: an older one may have sent them to some brokers and not
+        // to others.
         if (heartbeat.Versions.Max > image.MetadataVersion && image.Brokers.TryGetValue(heartbeat.Broker, out var broker)
             && broker.Incarnation == heartbeat.Incarnation && _versionsRecorded.GetValueOrDefault(broker.Id) != broker.Epoch)
         {

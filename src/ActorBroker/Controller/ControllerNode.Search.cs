@@ -144,7 +144,8 @@ internal sealed partial class ControllerNode
         if (IsFollowing(node)) LoseController();
         else CampaignIfAllowed();
         if (IsController) Sender.Tell(Announcement(search), _own);
-        else Sender.Tell(new FoundController(_parts.Self, Sight, _controller.IsNobody() ? null : _ordersFrom?.ToString(), search.Cluster.Id()));
+        else Sender.Tell(
+            new FoundController(_parts.Self, Sight, _controller.IsNobody() ? null : _ordersFrom?.ToString(), search.Cluster.Id()));
     }
 
     private void Heard(Search search, FoundController found)
@@ -184,8 +185,8 @@ internal sealed partial class ControllerNode
         ClusterId = _elected.ClusterId.Length > 0 ? _elected.ClusterId : search.Cluster.Id(),
     };
 
-    /// <summary>An address that a configuration still names may belong to another cluster now. With that cluster's metadata, this broker would
-    /// delete its replicas.</summary>
+    /// <summary>An address that a configuration still names may belong to another cluster now. With that cluster's metadata, this broker
+    /// would delete its replicas.</summary>
     private bool IsForeign(Search search, string clusterId)
     {
         if (search.Cluster.Id() is var own && (own.Length == 0 || own == clusterId)) return false;

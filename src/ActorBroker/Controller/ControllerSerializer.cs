@@ -49,7 +49,8 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system) : Message
             },
             static (ref wire) => new(wire.Int64(), wire.String(Flexible))),
         new MessageCodec<BrokerHeartbeat>("heartbeat", HeartbeatCodec.Write, HeartbeatCodec.Read) { HasOwnTags = true },
-        new MessageCodec<BrokerHeartbeatResponse>("heartbeat-response", HeartbeatCodec.Write, HeartbeatCodec.ReadResponse) { HasOwnTags = true },
+        new MessageCodec<BrokerHeartbeatResponse>(
+            "heartbeat-response", HeartbeatCodec.Write, HeartbeatCodec.ReadResponse) { HasOwnTags = true },
         new MessageCodec<ControllerElected>(
             "controller-elected",
             static (wire, m) =>
@@ -97,7 +98,8 @@ internal sealed class ControllerSerializer(ExtendedActorSystem system) : Message
                 wire.Text(m.ClusterId);
             },
             static (ref wire) => new(wire.BrokerId(), (ControllerSight)wire.Int8(), wire.OptionalText(), wire.Text())),
-        new MessageCodec<LastRelease.FindCluster>("find-cluster", static (wire, m) => wire.BrokerId(m.Broker), static (ref wire) => new(wire.BrokerId())),
+        new MessageCodec<LastRelease.FindCluster>(
+            "find-cluster", static (wire, m) => wire.BrokerId(m.Broker), static (ref wire) => new(wire.BrokerId())),
         new MessageCodec<LastRelease.FoundBroker>(
             "found-broker",
             static (wire, m) =>

@@ -6,7 +6,8 @@ using static ActorBroker.Controller.ControllerMessages;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Writes and reads heartbeats and their responses. What the last release does not know is in tagged fields, which it skips.</summary>
+/// <summary>Writes and reads heartbeats and their responses. What the last release does not know is in tagged fields, which it
+/// skips.</summary>
 internal static class HeartbeatCodec
 {
     private const uint VersionsTag = 0, NodeTag = 1;
@@ -35,7 +36,10 @@ internal static class HeartbeatCodec
 
     public static BrokerHeartbeat Read(ref WireReader wire)
     {
-        var heartbeat = new BrokerHeartbeat(wire.BrokerId(), wire.UInt128(), wire.Int64(), wire.Int64(), wire.Boolean()) { SentAt = wire.Int64() };
+        var heartbeat = new BrokerHeartbeat(wire.BrokerId(), wire.UInt128(), wire.Int64(), wire.Int64(), wire.Boolean())
+        {
+            SentAt = wire.Int64(),
+        };
         for (var tags = wire.Tags(); wire.Next(ref tags);)
         {
             if (tags.Number == VersionsTag) heartbeat = heartbeat with { Versions = MetadataVersions.Read(ref wire) };

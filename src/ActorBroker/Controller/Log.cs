@@ -33,7 +33,8 @@ internal static partial class Log
     public static partial void RefusesMore(ILogger log, int count);
 
     [LoggerMessage(4010, LogLevel.Warning,
-        "This broker reaches no controller. One is elected when a majority of the voters reach each other; of them, [{Silent}] don't answer")]
+        "This broker reaches no controller. One is elected when a majority of the voters reach each other; "
+        + "of them, [{Silent}] don't answer")]
     public static partial void HasNoController(ILogger log, string silent);
 
     [LoggerMessage(4012, LogLevel.Warning, "The controller of epoch {Epoch} resigns, because no majority of the voters reaches it")]
@@ -46,7 +47,8 @@ internal static partial class Log
     public static partial void ControllerHasEnded(ILogger log, BrokerId broker);
 
     [LoggerMessage(4090, LogLevel.Warning,
-        "{Node} belongs to cluster '{Other}', not to {Own}, and is ignored. One of the two clusters has an outdated address in its configuration")]
+        "{Node} belongs to cluster '{Other}', not to {Own}, and is ignored. "
+        + "One of the two clusters has an outdated address in its configuration")]
     public static partial void ForeignBroker(ILogger log, Address node, string other, string own);
 
     [LoggerMessage(4091, LogLevel.Warning, "The controller of epoch {Epoch} resigns, because the voters that it reaches commit nothing")]

@@ -9,7 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Controller;
 
 /// <summary><c>/user/broker/sizes</c>, with <c>auto.replica.rebalance.enable</c>: sends the sizes of the partitions that this broker
-/// leads to the controller. It does so twice between two checks of the balance, so that a new controller has them at its first check.</summary>
+/// leads to the controller. It does so twice between two checks of the balance, so that a new controller has them at its first
+/// check.</summary>
 internal sealed class SizeReports : ReceiveActor, IWithTimers
 {
     /// <summary>A message between brokers has a limit.</summary>

@@ -46,7 +46,8 @@ internal sealed class ActorLogger : ReceiveActor
         ((logged is not Error || logged.LogClass == typeof(OneForOneStrategy))
             && (logged.LogSource.StartsWith("remoting ", StringComparison.Ordinal)
                 || logged.LogSource.Contains("/system/endpointManager/", StringComparison.Ordinal)))
-        || (logged.Message?.ToString() is { } text && Array.Exists(OfSilentNode, start => text.StartsWith(start, StringComparison.Ordinal)));
+        || (logged.Message?.ToString() is { } text
+        && Array.Exists(OfSilentNode, start => text.StartsWith(start, StringComparison.Ordinal)));
 
     private static LogLevel LevelOf(Akka.Event.LogLevel level) => level switch
     {

@@ -274,7 +274,8 @@ internal sealed record BrokerParts(
         System.ActorSystem.Dispatchers.Lookup(ReplicaDispatchers.Log), Options.Logs.ThreadsPerDirectory, Environment.Time);
 
     /// <summary>A broker without a cluster is its only voter.</summary>
-    public KnownVoters Voters { get; } = new(Options.Id, Options.Cluster.IsClustered ? Options.Cluster.Voters : [VoterAddress.Unknown(Options.Id)]);
+    public KnownVoters Voters { get; } = new(
+        Options.Id, Options.Cluster.IsClustered ? Options.Cluster.Voters : [VoterAddress.Unknown(Options.Id)]);
 
     /// <summary>The limits for throttled replicas.</summary>
     public ReplicationQuotas Quotas { get; } = new(Options.Id, Options.Settings);

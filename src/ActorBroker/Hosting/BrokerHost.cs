@@ -117,7 +117,8 @@ internal sealed class BrokerHost : IAsyncDisposable
     }
 
     /// <returns>Null: the broker has stopped before it served, and <see cref="Rejoins"/>.</returns>
-    private static async Task<BrokerHost?> TryStartAsync(BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation)
+    private static async Task<BrokerHost?> TryStartAsync(
+        BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation)
     {
         var started = environment.Time.GetTimestamp();
         environment = environment with { Logging = LoggerLevels.Of(environment.Logging) };
@@ -226,7 +227,8 @@ internal sealed class BrokerHost : IAsyncDisposable
         {
             // Only with the epoch of its last registration does the broker's stop count as clean.
             if (!_joining.Registration.IsCompleted)
-                await Task.WhenAny(_joining.Registration, Task.Delay(Options.Cluster.ControllerRetry, _parts.Environment.Time)).ConfigureAwait(false);
+                await Task.WhenAny(_joining.Registration, Task.Delay(Options.Cluster.ControllerRetry, _parts.Environment.Time))
+                    .ConfigureAwait(false);
             if (_brokerEpoch >= 0 && !Rejoins)
                 await new ControlledShutdown(_parts, Controller, _log).RunAsync(_brokerEpoch).ConfigureAwait(false);
             return Done.Instance;

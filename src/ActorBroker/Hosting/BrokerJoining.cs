@@ -34,8 +34,10 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
         // Before the registration: a broker of another cluster must not replace the broker with its id in this cluster.
         var image = await UnlessStopped(parts.FirstImage.Task, stopped).ConfigureAwait(false);
         if (foundId is not null && image.ClusterId.Length > 0) CheckIs(foundId, image.ClusterId);
-        if (_options.Settings["cluster.id"] is { } wanted && (image.ClusterId.Length > 0 ? image.ClusterId : newId) is var id && id != wanted)
-            throw new BrokerConfigException([$"cluster.id = {wanted}: the cluster has the id {id}. Correct this key or CLUSTER_ID, or remove it."]);
+        if (_options.Settings["cluster.id"] is { } wanted && (image.ClusterId.Length > 0 ? image.ClusterId : newId) is var id
+            && id != wanted)
+            throw new BrokerConfigException(
+                [$"cluster.id = {wanted}: the cluster has the id {id}. Correct this key or CLUSTER_ID, or remove it."]);
         if (image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
         var registration = RegisterAsync(newId, stopped, registered);
         Registration = registration;
@@ -62,7 +64,8 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
         {
             var command = new ControllerCommand.RegisterBroker(
                 _options.Id, endpoints, _options.Rack, newId, parts.Incarnation, parts.Directories.ClosedInEpoch,
-                IsFenced: _options.Cluster.IsClustered) { Versions = MetadataVersions.Supported };
+                IsFenced: _options.Cluster.IsClustered)
+            { Versions = MetadataVersions.Supported };
             // Not AskAsync, which also waits until this broker has the metadata: if the registration is refused, it never gets them.
             var response = await UnlessStopped(controller.SendAsync(command, Forever, stopped), stopped).ConfigureAwait(false);
             var answer = (ControllerCommand.RegisterBroker.Answer)response.Answer;

@@ -39,13 +39,14 @@ internal sealed class ControlledShutdown(BrokerParts parts, IController controll
         }
     }
 
-    /// <summary>Waits for a task unless there is no controller for longer than an election takes. When a whole cluster stops, the last brokers
-    /// have none.</summary>
+    /// <summary>Waits for a task unless there is no controller for longer than an election takes. When a whole cluster stops, the last
+    /// brokers have none.</summary>
     /// <returns><c>false</c>: there is no controller.</returns>
     private async Task<bool> WhileAnswerableAsync(Task task)
     {
         using var checks = new PeriodicTimer(CheckInterval, parts.Environment.Time);
-        for (var without = TimeSpan.Zero; !task.IsCompleted; without = parts.Metadata.Controller.IsNone ? without + CheckInterval : TimeSpan.Zero)
+        for (var without = TimeSpan.Zero; !task.IsCompleted; without = parts.Metadata.Controller.IsNone
+            ? without + CheckInterval : TimeSpan.Zero)
         {
             if (without > parts.Options.Cluster.QuorumElectionTimeout)
             {

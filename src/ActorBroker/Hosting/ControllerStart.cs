@@ -75,7 +75,8 @@ internal static class ControllerStart
 
         ImmutableArray<Address> Seeds() =>
         [
-            .. Voters().Values.Union(options.Voters.Concat(options.BootstrapServers).Select(v => AddressOf(system, v))).Union(options.SeedNodes)
+            .. Voters().Values.Union(options.Voters.Concat(options.BootstrapServers).Select(v => AddressOf(system, v)))
+                .Union(options.SeedNodes)
                 .Where(node => node != self),
         ];
     }
@@ -120,7 +121,8 @@ internal static class ControllerStart
         return new Address(self.Protocol, self.System, voter.Host, voter.Port);
     }
 
-    /// <summary>Akka admits an actor system to a cluster only once. So the broker stops, and <see cref="EmbeddedBroker"/> starts it again.</summary>
+    /// <summary>Akka admits an actor system to a cluster only once. So the broker stops, and <see cref="EmbeddedBroker"/> starts it
+    /// again.</summary>
     public static void Rejoin(BrokerParts parts, string why)
     {
         var system = parts.System.ActorSystem;

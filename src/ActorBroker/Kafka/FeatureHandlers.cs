@@ -61,7 +61,8 @@ internal sealed class UpdateFeaturesHandler(IController controller) : ApiHandler
             if (!Array.Exists(others, f => f.Name == update.Feature && f.MaxVersionLevel == update.Level))
                 return new Verdict(
                     ErrorCode.InvalidUpdateVersion,
-                    $"Only {ApiVersionsResponse.MetadataVersion} can be changed, and its levels are not those of Kafka's releases. The other "
+                    $"Only {ApiVersionsResponse.MetadataVersion} can be changed, "
+                    + "and its levels are not those of Kafka's releases. The other "
                     + $"features are always {string.Join(" and ", others.Select(f => $"{f.Name}={f.MaxVersionLevel}"))}.");
         return updates.DistinctBy(u => u.Feature).Count() == updates.Length
             ? Verdict.Ok

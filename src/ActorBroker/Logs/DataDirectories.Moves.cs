@@ -4,16 +4,19 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Logs;
 
-/// <summary>The moves of logs between the directories that administrators have requested (KIP-113). A restart of the broker forgets them.</summary>
+/// <summary>The moves of logs between the directories that administrators have requested (KIP-113). A restart of the broker forgets
+/// them.</summary>
 internal sealed partial class DataDirectories
 {
-    /// <summary>The directory that a partition should have. For a partition without a folder, it is the directory of its first one.</summary>
+    /// <summary>The directory that a partition should have. For a partition without a folder, it is the directory of its first
+    /// one.</summary>
     private readonly Dictionary<TopicPartition, LogDirectory> _targets = [];
 
     private LogMove? _move;
 
     /// <summary>Requests a move. The directory that has the partition cancels an earlier request.</summary>
-    /// <returns><see cref="ErrorCode.ReplicaNotAvailable"/>: the broker has no such replica yet, and will create it in that directory.</returns>
+    /// <returns><see cref="ErrorCode.ReplicaNotAvailable"/>: the broker has no such replica yet, and will create it in that
+    /// directory.</returns>
     public ErrorCode RequestMove(TopicPartition partition, string path)
     {
         if (_paths.FirstOrDefault(own => IsSame(own, path)) is not { } found) return ErrorCode.LogDirNotFound;
@@ -25,7 +28,8 @@ internal sealed partial class DataDirectories
             if (_failures.ContainsKey(found) || _unopened.Contains(partition) || (hasHome && _failures.ContainsKey(home!.Path)))
                 return ErrorCode.KafkaStorageError;
             var target = _directories.First(d => d.Path == found);
-            if (target != home && (target.Reserve.IsFull || (room >= 0 && home?.LogOf(partition)?.SizeBytes > room))) return ErrorCode.KafkaStorageError;
+            if (target != home && (target.Reserve.IsFull || (room >= 0 && home?.LogOf(partition)?.SizeBytes > room)))
+                return ErrorCode.KafkaStorageError;
             _targets[partition] = target;
             return hasHome ? ErrorCode.None : ErrorCode.ReplicaNotAvailable;
         }
@@ -58,11 +62,13 @@ internal sealed partial class DataDirectories
     /// <summary>The moves that run or wait.</summary>
     public List<LogMove> Moves()
     {
-        lock (_gate) return [.. RequestedMoves().Select(move => _move is { } now && (now.Log, now.Target) == (move.Log, move.Target) ? now : move)];
+        lock (_gate) return [.. RequestedMoves()
+            .Select(move => _move is { } now && (now.Log, now.Target) == (move.Log, move.Target) ? now : move)];
     }
 
     /// <summary>Deletes the folder of a closed log, and gives the partition its complete copy.</summary>
-    /// <exception cref="LogStorageException">A directory has failed. Only the next start can find out which folder the disk has kept.</exception>
+    /// <exception cref="LogStorageException">A directory has failed. Only the next start can find out which folder the disk has
+    /// kept.</exception>
     public void Rehome(LogCopy copy, LogDirectory target)
     {
         var partition = copy.Source.Partition;

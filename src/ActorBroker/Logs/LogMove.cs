@@ -5,8 +5,8 @@ using ActorBroker.Replicas;
 
 namespace ActorBroker.Logs;
 
-/// <summary>The move of one log to another data directory. <see cref="LogMover"/> copies the log, and then its replica switches to the copy. All
-/// calls may block; they exclude each other, so a move that is given up never switches.</summary>
+/// <summary>The move of one log to another data directory. <see cref="LogMover"/> copies the log, and then its replica switches to the
+/// copy. All calls may block; they exclude each other, so a move that is given up never switches.</summary>
 internal sealed class LogMove(DataDirectories directories, PartitionLog log, LogDirectory target) : ILogMove
 {
     private readonly Lock _gate = new();

@@ -11,8 +11,8 @@ namespace ActorBroker.Logs;
 internal sealed record MoverParts(
     DataDirectories Directories, DiskQueues Disks, IReplicaRegion Region, RateQuota Quota, TimeProvider Time, ILogger Log);
 
-/// <summary>Moves logs between the data directories, one after the other. It copies a log on <c>log-dispatcher</c>, a few megabytes at a time,
-/// while the replica serves. The replica only copies the rest, and switches to the copy (<see cref="Replica.SwitchLog"/>).</summary>
+/// <summary>Moves logs between the data directories, one after the other. It copies a log on <c>log-dispatcher</c>, a few megabytes at a
+/// time, while the replica serves. The replica only copies the rest, and switches to the copy (<see cref="Replica.SwitchLog"/>).</summary>
 internal sealed class LogMover : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
@@ -52,7 +52,8 @@ internal sealed class LogMover : ReceiveActor, IWithTimers
         {
             if (_state == State.Idle) Next();
             else if (_state == State.AwaitsQuota) Continue();
-            else if (_state == State.AwaitsReplica && (_move!.Log.IsClosed || _move.Log.IsAbandoned)) End(); // End waits for a switch that runs.
+            // End waits for a switch that runs.
+            else if (_state == State.AwaitsReplica && (_move!.Log.IsClosed || _move.Log.IsAbandoned)) End();
         });
         Receive<Copied>(copied =>
         {

@@ -4,7 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Membership;
 
-/// <summary>The last known address of each other broker's actor system. Any thread reads it; only <see cref="ClusterMember"/> writes.</summary>
+/// <summary>The last known address of each other broker's actor system. Any thread reads it; only <see cref="ClusterMember"/>
+/// writes.</summary>
 internal sealed class BrokerNodes
 {
     private volatile ImmutableSortedDictionary<BrokerId, Address> _addresses = ImmutableSortedDictionary<BrokerId, Address>.Empty;
@@ -20,5 +21,6 @@ internal sealed class BrokerNodes
         _addresses.TryGetValue(broker, out var address) ? system.ActorSelection($"{address}{path}") : null;
 
     /// <summary>The broker at that address; null: it is not known.</summary>
-    public BrokerId? At(Address address) => _addresses.Where(known => known.Value == address).Select(known => (BrokerId?)known.Key).FirstOrDefault();
+    public BrokerId? At(Address address) =>
+        _addresses.Where(known => known.Value == address).Select(known => (BrokerId?)known.Key).FirstOrDefault();
 }

@@ -5,7 +5,8 @@ using Akka.Cluster;
 namespace ActorBroker.Membership;
 
 /// <summary>
-/// <c>/user/cluster-formation</c>: tells a starting broker of the last release that it can join here, so that an upgrade can be rolled back.
+/// <c>/user/cluster-formation</c>: tells a starting broker of the last release that it can join here, so that an upgrade can be rolled
+/// back.
 /// </summary>
 /// <remarks>Such a broker joins the Akka cluster first, and then waits until a controller announces itself. It takes no part in a pre-vote,
 /// and is a candidate only if it is the oldest member. This type and its uses can go when <see cref="Core.Metadata.MetadataVersion.V1"/>
@@ -39,5 +40,6 @@ internal sealed class LastRelease : ReceiveActor
     public static IEnumerable<Node> Among(IEnumerable<Member> members, Member? self) =>
         from member in members
         where member.Status == MemberStatus.Up && member.HasRole(Role)
-        select new Node(BrokerRole.Of(member) ?? BrokerId.None, member.Address, self is { Status: MemberStatus.Up } && self.IsOlderThan(member));
+        select new Node(
+            BrokerRole.Of(member) ?? BrokerId.None, member.Address, self is { Status: MemberStatus.Up } && self.IsOlderThan(member));
 }

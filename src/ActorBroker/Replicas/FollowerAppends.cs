@@ -123,7 +123,8 @@ internal sealed class FollowerAppends(
 
     private void Append(FetchedPartition fetched)
     {
-        if (follower.MissesRemovals(fetched.Compaction, PartitionLog.RemovedBelow, hasOpenTransaction: !PartitionLog.FirstOpenTransaction.IsNone))
+        if (follower.MissesRemovals(
+            fetched.Compaction, PartitionLog.RemovedBelow, hasOpenTransaction: !PartitionLog.FirstOpenTransaction.IsNone))
         {
             Log.MissesRemovals(environment.Log, replica.Partition, follower.LogEnd, follower.Leader, fetched.Compaction.RemovedBelow);
             Restart(fetched);
@@ -232,7 +233,8 @@ internal sealed class FollowerAppends(
         Truncate(fetched, () => PartitionLog.TruncateTo(end, environment.NowMs), () =>
         {
             // Uncommitted records are truncated at any change of leaders. That is no loss.
-            if (PartitionLog.LogEndOffset < highWatermark || lastEpoch < uncleanEpoch) ReportLoss(PartitionLog.LogEndOffset, logEnd, highWatermark);
+            if (PartitionLog.LogEndOffset < highWatermark || lastEpoch < uncleanEpoch)
+                ReportLoss(PartitionLog.LogEndOffset, logEnd, highWatermark);
             follower.Truncated(PartitionLog.LogEndOffset);
             Processed(fetched, succeeded: true);
         });
@@ -267,5 +269,6 @@ internal sealed class FollowerAppends(
     }
 
     private void Processed(FetchedPartition fetched, bool succeeded) => fetched.Fetcher.Tell(
-        new FetchProcessed(fetched, succeeded, PartitionLog.LogStartOffset, PartitionLog.LogEndOffset, PartitionLog.LastEpoch), replica.Actor);
+        new FetchProcessed(fetched, succeeded, PartitionLog.LogStartOffset, PartitionLog.LogEndOffset, PartitionLog.LastEpoch),
+        replica.Actor);
 }

@@ -23,7 +23,8 @@ internal sealed class FollowerContacts
         if (_contacts.TryGetValue(follower, out var contact)) contact.HasFetched = true;
     }
 
-    public bool IsSilent(BrokerId follower) => _contacts.TryGetValue(follower, out var contact) && contact is { IsOverdue: true, HasFetched: false };
+    public bool IsSilent(BrokerId follower) =>
+        _contacts.TryGetValue(follower, out var contact) && contact is { IsOverdue: true, HasFetched: false };
 
     /// <param name="expected">The brokers that should be fetching. Others are forgotten.</param>
     /// <param name="limit">After so many checks without a fetch a broker is silent.</param>

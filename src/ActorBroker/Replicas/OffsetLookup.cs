@@ -25,7 +25,8 @@ internal sealed class OffsetLookup(ReplicaEnvironment environment, LocalReplica 
             asker.Tell(Replica.OffsetFound.Refused(error), replica.Actor);
             return;
         }
-        var end = find.ToLogEnd ? state.LogEnd : find.OnlyCommitted ? PartitionLog.LastStableOffset(state.HighWatermark) : state.HighWatermark;
+        var end = find.ToLogEnd ? state.LogEnd : find.OnlyCommitted
+            ? PartitionLog.LastStableOffset(state.HighWatermark) : state.HighWatermark;
         var latestError = find.ToLogEnd ? ErrorCode.None : state.CheckLatestOffset();
         if (find.Timestamp is >= 0 or MaxTimestamp)
         {

@@ -78,8 +78,8 @@ internal interface ILogMove
 {
     PartitionLog Log { get; }
 
-    /// <summary>Closes the log, copies the rest, and makes the copy the partition's folder. The caller must own the log, and open it again if
-    /// it is closed. May block.</summary>
+    /// <summary>Closes the log, copies the rest, and makes the copy the partition's folder. The caller must own the log, and open it again
+    /// if it is closed. May block.</summary>
     /// <returns>False: the copy lags behind again, or was given up. The log is still open.</returns>
     /// <exception cref="LogStorageException">The partition may have either folder.</exception>
     bool Switch();

@@ -156,7 +156,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     private void LoadAndAnswer(ReplicaState state, ReadRequest read, Offset upTo)
     {
         var range = read.Range!;
-        var (highWatermark, lastStable, logStart) = (state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart);
+        var (highWatermark, lastStable, logStart) =
+            (state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart);
         disk.Read(() =>
         {
             var error = ErrorCode.None;

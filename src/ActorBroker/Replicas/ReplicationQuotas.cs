@@ -14,7 +14,8 @@ internal sealed class ReplicationQuotas(BrokerId broker, BrokerSettings settings
     /// <summary><c>follower.replication.throttled.rate</c>: for bytes that this broker fetches.</summary>
     public RateQuota Follower { get; } = new();
 
-    /// <summary><c>replica.alter.log.dirs.io.max.bytes.per.second</c>: for bytes that move between this broker's data directories.</summary>
+    /// <summary><c>replica.alter.log.dirs.io.max.bytes.per.second</c>: for bytes that move between this broker's data
+    /// directories.</summary>
     public RateQuota Moves { get; } = new();
 
     public void Update(MetadataImage image)

@@ -6,8 +6,9 @@ using Akka.Actor;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// <c>/user/broker/silent-followers</c>: makes leaders check their ISR when a follower's broker sends no fetches at all. The controller still
-/// hears that broker, so the link between the two is cut, and writes need not wait for <c>replica.lag.time.max.ms</c> as they do in Kafka.
+/// <c>/user/broker/silent-followers</c>: makes leaders check their ISR when a follower's broker sends no fetches at all. The controller
+/// still hears that broker, so the link between the two is cut, and writes need not wait for <c>replica.lag.time.max.ms</c> as they do in
+/// Kafka.
 /// </summary>
 internal sealed class SilentFollowers : ReceiveActor, IWithTimers
 {
@@ -35,7 +36,8 @@ internal sealed class SilentFollowers : ReceiveActor, IWithTimers
             var image = replicas.Metadata.Current;
             if (!replicas.Followers.Check(replicas.Metadata.Controller.IsNone ? [] : InSyncIn(image), checks)) return;
             foreach (var replica in replicas.All)
-                if (image.Partition(replica.Partition) is { } partition && partition.Leader == self && partition.Isr.Any(replicas.Followers.IsSilent))
+                if (image.Partition(replica.Partition) is { } partition && partition.Leader == self
+                    && partition.Isr.Any(replicas.Followers.IsSilent))
                     replica.Actor.Tell(Replica.CheckInSync.Instance);
         });
     }

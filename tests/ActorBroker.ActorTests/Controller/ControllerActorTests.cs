@@ -65,7 +65,8 @@ public class ControllerActorTests : ControllerKit
         var controller = Start(out _);
         controller.Tell(Ask(1, _register with { Versions = MetadataVersions.Supported }), TestActor);
         ExpectMsg<Response>();
-        controller.Tell(new BrokerHeartbeat(new BrokerId(1), 6, Version: 1, 1, HasGap: true), TestActor); // An answer would renew its lease.
+        // An answer would renew its lease.
+        controller.Tell(new BrokerHeartbeat(new BrokerId(1), 6, Version: 1, 1, HasGap: true), TestActor);
         controller.Tell(new BrokerHeartbeat(new BrokerId(1), 7, Version: 0, 0, HasGap: false) { SentAt = 9 }, TestActor);
         ExpectMsg(new BrokerHeartbeatResponse(0) { SentAt = 9 });
         controller.Tell(Ask(1, _register with { Broker = new BrokerId(1) }, incarnation: 7), TestActor);

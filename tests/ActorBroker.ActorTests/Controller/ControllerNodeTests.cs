@@ -148,7 +148,8 @@ public sealed class ControllerNodeTests : TestKit
         node.Tell(new PortWatch.Ended(NodeOf(3)));
         Assert.Equal(ControllerSight.Follows, SightOf(node));
         if (what == "it is silent") _time.Advance(2 * Timeout);
-        else node.Tell(what == "its node seeks" ? new FindController(new(2), ControllerSight.Seeks) : new PortWatch.Ended(NodeOf(2)), At(2));
+        else node.Tell(
+            what == "its node seeks" ? new FindController(new(2), ControllerSight.Seeks) : new PortWatch.Ended(NodeOf(2)), At(2));
         AwaitAssert(() => Assert.NotEqual(ControllerSight.Follows, SightOf(node)), TimeSpan.FromSeconds(30));
     }
 
@@ -211,7 +212,8 @@ public sealed class ControllerNodeTests : TestKit
             Props.Create(() => new Forwarding(_member)), Props.Create(() => new Forwarding(ActorRefs.Nobody)), _ => _others.Ref,
             () => _clusterId);
         return Sys.ActorOf(ControllerNode.Props(new ControllerNodeParts(
-            Self, controller ?? Props.Create(() => new Reporting(TestActor)), TimeSpan.FromMilliseconds(10), cluster, Retry, static _ => { },
+            Self, controller ?? Props.Create(() => new Reporting(TestActor)), TimeSpan.FromMilliseconds(10), cluster, Retry, static _ =>
+                { },
             _time, NullLogger.Instance)));
     }
 

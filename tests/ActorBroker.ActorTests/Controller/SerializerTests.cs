@@ -46,13 +46,16 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
         var pong = new Pong(new BrokerId(2), 12, 8);
         Assert.Equal(pong, Again<ControllerSerializer>(pong));
         var node = new NodeReport(5, NodeStatus.Joining, TimeSpan.FromSeconds(3), [5, 6], HasFixedPort: false);
-        Assert.Equivalent(node, Assert.IsType<BrokerHeartbeat>(Again<ControllerSerializer>(heartbeat with { Node = node })).Node, strict: true);
+        Assert.Equivalent(
+            node, Assert.IsType<BrokerHeartbeat>(Again<ControllerSerializer>(heartbeat with { Node = node })).Node, strict: true);
         var orders = new NodeOrders(NodeStep.Join, ["a"], [new(new(1), "a", 6)], IsAnyoneWaiting: true);
         Assert.Equivalent(
-            orders, Assert.IsType<BrokerHeartbeatResponse>(Again<ControllerSerializer>(response with { Orders = orders })).Orders, strict: true);
+            orders, Assert.IsType<BrokerHeartbeatResponse>(Again<ControllerSerializer>(response with { Orders = orders }))
+                .Orders, strict: true);
         object[] plain =
         [
-            new ControllerElected(new Epoch(8)) { Broker = new(2), ClusterId = "c" }, new FindController(new(3), ControllerSight.Campaigns, "c"),
+            new ControllerElected(new Epoch(8)) { Broker = new(2), ClusterId = "c" },
+            new FindController(new(3), ControllerSight.Campaigns, "c"),
             new FoundController(new(3), ControllerSight.Follows, "a", "c"), new LastRelease.FindCluster(new(3)),
             new LastRelease.FoundBroker(new(3), IsInCluster: true),
         ];

@@ -26,7 +26,8 @@ public class MetadataFollowerTests : TestKit
     public void A_broker_sends_heartbeats_from_the_start_and_forwards_each_image()
     {
         var follower = Start(TimeSpan.FromMinutes(5));
-        Assert.Equal(new BrokerHeartbeat(Broker, 7, 0, 0, HasGap: false) { Versions = MetadataVersions.Supported }, _controller.ExpectMsg<BrokerHeartbeat>());
+        Assert.Equal(new BrokerHeartbeat(Broker, 7, 0, 0, HasGap: false) { Versions = MetadataVersions.Supported },
+            _controller.ExpectMsg<BrokerHeartbeat>());
         follower.Tell(new BrokerHeartbeatResponse(0), _controller);
         Assert.Equal(0, _metadata.ExpectMsg<MetadataActor.Newest>().Image.Version);
         Assert.Single(_first);
@@ -46,7 +47,8 @@ public class MetadataFollowerTests : TestKit
         _controller.ExpectMsg<BrokerHeartbeat>();
         follower.Tell(Delta(1, Topic(2)), _controller);
         follower.Tell(Delta(2, Topic(3)), _controller);
-        Assert.Equal(new BrokerHeartbeat(Broker, 7, 0, 0, HasGap: true) { Versions = MetadataVersions.Supported }, _controller.ExpectMsg<BrokerHeartbeat>());
+        Assert.Equal(new BrokerHeartbeat(Broker, 7, 0, 0, HasGap: true) { Versions = MetadataVersions.Supported },
+            _controller.ExpectMsg<BrokerHeartbeat>());
         _controller.ExpectNoMsg(TimeSpan.FromMilliseconds(50));
         follower.Tell(Delta(0, Topic(1), Topic(2), Topic(3)), _controller);
         Assert.Equal(3, _metadata.ExpectMsg<MetadataActor.Newest>().Image.Version);

@@ -104,7 +104,8 @@ internal static class Failover
         var file = Path.Combine(ServerProcess.Root(), "hocon", "cluster.conf");
         var cluster = BrokerOptions.Load(file, []).Cluster;
         return string.Create(CultureInfo.InvariantCulture,
-            $"configured: heartbeats every {cluster.HeartbeatInterval.TotalSeconds} s, missed after {cluster.SessionTimeout.TotalSeconds} s");
+            $"configured: heartbeats every {cluster.HeartbeatInterval.TotalSeconds} s, "
+            + $"missed after {cluster.SessionTimeout.TotalSeconds} s");
     }
 
     private static void Print(TextWriter output, string what, List<Kill> kills, Func<Recovery, TimeSpan> time)

@@ -78,8 +78,8 @@ internal sealed class ChaosCluster : IAsyncDisposable
             .LastOrDefault(line => line.Contains(ControllerStarts, StringComparison.Ordinal)),
         StringComparer.Ordinal).Key;
 
-    /// <summary>Asserts that no process has ended by itself, and waits until each partition has a leader and all replicas in sync. The metadata of all
-    /// brokers must say so, as those of one may be old.</summary>
+    /// <summary>Asserts that no process has ended by itself, and waits until each partition has a leader and all replicas in sync. The
+    /// metadata of all brokers must say so, as those of one may be old.</summary>
     /// <exception cref="TimeoutException">Some partitions have no leader or are under-replicated.</exception>
     public async Task<IReadOnlyList<PartitionView>> HealAsync(TimeSpan patience)
     {
@@ -88,7 +88,8 @@ internal sealed class ChaosCluster : IAsyncDisposable
         var seen = "No broker has answered";
         while (true)
         {
-            Assert.All(_nodes.Values, node => Assert.False(node.Process.HasExited, $"The process of broker {node.Id} has ended by itself."));
+            Assert.All(
+                _nodes.Values, node => Assert.False(node.Process.HasExited, $"The process of broker {node.Id} has ended by itself."));
             try
             {
                 var views = await Task.WhenAll(_nodes.Values.Select(node => node.Probe.DescribeAsync()));

@@ -48,7 +48,9 @@ internal static class AnyCommands
                     [new ConfigChange(ConfigResource.Group(owner), [new ConfigEdit(key, operation, value)], replace)]);
             var register = from b in Gens.Choose(0, 4)
                            select (ControllerCommand)new ControllerCommand.RegisterBroker(
-                               new BrokerId(b), ImmutableArray<BrokerEndpoint>.Empty, null, "other") { Versions = MetadataVersions.Supported };
+                               new BrokerId(b), ImmutableArray<BrokerEndpoint>.Empty, null,
+                               "other")
+                           { Versions = MetadataVersions.Supported };
             var acl = from resource in Gens.Elements("a", "b", "")
                       from pattern in Gens.Elements(Enum.GetValues<AclPatternType>())
                       select new Acl(AclResourceType.Topic, resource, pattern, "User:u", "*", AclOperation.Read, AclPermission.Allow);

@@ -98,7 +98,8 @@ public class VersionRulesTests
     }
 
     private static Verdict Raise(Clusters cluster, MetadataVersion level = MetadataVersion.V2, bool validateOnly = false) =>
-        ((ControllerCommand.RaiseMetadataVersion.Answer)cluster.Do(new ControllerCommand.RaiseMetadataVersion(level, validateOnly))).Verdict;
+        ((ControllerCommand.RaiseMetadataVersion.Answer)cluster.Do(new ControllerCommand.RaiseMetadataVersion(level, validateOnly)))
+            .Verdict;
 
     private static IEnumerable<T> OneOfEach<T>() => typeof(T).Assembly.GetTypes().Where(t => t.IsSubclassOf(typeof(T)) && !t.IsAbstract)
         .Select(t => (T)RuntimeHelpers.GetUninitializedObject(t));

@@ -40,7 +40,8 @@ public class NodeRulesTests
     public void A_node_that_is_not_admitted_founds_a_cluster_and_the_others_follow_one_at_a_time()
     {
         for (var i = 0; i <= NodeRules.PatienceTimeouts; i++, _sessions.Advance(Timeout))
-            Assert.Equal([NodeStep.Stay, NodeStep.Stay, NodeStep.Stay], [Up(1, Long, 1, 2).Step, Up(2, Long, 1, 2).Step, Joining(3, 1, 2, 3).Step]);
+            Assert.Equal(
+                [NodeStep.Stay, NodeStep.Stay, NodeStep.Stay], [Up(1, Long, 1, 2).Step, Up(2, Long, 1, 2).Step, Joining(3, 1, 2, 3).Step]);
         Assert.Equal(NodeStep.Rejoin, Joining(3, 1, 2, 3).Step);
         Assert.Equal(NodeStep.Found, Report(3, new(30, NodeStatus.Outside, TimeSpan.Zero, [])).Step);
 

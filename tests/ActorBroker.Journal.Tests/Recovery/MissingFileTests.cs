@@ -86,7 +86,8 @@ public sealed class MissingFileTests
         Assert.Equal(next, log.Read(lost).FirstOffset.Value);
     }
 
-    /// <summary>Seed 106: a power cut kept a segment and lost the last batches of the one before it. The replica never fetched them again.</summary>
+    /// <summary>Seed 106: a power cut kept a segment and lost the last batches of the one before it. The replica never fetched them
+    /// again.</summary>
     [Fact]
     public void In_a_compacted_log_a_gap_that_was_never_flushed_ends_the_log()
     {

@@ -33,7 +33,8 @@ public sealed class KafkaFilesTests : IDisposable
             foreach (var broker in brokers)
             {
                 var status = (await TestIo.RunAsync("", "cluster", "status", "--json", "-b", broker.BootstrapServers)).Io.Json;
-                Assert.Equal(("4L6g3nShT-eMCtK--X86sw", 4), (status.GetProperty("clusterId").GetString(), status.GetProperty("brokers").GetInt32()));
+                Assert.Equal(
+                    ("4L6g3nShT-eMCtK--X86sw", 4), (status.GetProperty("clusterId").GetString(), status.GetProperty("brokers").GetInt32()));
             }
         }
         finally
@@ -47,15 +48,16 @@ public sealed class KafkaFilesTests : IDisposable
     public async Task Brokers_with_one_seed_node_and_no_voters_are_one_cluster()
     {
         int[] ports = [Ports.Free(), Ports.Free(), Ports.Free()];
-        var brokers = await Task.WhenAll(ports.Select((port, id) => EmbeddedBroker.StartAsync(BrokerOptions.Load(null, new Dictionary<string, string?>
-        {
-            ["broker.id"] = $"{id}",
-            ["listeners"] = "PLAINTEXT://127.0.0.1:0",
-            ["log.dirs"] = Path.Combine(_folder, $"{id}"),
-            ["akka.cluster.seed-nodes"] = $"[\"akka.tcp://actorbroker@127.0.0.1:{ports[0]}\"]",
-            ["akka.remote.dot-netty.tcp.hostname"] = "127.0.0.1",
-            ["akka.remote.dot-netty.tcp.port"] = $"{port}",
-        })))).WaitAsync(TimeSpan.FromSeconds(120));
+        var brokers = await Task.WhenAll(
+            ports.Select((port, id) => EmbeddedBroker.StartAsync(BrokerOptions.Load(null, new Dictionary<string, string?>
+            {
+                ["broker.id"] = $"{id}",
+                ["listeners"] = "PLAINTEXT://127.0.0.1:0",
+                ["log.dirs"] = Path.Combine(_folder, $"{id}"),
+                ["akka.cluster.seed-nodes"] = $"[\"akka.tcp://actorbroker@127.0.0.1:{ports[0]}\"]",
+                ["akka.remote.dot-netty.tcp.hostname"] = "127.0.0.1",
+                ["akka.remote.dot-netty.tcp.port"] = $"{port}",
+            })))).WaitAsync(TimeSpan.FromSeconds(120));
         try
         {
             await RunAsync("topics", "create", "t", "--replication-factor", "3", "-b", brokers[2].BootstrapServers);
@@ -72,7 +74,8 @@ public sealed class KafkaFilesTests : IDisposable
         var address = $"localhost:2181/{Path.GetFileName(_folder)}";
         using (ZooKeeperAddress.Claim(Options(2, address)))
         {
-            var line = Assert.Throws<BrokerConfigException>(() => ZooKeeperAddress.Claim(Options(1, address))).Problems[2].Trim().Split('=');
+            var line = Assert.Throws<BrokerConfigException>(() => ZooKeeperAddress.Claim(Options(1, address))).Problems[2].Trim()
+                .Split('=');
             var mended = Options(1, address, new KeyValuePair<string, string?>(line[0], line[1]));
             Assert.Equal([0, 1, 2], mended.Cluster.Voters.Select(voter => voter.Id.Value));
             Assert.Null(ZooKeeperAddress.Claim(mended));

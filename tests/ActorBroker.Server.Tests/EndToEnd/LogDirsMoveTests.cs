@@ -40,7 +40,8 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
 
         await _broker.DisposeAsync();
         await InitializeAsync();
-        var read = await RunAsync($"consume t --from-beginning --max-messages {lines.Count} --property print.key=true --property key.separator=:");
+        var read = await RunAsync(
+            $"consume t --from-beginning --max-messages {lines.Count} --property print.key=true --property key.separator=:");
         Assert.Equal(lines, read.Lines);
         Assert.Equal((false, true), (Directory.Exists($"{_folder}/a/t-0"), Directory.Exists($"{_folder}/b/t-0")));
 
@@ -60,7 +61,8 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
         await RunAsync($"log-dirs move t --broker 0 --to {_folder}/a --wait");
         Assert.DoesNotContain("moves t-0", (await RunAsync("log-dirs describe")).Out, StringComparison.Ordinal);
 
-        var (exit, io) = await TestIo.RunAsync("", "log-dirs", "move", "t", "--broker", "0", "--to", "/nowhere", "-b", _broker.BootstrapServers);
+        var (exit, io) = await TestIo.RunAsync(
+            "", "log-dirs", "move", "t", "--broker", "0", "--to", "/nowhere", "-b", _broker.BootstrapServers);
         Assert.Equal(1, exit);
         Assert.Contains("no such data directory", io.Out, StringComparison.Ordinal);
     }
@@ -70,7 +72,8 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
     {
         await RunAsync("topics create t");
         await File.WriteAllTextAsync(
-            $"{_folder}/plan.json", $$"""{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[0],"log_dirs":["{{_folder}}/b"]}]}""");
+            $"{_folder}/plan.json",
+            $$"""{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[0],"log_dirs":["{{_folder}}/b"]}]}""");
         var reassign = $"kafka-reassign-partitions.sh --reassignment-json-file {_folder}/plan.json";
         var (exit, io) = await TestIo.RunAsync("", [.. reassign.Split(' '), "--verify", "-b", _broker.BootstrapServers]);
         Assert.Equal((1, true), (exit, io.Out.Contains("it is not in", StringComparison.Ordinal)));

@@ -47,7 +47,8 @@ internal sealed class CommittedLog
     private void Add(RecordBatchHeader header, byte[] batch)
     {
         Batches.Add(FormattableString.Invariant($"{header.BaseOffset}-{header.LastOffset} of {header.ProducerId}/{header.ProducerEpoch}: ")
-            + (header.Attributes.IsControl ? $"{ControlRecord.Of(batch)?.Type}" : FormattableString.Invariant($"{header.RecordCount} records")));
+            + (header.Attributes.IsControl
+                ? $"{ControlRecord.Of(batch)?.Type}" : FormattableString.Invariant($"{header.RecordCount} records")));
         if (header.Attributes.IsControl)
         {
             if (_open.Remove(header.ProducerId, out var ended) && ControlRecord.Of(batch) is { Type: ControlRecordType.Commit })

@@ -31,7 +31,8 @@ internal sealed partial class Administrator
     {
         var (name, directory) = (Any().Topic, view.Directories[Random.Next(view.Directories.Count)]);
         int[] partitions = [.. Enumerable.Range(0, Math.Max(1, cluster.PartitionsOf(name)))];
-        var answer = await link.AskAsync(new AlterReplicaLogDirsRequest([new(directory, [new(name, partitions)])]), LogDirsVersion, Patience);
+        var answer = await link.AskAsync(
+            new AlterReplicaLogDirsRequest([new(directory, [new(name, partitions)])]), LogDirsVersion, Patience);
         Check($"{name} to {directory}", answer.Results[0].Partitions[0].ErrorCode);
     }
 

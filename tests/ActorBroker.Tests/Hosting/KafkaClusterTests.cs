@@ -14,8 +14,10 @@ public sealed class KafkaClusterTests
     [InlineData(Voter, "b:9093 on 0.0.0.0:9093", "b:9092")]
     [InlineData($"{Voter} listeners=PLAINTEXT://h:9092,CONTROLLER://10.0.0.2:19093", "b:9093 on 10.0.0.2:19093", null)]
     [InlineData($"{Voter} advertised.listeners=PLAINTEXT://:29092,CONTROLLER://b:9093", "b:9093 on 0.0.0.0:9093", "b:29092")]
-    [InlineData("broker.id=1 controller.quorum.voters=0@127.0.0.1:1,1@127.0.0.1:2 listeners=PLAINTEXT://:9", "127.0.0.1:2 on 127.0.0.1:2", null)]
-    [InlineData($"{Three} node.id=4 process.roles=broker listeners=PLAINTEXT://:9 advertised.listeners=PLAINTEXT://d:9", "d:0 on 0.0.0.0:0", "d:9")]
+    [InlineData(
+        "broker.id=1 controller.quorum.voters=0@127.0.0.1:1,1@127.0.0.1:2 listeners=PLAINTEXT://:9", "127.0.0.1:2 on 127.0.0.1:2", null)]
+    [InlineData(
+        $"{Three} node.id=4 process.roles=broker listeners=PLAINTEXT://:9 advertised.listeners=PLAINTEXT://d:9", "d:0 on 0.0.0.0:0", "d:9")]
     [InlineData($"{Three} node.id=4 listeners=PLAINTEXT://d:9092,CONTROLLER://d:9093", "d:9093 on d:9093", null)]
     [InlineData(
         "process.roles=broker,controller controller.quorum.bootstrap.servers=localhost:9093 controller.listener.names=CONTROLLER "
@@ -26,7 +28,8 @@ public sealed class KafkaClusterTests
         Assert.True(options.Cluster.IsClustered);
         Assert.NotEmpty(options.Cluster.Voters);
         var tcp = options.Config.GetConfig(Tcp)!;
-        Assert.Equal(address, $"{tcp.GetString("hostname")}:{tcp.GetInt("port")} on {tcp.GetString("bind-hostname")}:{tcp.GetInt("bind-port")}");
+        Assert.Equal(
+            address, $"{tcp.GetString("hostname")}:{tcp.GetInt("port")} on {tcp.GetString("bind-hostname")}:{tcp.GetInt("bind-port")}");
         Assert.Equal(advertised, Assert.Single(options.Listeners).Advertised is var (host, port) ? $"{host}:{port}" : null);
         var shipped = BrokerOptions.Load(Repository.PathOf("hocon", "cluster.conf"));
         Assert.Equal(shipped.Cluster.SessionTimeout, options.Cluster.SessionTimeout);
@@ -64,7 +67,8 @@ public sealed class KafkaClusterTests
     [InlineData("SASL_SSL")]
     public void A_controller_listener_with_TLS_has_its_own_certificates(string protocol)
     {
-        var options = Load($"{Voter} {Map}=CONTROLLER:{protocol} ssl.keystore.location=all listener.name.controller.ssl.keystore.location=own");
+        var options = Load(
+            $"{Voter} {Map}=CONTROLLER:{protocol} ssl.keystore.location=all listener.name.controller.ssl.keystore.location=own");
         Assert.True(options.Config.GetBoolean($"{Tcp}.enable-ssl"));
         Assert.Equal("own", options.Settings.OfListener("CLUSTER")["ssl.keystore.location"]);
     }
@@ -100,7 +104,8 @@ public sealed class KafkaClusterTests
     {
         var options = BrokerOptions.Load(variables: Pairs(
             "KAFKA_CFG_NODE_ID=1 KAFKA_CFG_PROCESS_ROLES=controller,broker KAFKA_INITIAL_CONTROLLERS=0@k0:9093:AAA,1@k1:9093:BBB "
-            + "KAFKA_KRAFT_CLUSTER_ID=abc KAFKA_CFG_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093 KAFKA_CFG_CONTROLLER_LISTENER_NAMES=CONTROLLER "
+            + "KAFKA_KRAFT_CLUSTER_ID=abc KAFKA_CFG_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9093 "
+            + "KAFKA_CFG_CONTROLLER_LISTENER_NAMES=CONTROLLER "
             + "KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://:9092 KAFKA_CLIENT_USERS=Ann,bob KAFKA_CLIENT_PASSWORDS=a,b"));
         Assert.Equal("0@k0:9093,1@k1:9093", string.Join(',', options.Cluster.Voters));
         Assert.Equal(("k1", 9092), Assert.Single(options.Listeners).Advertised);
@@ -117,7 +122,8 @@ public sealed class KafkaClusterTests
             "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k:9092 KAFKA_TLS_CLIENT_AUTH=required KAFKA_TLS_EXTERNAL_CLIENT_AUTH=requested "
             + "KAFKA_SSL_SERVICE_HOST=10.0.0.1 KAFKA_SSL_PORT=tcp://10.0.0.1:9093 KAFKA_SSL_PORT_9093_TCP_PROTO=tcp"));
         Assert.Equal("127.0.0.1", Assert.Single(options.Listeners).Host);
-        Assert.Equal(("required", "requested"), (options.Settings["ssl.client.auth"], options.Settings.OfListener("EXTERNAL")["ssl.client.auth"]));
+        Assert.Equal(
+            ("required", "requested"), (options.Settings["ssl.client.auth"], options.Settings.OfListener("EXTERNAL")["ssl.client.auth"]));
     }
 
     [Theory]
@@ -126,7 +132,8 @@ public sealed class KafkaClusterTests
     [InlineData("KAFKA_SSL_KEY_CREDENTIALS=missing", "KAFKA_SSL_KEY_CREDENTIALS: ")]
     [InlineData("KAFKA_CLIENT_USERS=a,b KAFKA_CLIENT_PASSWORDS=x", "one password for each user")]
     public void A_wrong_variable_is_named(string variables, string problem) => Assert.Contains(
-        problem, Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(variables: Pairs(variables))).Message, StringComparison.Ordinal);
+        problem, Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(variables: Pairs(variables)))
+            .Message, StringComparison.Ordinal);
 
     [Fact]
     public async Task A_new_cluster_gets_the_configured_id_and_no_broker_starts_with_another_one()
@@ -138,7 +145,8 @@ public sealed class KafkaClusterTests
         Assert.Contains("the cluster has the id first", refusal.Message, StringComparison.Ordinal);
     }
 
-    private static BrokerOptions Load(string lines) => BrokerOptions.Load(null, Pairs(lines).Select(p => KeyValuePair.Create(p.Key, (string?)p.Value)));
+    private static BrokerOptions Load(string lines) =>
+        BrokerOptions.Load(null, Pairs(lines).Select(p => KeyValuePair.Create(p.Key, (string?)p.Value)));
 
     private static Dictionary<string, string> Pairs(string lines) =>
         lines.Split(' ').Select(line => line.Split('=', 2)).GroupBy(pair => pair[0]).ToDictionary(same => same.Key, same => same.Last()[1]);

@@ -46,7 +46,8 @@ public sealed class ReplicaShardingTests
         var (downed, before) = (cluster[3], cluster[3].System);
         await using var local = await ActorBrokerClient.ConnectAsync(downed.Gateway);
         Akka.Cluster.Cluster.Get(cluster[1].System).Down(Akka.Cluster.Cluster.Get(before).SelfAddress);
-        await cluster.UntilAsync(image => image.Brokers[new(3)] is { Epoch: 2, IsActive: true } && image.Topic("t")!.Partitions[0].Isr.Length == 3, 1);
+        await cluster.UntilAsync(
+            image => image.Brokers[new(3)] is { Epoch: 2, IsActive: true } && image.Topic("t")!.Partitions[0].Isr.Length == 3, 1);
         await cluster.LogOf(3).UntilAsync("joins the cluster again");
         using var patience = new CancellationTokenSource(Patience);
         while (downed.System == before) await Task.Delay(10, patience.Token);

@@ -168,7 +168,8 @@ public sealed class LogMoveTests
         return content;
     }
 
-    private IEnumerable<string> Folders() => _files.List("a").Concat(_files.List("b")).Where(entry => entry.IsDirectory).Select(entry => entry.Name);
+    private IEnumerable<string> Folders() =>
+        _files.List("a").Concat(_files.List("b")).Where(entry => entry.IsDirectory).Select(entry => entry.Name);
 
     private DataDirectories Open() => DataDirectories.Open(
         _files, ["a", "b"], new BrokerId(0), "cluster", () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);

@@ -45,7 +45,8 @@ public sealed record AlterReplicaLogDirsResponse(AlterReplicaLogDirsResponse.Top
 {
     /// <summary>The response with an error code for each partition of the request.</summary>
     /// <param name="errorOf">Gets the partition and its directory.</param>
-    public static AlterReplicaLogDirsResponse To(AlterReplicaLogDirsRequest request, Func<TopicPartition, string, ErrorCode> errorOf) => new(
+    public static AlterReplicaLogDirsResponse To(AlterReplicaLogDirsRequest request, Func<TopicPartition, string, ErrorCode> errorOf) =>
+        new(
     [
         .. from dir in request.Dirs
            from topic in dir.Topics

@@ -58,7 +58,8 @@ public sealed record UpdateFeaturesResponse(
     {
         var throttle = wire.Int32();
         var response = new UpdateFeaturesResponse(
-            wire.ErrorCode(), wire.NullableString(flexible: true), version <= 1 ? wire.Array<Result>(flexible: true, version) : [], throttle);
+            wire.ErrorCode(), wire.NullableString(flexible: true), version <= 1
+                ? wire.Array<Result>(flexible: true, version) : [], throttle);
         wire.SkipTags();
         return response;
     }

@@ -29,8 +29,9 @@ internal sealed class KnownVoters(BrokerId self, ImmutableArray<VoterAddress> co
     /// <summary>From the newest metadata that this broker has had, also in an earlier process.</summary>
     public RecordedVoters Recorded { get => _recorded; set => _recorded = value; }
 
-    /// <summary>Where a voter is asked. If this broker is configured at another address than its disk has stored, the disk was moved or copied,
-    /// for example into a cluster for tests. Then only the configuration counts, because the stored addresses may be another cluster's.</summary>
+    /// <summary>Where a voter is asked. If this broker is configured at another address than its disk has stored, the disk was moved or
+    /// copied, for example into a cluster for tests. Then only the configuration counts, because the stored addresses may be another
+    /// cluster's.</summary>
     public VoterAddress Locate(VoterAddress voter) =>
         Configured(self) is { IsKnown: true } here && Stored.Any(stored => stored.Id == self && stored.IsKnown && stored != here)
             ? Configured(voter.Id)

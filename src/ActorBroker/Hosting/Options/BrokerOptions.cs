@@ -37,7 +37,8 @@ public sealed record BrokerOptions(
     /// <param name="variables">Environment variables, of which those of Kafka's images count, such as <c>KAFKA_NUM_PARTITIONS</c>.</param>
     /// <exception cref="BrokerConfigException">The configuration is invalid.</exception>
     public static BrokerOptions Load(
-        string? file = null, IEnumerable<KeyValuePair<string, string?>>? keys = null, IReadOnlyDictionary<string, string>? variables = null) =>
+        string? file = null, IEnumerable<KeyValuePair<string, string?>>? keys = null, IReadOnlyDictionary<string,
+        string>? variables = null) =>
         new OptionsLoader().Load(file, keys ?? [], variables ?? ImmutableDictionary<string, string>.Empty);
 
     internal static BrokerOptions From(
@@ -62,7 +63,8 @@ public sealed record BrokerOptions(
     private BrokerOptions WithInterBroker(Action<string, string> problem) => this with
     {
         InterBroker = InterBrokerOptions.From(
-            Listeners, Settings, Cluster.IsClustered && !(Settings["process.roles"] is not null && Cluster.Voters is [var only] && only.Id == Id),
+            Listeners, Settings, Cluster.IsClustered
+                && !(Settings["process.roles"] is not null && Cluster.Voters is [var only] && only.Id == Id),
             problem),
     };
 

@@ -10,8 +10,8 @@ namespace ActorBroker.Hosting.Options;
 /// <summary>The configs of a cluster.</summary>
 /// <param name="IsClustered">The actor system is a node of an Akka cluster.</param>
 /// <param name="Voters">The first voters; empty without a cluster, and for a broker that has only <see cref="BootstrapServers"/>.</param>
-/// <param name="SessionTimeout">For how long a broker or the controller may be silent, and a broker serves without a reply of the controller or
-/// of half of the brokers: <c>broker.session.timeout.ms</c>, and at least three heartbeat intervals.</param>
+/// <param name="SessionTimeout">For how long a broker or the controller may be silent, and a broker serves without a reply of the
+/// controller or of half of the brokers: <c>broker.session.timeout.ms</c>, and at least three heartbeat intervals.</param>
 /// <param name="ControllerRetry">The interval after which an unanswered request to the controller is repeated.</param>
 /// <param name="ShutdownRetries">Null: a stopping broker does not first move its leaderships.</param>
 public sealed record ClusterOptions(

@@ -7,8 +7,8 @@ using Akka.Configuration;
 
 namespace ActorBroker.Hosting.Options;
 
-/// <summary>Turns the keys by which Kafka's brokers form a cluster into the settings of the actor system, whose port takes the place of Kafka's
-/// controller listener. <c>akka.</c> keys of the user override the result.</summary>
+/// <summary>Turns the keys by which Kafka's brokers form a cluster into the settings of the actor system, whose port takes the place of
+/// Kafka's controller listener. <c>akka.</c> keys of the user override the result.</summary>
 internal sealed partial class KafkaCluster(BrokerSettings settings, List<string> warnings, Action<string, string> problem)
 {
     public const string VotersKey = "controller.quorum.voters";
@@ -29,7 +29,8 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
     private BrokerSettings _settings = settings;
 
     private VoterAddress[] Voters =>
-        [.. ConfigRule.Elements(_settings[VotersKey] ?? "").Select(v => VoterAddress.TryParse(v, out var voter) ? voter : null).OfType<VoterAddress>()];
+        [.. ConfigRule.Elements(_settings[VotersKey] ?? "").Select(v => VoterAddress.TryParse(v, out var voter) ? voter : null)
+            .OfType<VoterAddress>()];
 
     /// <param name="akka">The user's settings of the actor system.</param>
     public (BrokerSettings Settings, Config Akka) Translate(Config akka)
@@ -49,7 +50,8 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
         }
         if (akka.HasPath(ProviderKey))
         {
-            problem(cause, $"asks for a cluster, and {ProviderKey} = {akka.GetString(ProviderKey)} forbids one. Remove one of the two keys.");
+            problem(
+                cause, $"asks for a cluster, and {ProviderKey} = {akka.GetString(ProviderKey)} forbids one. Remove one of the two keys.");
             return (_settings, akka);
         }
         var (host, address) = Address();
@@ -73,23 +75,26 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
             problem(RolesKey, $"{VotersKey} names this broker, {_id}, so its roles are broker,controller.");
     }
 
-    /// <summary>Kafka's own server.properties has only the address of its controller listener as bootstrap server. No other broker is known then,
-    /// so this one is the first voter. The first of several servers is not: after the loss of its disk it would start a second cluster.</summary>
+    /// <summary>Kafka's own server.properties has only the address of its controller listener as bootstrap server. No other broker is known
+    /// then, so this one is the first voter. The first of several servers is not: after the loss of its disk it would start a second
+    /// cluster.</summary>
     private void FindFirstVoter(string key, Config akka)
     {
         var servers = ConfigRule.Elements(_settings[BootstrapKey] ?? "");
-        var own = akka.HasPath($"{Tcp}.port") ? new("", akka.GetString($"{Tcp}.hostname", ""), akka.GetInt($"{Tcp}.port"), null) : _controller.Listener;
+        var own = akka.HasPath($"{Tcp}.port")
+            ? new("", akka.GetString($"{Tcp}.hostname", ""), akka.GetInt($"{Tcp}.port"), null) : _controller.Listener;
         if (own is null || _roles is ["broker"] || Array.Find(servers, server => IsAt(own, server)) is not { } self) return;
         if (servers.Length == 1) Set(VotersKey, $"{_id}@{self}");
-        else warnings.Add($"With {key} alone, this broker only joins a cluster that exists. A new cluster needs {VotersKey}=ID@HOST:PORT,...");
+        else warnings.Add(
+            $"With {key} alone, this broker only joins a cluster that exists. A new cluster needs {VotersKey}=ID@HOST:PORT,...");
     }
 
     private static bool IsAt(ListenerOptions own, string server) => VoterAddress.TryParse(BrokerId.None, server, out var address)
         && ((address.Host, address.Port) == own.Advertised || (address.Host, address.Port) == (own.Host, own.Port)
             || (own.IsWildcard && own.Port == address.Port && (OpenPorts.IsLoopback(address.Host) || address.Host == Dns.GetHostName())));
 
-    /// <summary>A voter is reached at its entry of the voters. Another broker has the address of its controller listener, or else any free port
-    /// at the host of its listener between brokers: Kafka's brokers need no such port, so their files name none.</summary>
+    /// <summary>A voter is reached at its entry of the voters. Another broker has the address of its controller listener, or else any free
+    /// port at the host of its listener between brokers: Kafka's brokers need no such port, so their files name none.</summary>
     private (string Host, Config Config) Address()
     {
         var own = _controller.Listener;
@@ -125,10 +130,12 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
         var lacking = Array.FindAll(_listeners, LacksHost);
         var others = ConfigRule.Elements(_settings["advertised.listeners"] ?? "")
             .Where(entry => !lacking.Any(l => entry.StartsWith($"{l.Name}://", StringComparison.OrdinalIgnoreCase)));
-        Set("advertised.listeners", string.Join(',', others.Concat(lacking.Select(l => $"{l.Name}://{host}:{l.Advertised?.Port ?? l.Port}"))));
+        Set("advertised.listeners",
+            string.Join(',', others.Concat(lacking.Select(l => $"{l.Name}://{host}:{l.Advertised?.Port ?? l.Port}"))));
     }
 
-    /// <summary>The port is never less protected than the file demands for the controller listener. Brokers authenticate only by certificates.</summary>
+    /// <summary>The port is never less protected than the file demands for the controller listener. Brokers authenticate only by
+    /// certificates.</summary>
     /// <param name="isAlone">This broker is the only voter, so it works without the port.</param>
     private Config Protection(Config akka, bool isAlone)
     {
@@ -140,16 +147,20 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
             return ConfigurationFactory.ParseString($"{Tcp}.enable-ssl = on");
         }
         if (protocol is not ("PLAINTEXT" or "SASL_PLAINTEXT"))
-            problem("listener.security.protocol.map", $"{name} speaks {protocol}: allowed are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.");
+            problem(
+                "listener.security.protocol.map", $"{name} speaks {protocol}: allowed are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL.");
         if (akka.GetBoolean($"{Tcp}.enable-ssl") || OpenPorts.IsMeant(_settings, ClusterTls.Name)) return Config.Empty;
-        var advice = $"Map {name} to SSL in listener.security.protocol.map, or add {name} to {OpenPorts.Key} if the network protects the port.";
-        if (isAlone && (protocol == "SASL_PLAINTEXT" || _listeners.Append(ListenerOptions.OfHttp(_settings, static (_, _) => { })).Any(l => l.NeedsLogin)))
+        var advice =
+            $"Map {name} to SSL in listener.security.protocol.map, or add {name} to {OpenPorts.Key} if the network protects the port.";
+        if (isAlone && (protocol == "SASL_PLAINTEXT"
+            || _listeners.Append(ListenerOptions.OfHttp(_settings, static (_, _) => { })).Any(l => l.NeedsLogin)))
         {
             warnings.Add($"Brokers on other machines can't join, because the listener {name} would be open without a login. {advice}");
             return ConfigurationFactory.ParseString($"{Tcp}.bind-hostname = \"127.0.0.1\"");
         }
         if (protocol == "SASL_PLAINTEXT")
-            problem("listener.security.protocol.map", $"brokers log in at {name} by certificates, not by SASL, so its port would be open. {advice}");
+            problem("listener.security.protocol.map",
+                $"brokers log in at {name} by certificates, not by SASL, so its port would be open. {advice}");
         return Config.Empty;
     }
 
@@ -157,7 +168,8 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
     private BrokerSettings WithControllerKeys()
     {
         var prefix = $"{BrokerConfigs.ListenerPrefix}{_controller.Name}.";
-        foreach (var (key, value) in _settings.Given.Where(given => given.Key.StartsWith(prefix + "ssl.", StringComparison.OrdinalIgnoreCase)))
+        foreach (var (key, value) in _settings.Given.Where(
+            given => given.Key.StartsWith(prefix + "ssl.", StringComparison.OrdinalIgnoreCase)))
             if ($"{BrokerConfigs.ListenerPrefix}cluster.{key[prefix.Length..]}" is var own && _settings[own] is null) Set(own, value);
         return _settings;
     }

@@ -5,7 +5,8 @@ namespace ActorBroker.Hosting.Options;
 
 /// <summary>Reads environment variables as Kafka's images do: <c>KAFKA_NUM_PARTITIONS</c> of Apache and Confluent, and
 /// <c>KAFKA_CFG_NUM_PARTITIONS</c> of Bitnami, are <c>num.partitions</c>. Two underscores are one, and three are a dash.</summary>
-/// <remarks>An unknown name is only a warning, because other programs use the same prefix, unless it asks for a feature of security.</remarks>
+/// <remarks>An unknown name is only a warning, because other programs use the same prefix, unless it asks for a feature of
+/// security.</remarks>
 internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string> variables, List<string> warnings, List<string> problems)
 {
     private const string Prefix = "KAFKA_";
@@ -15,7 +16,8 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
     private const string Secrets = "/etc/kafka/secrets";
 
     /// <summary>Settings of clients. A shell may have them, and a broker must not take them for a security feature that it lacks.</summary>
-    private static readonly string[] OfClients = ["security.protocol", "sasl.mechanism", "sasl.mechanisms", "sasl.username", "sasl.password"];
+    private static readonly string[] OfClients =
+        ["security.protocol", "sasl.mechanism", "sasl.mechanisms", "sasl.username", "sasl.password"];
 
     private readonly Dictionary<string, string> _left = variables.Where(v => v.Key.StartsWith(Prefix, StringComparison.Ordinal))
         .Where(v => !OfKubernetesService().IsMatch(v.Key) && !v.Value.StartsWith("tcp://", StringComparison.Ordinal))
@@ -39,7 +41,8 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
         }
         if (unknown.Count > 0) warnings.Add($"These variables are no keys of a broker, and have no effect: {string.Join(", ", unknown)}.");
         // Other programs use this name too, so it counts only beside Kafka's variables.
-        if (_values.Count > 0 && variables.GetValueOrDefault("CLUSTER_ID") is { Length: > 0 } id) _values.Insert(0, new("cluster.id", id, "CLUSTER_ID"));
+        if (_values.Count > 0 && variables.GetValueOrDefault("CLUSTER_ID") is { Length: > 0 } id)
+            _values.Insert(0, new("cluster.id", id, "CLUSTER_ID"));
         CompleteListeners(hasListeners);
         return _values;
     }

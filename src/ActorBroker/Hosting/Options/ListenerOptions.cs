@@ -71,7 +71,8 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
     {
         var name = ConfigRule.Elements(settings["controller.listener.names"] ?? "").FirstOrDefault(ClusterTls.Name);
         (string Host, int Port)? Find(string key) => Parse(key, settings, static (_, _) => { }, minPort: 0)
-            .Where(l => l.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Select(l => ((string, int)?)(l.Host, l.Port)).FirstOrDefault();
+            .Where(l => l.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Select(l => ((string, int)?)(l.Host, l.Port))
+                .FirstOrDefault();
         var protocol = Protocols(settings, static (_, _) => { })
             .GetValueOrDefault(name, Allowed.Contains(name.ToUpperInvariant()) ? name : "PLAINTEXT").ToUpperInvariant();
         return (Find("listeners") is var (host, port) ? new(name, host, port, Find("advertised.listeners")) : null, name, protocol);

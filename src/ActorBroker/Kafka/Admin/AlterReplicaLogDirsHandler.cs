@@ -6,8 +6,8 @@ using ActorBroker.Security;
 
 namespace ActorBroker.Kafka.Admin;
 
-/// <summary>AlterReplicaLogDirs: key 34, versions 1-2. Requests moves of replicas between this broker's data directories, and does not wait for
-/// them: DescribeLogDirs shows their progress.</summary>
+/// <summary>AlterReplicaLogDirs: key 34, versions 1-2. Requests moves of replicas between this broker's data directories, and does not wait
+/// for them: DescribeLogDirs shows their progress.</summary>
 /// <remarks>Known gap: a restart of the broker cancels the moves that are not finished.</remarks>
 internal sealed class AlterReplicaLogDirsHandler(DataDirectories directories, MetadataCache metadata)
     : ApiHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>

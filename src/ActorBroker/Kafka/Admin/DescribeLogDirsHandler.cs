@@ -33,11 +33,13 @@ internal sealed class DescribeLogDirsHandler(DataDirectories directories, Waitin
                 yield return new(topic.Name, records);
     }
 
-    private static DescribeLogDirsResponse.Result Describe(DirectoryContent directory, IEnumerable<LogMove> moves, HashSet<TopicPartition>? requested)
+    private static DescribeLogDirsResponse.Result Describe(
+        DirectoryContent directory, IEnumerable<LogMove> moves, HashSet<TopicPartition>? requested)
     {
         var path = Path.GetFullPath(directory.Path);
         if (directory.HasFailed) return new DescribeLogDirsResponse.Result(ErrorCode.KafkaStorageError, path, []);
-        var topics = directory.Logs.Select(log => (log.Partition, Entry: new DescribeLogDirsResponse.Partition(log.Partition.Partition, log.SizeBytes, 0, false)))
+        var topics = directory.Logs.Select(
+            log => (log.Partition, Entry: new DescribeLogDirsResponse.Partition(log.Partition.Partition, log.SizeBytes, 0, false)))
             .Concat(moves.Select(move => (move.Log.Partition, Entry: FutureOf(move))))
             .DistinctBy(log => log.Partition)
             .Where(log => requested is null || requested.Contains(log.Partition))
@@ -52,6 +54,7 @@ internal sealed class DescribeLogDirsHandler(DataDirectories directories, Waitin
     {
         var (log, copied) = (move.Log, move.CopiedBytes);
         var missing = 1 - Math.Min(1, (double)copied / Math.Max(log.SizeBytes, 1));
-        return new(log.Partition.Partition, copied, (long)Math.Ceiling(missing * (log.LogEndOffset - log.LogStartOffset)), IsFutureKey: true);
+        return new(
+            log.Partition.Partition, copied, (long)Math.Ceiling(missing * (log.LogEndOffset - log.LogStartOffset)), IsFutureKey: true);
     }
 }

@@ -18,7 +18,8 @@ internal static class LeaderSockets
 
     /// <param name="receiveBufferBytes">Null: the system's default.</param>
     /// <exception cref="SocketException">No address of the host accepts the connection in time.</exception>
-    public static async Task<Socket> ConnectAsync(string host, int port, int? receiveBufferBytes, TimeProvider time, CancellationToken cancellation)
+    public static async Task<Socket> ConnectAsync(
+        string host, int port, int? receiveBufferBytes, TimeProvider time, CancellationToken cancellation)
     {
         var failure = new SocketException((int)SocketError.HostNotFound);
         foreach (var address in await Dns.GetHostAddressesAsync(host, cancellation).ConfigureAwait(false))

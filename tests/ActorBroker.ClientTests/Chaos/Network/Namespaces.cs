@@ -40,7 +40,8 @@ internal sealed class Namespaces : IDisposable
     {
         foreach (var (from, to) in _blocked) Ip($"-n {NameOf(from)} neighbour delete {AddressOf(to)} dev eth0");
         _blocked = [.. links];
-        foreach (var (from, to) in _blocked) Ip($"-n {NameOf(from)} neighbour replace {AddressOf(to)} lladdr {NoDevice} nud permanent dev eth0");
+        foreach (var (from, to) in _blocked) Ip(
+            $"-n {NameOf(from)} neighbour replace {AddressOf(to)} lladdr {NoDevice} nud permanent dev eth0");
     }
 
     public void Dispose()
