@@ -101,13 +101,14 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
             ? ConnectionAsync(address, purpose, cancellation)
             : throw new KafkaException(ErrorCode.BrokerNotAvailable, $"Broker {broker} is not in the cluster's metadata");
 
-    /// <summary>A connection to the controller, which creates and changes topics.</summary>
+    /// <summary>A connection for requests to the controller, which creates and changes topics.</summary>
     public async Task<BrokerConnection> ControllerAsync(CancellationToken cancellation)
     {
         var metadata = await RefreshAsync([], cancellation);
-        var controller = metadata.Response.ControllerId;
-        if (controller.IsNone) throw new KafkaException(ErrorCode.BrokerNotAvailable, "The cluster has no controller at the moment");
-        return await BrokerAsync(controller, Purpose.General, cancellation);
+        if (metadata.Response.ControllerId.IsNone)
+            throw new KafkaException(ErrorCode.BrokerNotAvailable, "The cluster has no controller at the moment");
+        // Each broker forwards to the controller, and answers when it has the change itself. So the next command to this broker finds it.
+        return await AnyAsync(cancellation);
     }
 
     /// <exception cref="ObjectDisposedException">The client was closed.</exception>

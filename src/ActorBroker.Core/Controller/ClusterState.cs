@@ -63,6 +63,7 @@ public sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoc
     {
         if (VersionGate.Refusal(Image, command) is { } refusal) return new Decision([], refusal);
         var decision = ScheduledTopicRules.After(Image, Decide(command, policy), FirstEpoch);
+        decision = ScheduledTopicRules.WithReplicas(Image, decision, policy);
         decision = ThrottleRules.AfterMoves(Image, InternalTopicRules.After(Image, decision, policy));
         var level = Image.MetadataVersion;
         foreach (var change in decision.Events)

@@ -36,6 +36,24 @@ internal static class ScheduledTopicRules
         return events.Count == decision.Events.Length ? decision : decision with { Events = events.DrainToImmutable() };
     }
 
+    /// <summary>When a partition gets more replicas, its waiting records get them too. Otherwise an acknowledged record would have fewer
+    /// copies than its topic promises.</summary>
+    public static Decision WithReplicas(MetadataImage image, Decision decision, ControllerPolicy policy)
+    {
+        var targets = new Dictionary<TopicPartition, ImmutableArray<BrokerId>>();
+        foreach (var changed in decision.Events.OfType<MetadataEvent.PartitionsChanged>())
+        {
+            if (image.Topic(ScheduledTopic.NameOf(changed.Topic)) is not { } waiting) continue;
+            foreach (var p in changed.Partitions)
+                if (waiting.Partitions.ElementAtOrDefault(p.Index)?.Target.Length < p.Target.Length)
+                    targets[new(waiting.Name, p.Index)] = p.Target;
+        }
+        if (targets.Count == 0) return decision;
+        var moves = new ControllerCommand.AlterReassignments([.. targets.Select(target => new Reassignment(target.Key, target.Value))]);
+        var started = ReassignmentRules.Alter(decision.Events.Aggregate(image, (i, e) => i.Apply(e)), moves, policy);
+        return decision with { Events = [.. decision.Events, .. started.Events] };
+    }
+
     private static List<TopicImage> Affected(MetadataImage image, MetadataEvent change) => change switch
     {
         MetadataEvent.PartitionsAdded added when image.Topic(added.Topic) is { } topic => [topic],

@@ -125,6 +125,8 @@ internal sealed partial class ControllerActor
         foreach (var broker in _state.Image.Brokers.Values)
         {
             if (sessions.Of(broker) is not null || sessions.IsAwaited(broker.Id)) continue;
+            // The controller's own broker has restarted, and is about to register.
+            if (broker.Id == _parts.Self && sessions.Now <= sessions.Timeout && sessions.All.Any(s => s.Broker == broker.Id)) continue;
             if (broker.IsFenced)
             {
                 // A broker that has not announced its stop may only be paused, and continue later.

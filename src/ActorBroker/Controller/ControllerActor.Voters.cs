@@ -56,7 +56,9 @@ internal sealed partial class ControllerActor
         if (!voters.Select(voter => voter.Id).SequenceEqual(_policy.Voters))
         {
             _policy = _policy with { Voters = [.. voters.Select(voter => voter.Id)] };
-            if (!_policy.Voters.Order().SequenceEqual(_parts.Policy.Voters.Order()) && !_parts.Policy.Voters.IsEmpty)
+            // After a recovery, the configured voters that are missing become voters again.
+            var expected = _policy.Voters.Union(_state.Image.Voters.Voters.IsEmpty ? _parts.Policy.Voters : _state.Image.Voters.Awaited);
+            if (!expected.Order().SequenceEqual(_parts.Policy.Voters.Order()) && !_parts.Policy.Voters.IsEmpty)
                 Log.OtherVoters(_log, string.Join(",", voters), string.Join(", ", _parts.Policy.Voters));
         }
         _noVoterSince = _policy.Voters.Contains(_parts.Self) ? null : _noVoterSince ?? Now;

@@ -220,7 +220,8 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         _committing = null;
         var (events, answer) = decided.Decision;
         var from = _state.Image.Version;
-        var loss = LeaderLoss.In(_state.Image, events);
+        // A broker that registers leads again in a moment.
+        var loss = decided.Work.Command is ControllerCommand.RegisterBroker ? null : LeaderLoss.In(_state.Image, events);
         foreach (var change in events)
         {
             Apply(change);

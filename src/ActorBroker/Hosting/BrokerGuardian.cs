@@ -182,15 +182,13 @@ internal sealed class BrokerGuardian : ReceiveActor
 
     private FollowerParts FollowerPartsOf(BrokerParts parts, IActorRef controller)
     {
-        var (system, log) = (Context.System, _log);
+        var system = Context.System;
         return new FollowerParts(
             parts.Options.Id, parts.Incarnation, controller, _metadata, parts.Options.Cluster.HeartbeatInterval,
             image => parts.FirstImage.Set(image),
-            other =>
-            {
-                Log.Replaced(log, other.Id, string.Join(", ", other.Endpoints.Select(e => $"{e.Host}:{e.Port}")));
-                parts.System.StopAsync(BrokerFailedReason.Instance);
-            },
+            // If that process lives, the next registration is refused, and this one ends with the reason.
+            other => ControllerStart.Rejoin(
+                parts, $"the metadata have another registration, at {string.Join(", ", other.Endpoints.Select(e => $"{e.Host}:{e.Port}"))}"),
             parts.Environment.Logging.CreateLogger<MetadataFollower>())
         {
             Lease = parts.Metadata.Lease,

@@ -23,9 +23,6 @@ internal static partial class Log
     [LoggerMessage(5006, LogLevel.Warning, "Replicas did not close their logs in time. The next start recovers the logs")]
     public static partial void ReplicasStayOpen(ILogger log);
 
-    [LoggerMessage(5007, LogLevel.Critical, "Another process at {Endpoints} has registered as broker {Broker}. This process stops")]
-    public static partial void Replaced(ILogger log, Protocol.BrokerId broker, string endpoints);
-
     [LoggerMessage(5008, LogLevel.Warning, "Another process is registered as broker {Broker}. Waiting up to {Timeout} for its end")]
     public static partial void WaitsForOtherProcess(ILogger log, Protocol.BrokerId broker, TimeSpan timeout);
 

@@ -9,6 +9,17 @@ namespace ActorBroker.Core.Tests.Controller;
 public class ReassignmentRulesTests
 {
     [Fact]
+    public void A_move_away_from_a_dead_broker_is_done_when_its_target_is_elected_uncleanly()
+    {
+        var cluster = Clusters.Of(2);
+        cluster.CreateOn("t", 0);
+        cluster.Change(0, BrokerChange.Fence);
+        cluster.Move("t", 1);
+        Assert.Equal(ErrorCode.None, cluster.Elect(ElectionType.Unclean, "t"));
+        Assert.Equal(("[1]", false), (Clusters.Ids(cluster.Partition("t").Replicas), cluster.Partition("t").IsMoving));
+    }
+
+    [Fact]
     public void A_reassignment_is_complete_when_all_added_replicas_are_in_sync()
     {
         var cluster = On(5, 0, 1);

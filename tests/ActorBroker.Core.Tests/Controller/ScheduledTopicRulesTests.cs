@@ -13,6 +13,15 @@ public class ScheduledTopicRulesTests
     private static readonly KeyValuePair<string, string?> _delay = new(TopicConfigs.DeliveryDelay, "0");
 
     [Fact]
+    public void It_gets_more_replicas_when_its_topic_does()
+    {
+        var cluster = Clusters.Of(3);
+        var topic = cluster.Create("t", 1, 1, _delay).Topic!;
+        Assert.Equal(ErrorCode.None, cluster.Move("t", 2, 1, 0));
+        Assert.Equal("[2,1,0]", Clusters.Ids(Waiting(cluster, topic)!.Partitions[0].Target));
+    }
+
+    [Fact]
     public void It_is_created_with_the_topic_on_the_same_brokers_grows_with_it_and_is_deleted_with_it()
     {
         var cluster = Clusters.Of(3);
