@@ -23,8 +23,8 @@ ENV PATH=$PATH:/opt/actorbroker:/opt/actorbroker/bin \
     ACTORBROKER_LOG_DIRS=/var/lib/actorbroker/data \
     ACTORBROKER_LISTENERS=PLAINTEXT://0.0.0.0:9092,AKKA://0.0.0.0:9192 \
     ACTORBROKER_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092,AKKA://localhost:9192
-# Ports for clients, for HTTP, for other brokers, and for the cluster bootstrap on Kubernetes.
-EXPOSE 9092 9192 8080 4053 8558
+# Ports for clients, for HTTP, and for other brokers.
+EXPOSE 9092 9192 8080 4053
 # By HTTP, because the ports and logins of clients depend on the configuration. The image has no curl.
 HEALTHCHECK --interval=30s --timeout=20s --start-period=1m CMD ["bash", "-c", \
     "(exec 3<>/dev/tcp/127.0.0.1/8080 && printf 'GET /healthz/ready HTTP/1.0\\r\\n\\r\\n' >&3 && grep -q '^HTTP/1.. 200' <&3) || actorbroker topics list"]

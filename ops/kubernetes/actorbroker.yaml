@@ -2,34 +2,7 @@
 # Clients in the cluster connect to actorbroker.NAMESPACE.svc:9092, .NET programs with ActorBroker.Client to port 9192. They need no login,
 # so the NetworkPolicy below decides which pods may connect. For logins and TLS, see ops/security.md.
 # Dashboard: kubectl port-forward actorbroker-0 8080, then http://127.0.0.1:8080. Prometheus scrapes /metrics of each pod on port 8080.
-# For more brokers, increase replicas, and ACTORBROKER_REQUIRED_PODS to more than half of them. The voters are the first three (ops/voters.md).
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: actorbroker
----
-# Brokers read the list of pods to find each other (hocon/kubernetes.conf).
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: actorbroker
-rules:
-  - apiGroups: [""]
-    resources: [pods]
-    verbs: [get, list, watch]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: actorbroker
-subjects:
-  - kind: ServiceAccount
-    name: actorbroker
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: Role
-  name: actorbroker
----
+# For more brokers, increase replicas. The voters are the first three (ops/voters.md).
 apiVersion: v1
 kind: Service
 metadata:
@@ -55,10 +28,10 @@ spec:
     matchLabels: { app: actorbroker }
   policyTypes: [Ingress]
   ingress:
-    # Each program that reaches these ports can control the cluster, so only brokers may.
+    # Each program that reaches this port can control the cluster, so only brokers may.
     - from:
         - podSelector: { matchLabels: { app: actorbroker } }
-      ports: [{ port: 4053 }, { port: 8558 }]
+      ports: [{ port: 4053 }]
     # Clients and Prometheus run in this namespace, or in one with a label: kubectl label namespace NAME actorbroker-clients=true
     - from:
         - podSelector: {}
@@ -90,7 +63,7 @@ spec:
     metadata:
       labels: { app: actorbroker }
     spec:
-      serviceAccountName: actorbroker
+      automountServiceAccountToken: false
       # A stopping broker moves its leaderships to other brokers, and flushes and closes its logs.
       terminationGracePeriodSeconds: 300
       securityContext:
@@ -126,10 +99,6 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            - name: ACTORBROKER_POD_IP
-              valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            # Number of pods that must reach each other to start a new cluster: more than half of all.
-            - { name: ACTORBROKER_REQUIRED_PODS, value: "2" }
             # 0, 1, 2, ... (Kubernetes 1.28 and later)
             - name: ACTORBROKER_BROKER_ID
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']" } }
@@ -143,7 +112,6 @@ spec:
             - { name: akka, containerPort: 9192 }
             - { name: http, containerPort: 8080 }
             - { name: remote, containerPort: 4053 }
-            - { name: management, containerPort: 8558 }
           # There is no liveness probe: a broker that can't continue exits, and one that recovers its logs after a crash must not be killed.
           # A pod is ready when all replicas on its broker are in sync, and the cluster can do without this broker.
           readinessProbe:

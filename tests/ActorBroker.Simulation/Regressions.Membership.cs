@@ -50,6 +50,24 @@ internal static partial class Regressions
         cluster.AreOneAkkaCluster(withinSeconds: 1);
     }
 
+    /// <summary>In seed 1032 two brokers had each removed the other, so Akka dropped their messages and told neither of them.</summary>
+    public static void Two_brokers_that_have_removed_each_other_elect_a_controller_without_the_third()
+    {
+        using var cluster = new Voters(3);
+        foreach (var (away, other) in new[] { (cluster[1], cluster[3]), (cluster[3], cluster[1]) })
+        {
+            cluster[2].Crash();
+            cluster.World.Network.HealOneWay(other.Host, cluster[2].Host);
+            cluster.World.Network.HealOneWay(cluster[2].Host, other.Host);
+            cluster.World.Network.Split([away.Host], [cluster[2].Host, other.Host]);
+            cluster[2].Start();
+            cluster.Serve(withinSeconds: 10, other.Id.Value, 2);
+        }
+        cluster[2].Crash();
+        cluster.World.Network.HealAll();
+        cluster.Serve(withinSeconds: 15, 1, 3);
+    }
+
     public static void A_bad_link_between_two_other_brokers_keeps_no_broker_out()
     {
         using var cluster = new Voters(5);

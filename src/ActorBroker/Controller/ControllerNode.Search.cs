@@ -129,7 +129,9 @@ internal sealed partial class ControllerNode
             search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight, search.Cluster.Id()), Self);
         if (search.PreVote.HasMajority(search.Voters, Now)) return;
         StopOwn();
-        if (Now - _seeksSince < 2 * search.Cluster.Timeout || Now < _warnAt) return;
+        if (Now - _seeksSince < 2 * search.Cluster.Timeout) return;
+        search.Member.Tell(ClusterMember.LacksController.Instance);
+        if (Now < _warnAt) return;
         _warnAt = Now + WarningInterval;
         Log.HasNoController(_parts.Log, string.Join(", ", search.PreVote.Silent(search.Voters, Now)));
     }

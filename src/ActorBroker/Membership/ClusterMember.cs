@@ -38,6 +38,9 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private readonly ClusterMemberParts _parts;
     private readonly Dictionary<UniqueAddress, Member> _members = [];
+
+    /// <summary>The nodes whose messages Akka drops because this cluster has removed them, until a newer node has their address.</summary>
+    private readonly Dictionary<Address, long> _quarantined = [];
     private ImmutableArray<Address> _joinAt = [];
     private bool _hasFounded;
     private int _attempts;
@@ -50,6 +53,12 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
     public sealed record OrdersWillCome
     {
         public static readonly OrdersWillCome Instance = new();
+    }
+
+    /// <summary>From the parent: this broker has had no controller for longer than an election takes.</summary>
+    public sealed record LacksController
+    {
+        public static readonly LacksController Instance = new();
     }
 
     private sealed record Tick
@@ -72,6 +81,12 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         Receive<ClusterEvent.IMemberEvent>(changed => Update(changed.Member));
         // Akka drops all messages between a node and a cluster that has removed it. The node receives only this event.
         Receive<ThisActorSystemQuarantinedEvent>(by => parts.Rejoin($"{by.RemoteAddress} has removed it from the cluster"));
+        Receive<QuarantinedEvent>(removed => _quarantined[removed.Address] = removed.Uid);
+        // Two nodes that have removed each other get no event, and can never elect a controller together.
+        Receive<LacksController>(_ =>
+        {
+            if (_quarantined.Count > 0) parts.Rejoin($"it has no controller, and ignores {string.Join(", ", _quarantined.Keys)}");
+        });
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
@@ -88,6 +103,7 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
     {
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
+        Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, JoinInterval);
         Report();
     }
@@ -117,7 +133,11 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
     {
         _intervalsWithoutOrders = 0;
         var alive = orders.Alive.Select(node => (node.Broker, Address: Address.Parse(node.Address), node.Uid)).ToList();
-        foreach (var node in alive) Remember(node.Broker, node.Address);
+        foreach (var node in alive)
+        {
+            Remember(node.Broker, node.Address);
+            if (_quarantined.TryGetValue(node.Address, out var uid) && uid != node.Uid) _quarantined.Remove(node.Address);
+        }
         var isBlocking = orders.IsAnyoneWaiting || _members.Values.Any(member => member.Status is MemberStatus.Leaving);
         foreach (var member in _members.Values.Where(m => m.UniqueAddress != _cluster.SelfUniqueAddress && m.Status != MemberStatus.Down))
         {

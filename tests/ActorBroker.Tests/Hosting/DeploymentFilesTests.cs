@@ -14,8 +14,7 @@ public sealed partial class DeploymentFilesTests
         var rules = Kind("NetworkPolicy").Split("- from:");
         Assert.Matches(@"podSelector:\s+matchLabels: \{ app: actorbroker \}\s+policyTypes: \[Ingress\]\s+ingress:\s+$", rules[0]);
         Assert.All(rules[1..], rule => Assert.Contains("ports:", rule, StringComparison.Ordinal));
-        var ofBrokers = Assert.Single(rules[1..], rule => rule.Contains("4053", StringComparison.Ordinal)
-            || rule.Contains("8558", StringComparison.Ordinal));
+        var ofBrokers = Assert.Single(rules[1..], rule => rule.Contains("4053", StringComparison.Ordinal));
         Assert.Matches(@"^\s+- podSelector: \{ matchLabels: \{ app: actorbroker \} \}\s+ports:", ofBrokers);
     }
 

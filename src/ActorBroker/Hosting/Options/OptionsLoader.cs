@@ -18,7 +18,8 @@ internal sealed class OptionsLoader
     {
         if (file is not null) Take(ConfigDocument.Read(file));
         // The listeners of the files that the image has are only defaults.
-        var hasListeners = _given.ContainsKey("listeners") && Path.GetFileName(file) is not ("standalone.conf" or "cluster.conf");
+        var hasListeners = _given.ContainsKey("listeners")
+            && Path.GetFileName(file) is not ("standalone.conf" or "cluster.conf" or "kubernetes.conf");
         Take(new KafkaVariables(variables, _warnings, _problems).Read(hasListeners));
         Take([.. keys.Select(key => new GivenValue(key.Key, key.Value, CommandLine))]);
         ThrowIfInvalid(); // Before the values are parsed.
