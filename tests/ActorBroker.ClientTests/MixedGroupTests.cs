@@ -63,10 +63,12 @@ public sealed class MixedGroupTests(ITestOutputHelper output)
         // The last version of @platformatic/kafka for Node.js 20 never looks for another coordinator. kafkajs may hang when it leaves a group
         // while it notices that a broker is gone.
         await LeaveAsync(member => member.Name.Split(' ')[0] is Platformatic or KafkaJs);
-        await cluster[await cluster.LeaderAsync("__consumer_offsets")].Process.KillAsync();
+        var coordinator = cluster[await cluster.LeaderAsync("__consumer_offsets")].Process;
+        await coordinator.KillAsync();
         await EachReadsAsync(50);
         await LeaveAsync(member => _members.IndexOf(member) >= MaxMembers / 2);
         await SharedAsync("some members, with another coordinator");
+        await coordinator.StartAgainAsync();
         var end = await cluster.HealAsync(_healing);
         await LeaveAsync(member => member != _members[0]);
         await SharedAsync("1 member");
