@@ -20,7 +20,7 @@ internal sealed class AssignedPartition(TopicPartition id)
     private Offset _finished = Offset.None;
     private int _dropped;
     private long _steps;
-    private (Offset Position, Offset Committable, long Finished) _progress;
+    private (Offset Position, Offset Committable, long Finished)? _progress;
     private long _progressAt;
 
     public TopicPartition Id { get; } = id;

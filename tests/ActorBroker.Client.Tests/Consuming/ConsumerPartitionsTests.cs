@@ -4,6 +4,7 @@ using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Client.Tests.Consuming;
 
@@ -27,6 +28,16 @@ public sealed class ConsumerPartitionsTests
         _partitions.Add([T0]);
         _partitions.Change(T0, p => p.Seek(Offset.Zero));
         Fetch("a", "b");
+    }
+
+    [Fact]
+    public void The_time_without_progress_begins_with_the_first_look_also_at_offset_0()
+    {
+        var (time, partition) = (new FakeTimeProvider(), new AssignedPartition(new("t", 0)));
+        partition.Seek(Offset.Zero);
+        Assert.Equal(TimeSpan.Zero, partition.StuckFor(hasRecords: true, time));
+        time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(TimeSpan.FromSeconds(1), partition.StuckFor(hasRecords: true, time));
     }
 
     [Fact]
