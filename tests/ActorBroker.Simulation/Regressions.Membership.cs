@@ -50,6 +50,28 @@ internal static partial class Regressions
         cluster.AreOneAkkaCluster(withinSeconds: 1);
     }
 
+    /// <summary>In seed 5104 all others had seen that the node was down, so Akka stopped it without an event about that status.</summary>
+    public static void A_broker_that_is_the_last_to_learn_that_it_was_downed_joins_again_in_its_process()
+    {
+        for (var seed = 0; seed < 8; seed++) LearnsLastThatItWasDowned(seed); // Akka's stop overtakes the event only in some orders.
+    }
+
+    private static void LearnsLastThatItWasDowned(int seed)
+    {
+        using var cluster = new Voters(3, seed);
+        var (process, system) = (cluster[3].Node!, cluster[3].Node!.System);
+        var (downed, other) = (Cluster.Get(system).SelfAddress, Cluster.Get(cluster[2].Node!.System));
+        cluster.World.Network.Split([cluster[3].Host], ClusterRun.Hosts.Remove(cluster[3].Host));
+        cluster[1].Crash(); // Without it, Akka can't agree to remove the node.
+        cluster.Pass(10);
+        other.Down(downed);
+        cluster.Pass(1);
+        cluster.World.Network.HealAll();
+        Assert.True(cluster.World.RunUntil(() => system.WhenTerminated.IsCompleted, TimeSpan.FromSeconds(30)));
+        cluster.Serve(withinSeconds: 10, 2, 3);
+        Assert.Same(process, cluster[3].Node);
+    }
+
     /// <summary>In seed 1032 two brokers had each removed the other, so Akka dropped their messages and told neither of them.</summary>
     public static void Two_brokers_that_have_removed_each_other_elect_a_controller_without_the_third()
     {
@@ -129,8 +151,9 @@ internal static partial class Regressions
     /// <summary>Brokers that are all voters, without clients.</summary>
     private sealed class Voters : IDisposable
     {
-        public Voters(int count)
+        public Voters(int count, int seed = 1)
         {
+            World = new(seed, Environment.GetEnvironmentVariable("SIMULATION_TRACE") is null ? null : Console.WriteLine);
             var leaders = new LeaderLog();
             All = [.. Enumerable.Range(1, count).Select(id => new SimulatedBroker(World, id, count, Features.None, leaders))];
             foreach (var broker in All) broker.Start();
@@ -138,8 +161,7 @@ internal static partial class Regressions
             AreOneAkkaCluster(withinSeconds: 1);
         }
 
-        public SimulatedWorld World { get; } = new(
-            1, Environment.GetEnvironmentVariable("SIMULATION_TRACE") is null ? null : Console.WriteLine);
+        public SimulatedWorld World { get; }
 
         public SimulatedBroker[] All { get; }
 

@@ -120,7 +120,6 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         if (member.Status == MemberStatus.Removed && !isSelf) _members.Remove(member.UniqueAddress);
         else _members[member.UniqueAddress] = member;
         if (isSelf) Timers.Cancel(Tick.Instance);
-        if (isSelf && member.Status == MemberStatus.Down) _parts.Rejoin("the cluster has downed it");
         if (member.Status == MemberStatus.Up && BrokerRole.Of(member) is { } broker) Remember(broker, member.Address);
         Report();
     }
