@@ -56,12 +56,12 @@ public sealed class RefusedBatches
 
     /// <summary>Returns the error for a batch of a producer that the log does not know; none: the log accepts the batch with any sequence, and
     /// would refuse the retry of an earlier batch forever.</summary>
-    /// <param name="isNewLog">No records were deleted yet. Then a producer that does not start with sequence 0 has an earlier batch, which was
-    /// refused before this replica had started.</param>
-    public ErrorCode ErrorForUnknownProducer(in RecordBatchHeader batch, bool isNewLog, TimeSpan now)
+    /// <param name="expectsFirstBatch">A producer that does not start with sequence 0 probably has an earlier batch, which was refused
+    /// elsewhere or before this replica had started. Its later batch is refused once.</param>
+    public ErrorCode ErrorForUnknownProducer(in RecordBatchHeader batch, bool expectsFirstBatch, TimeSpan now)
     {
         if (ErrorAfterRefused(batch, now) is not ErrorCode.None and var error) return error;
-        if (!isNewLog || batch.BaseSequence == 0 || TryFind(batch, now, out _)) return ErrorCode.None;
+        if (!expectsFirstBatch || batch.BaseSequence == 0 || TryFind(batch, now, out _)) return ErrorCode.None;
         Add(batch, ErrorCode.NotEnoughReplicas, now);
         return ErrorCode.NotEnoughReplicas;
     }

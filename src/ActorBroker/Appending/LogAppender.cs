@@ -67,6 +67,9 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
     private BatchError Admit(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientRights? rights)
     {
         Invariant.Holds(request.Origin is not AppendOrigin.Coordinator || !request.KnownEpoch.IsNone);
+        // Another coordinator may serve the clients already. If this broker led again, records that nobody has seen would take effect.
+        if (request.Origin is AppendOrigin.Coordinator && !replicas.Lease.IsHeld)
+            return new(ErrorCode.NotEnoughReplicas, "The broker is cut off from the controller.");
         try
         {
             var error = request.Origin is AppendOrigin.Producer ? CheckProducer(request, replica, rules, rights) : ReadHeader(request);
@@ -122,9 +125,14 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
     /// <summary>Sends the batch to the partition where the topic's records wait. Only the topic's own leader does so.</summary>
     private void Delay(AppendRequest request, LocalReplica replica, TopicRecordRules rules)
     {
-        if (request.Refusal != ErrorCode.None || replicas.Metadata.Current.Partition(replica.Partition)?.Leader != self)
-            request.Refused(ErrorCode.NotLeaderOrFollower);
-        else if (WaitingAppend.Of(request, NowMs, rules.DeliveryDelayMs) is { } append)
-            Send(append, new(ScheduledTopic.NameOf(replica.Topic), replica.Partition.Partition));
+        var target = new TopicPartition(ScheduledTopic.NameOf(replica.Topic), replica.Partition.Partition);
+        if (replicas.Metadata.Current.Partition(replica.Partition)?.Leader != self) request.Refusal = ErrorCode.NotLeaderOrFollower;
+        if (request.Refusal == ErrorCode.None)
+        {
+            if (WaitingAppend.Of(request, NowMs, rules.DeliveryDelayMs) is { } append) Send(append, target);
+        }
+        // That replica remembers the refusal, so that the producer's next batch does not overtake this one.
+        else if (replicas.TryFind(target.Topic, target.Partition, out var waits)) waits.Actor.Tell(request, ActorRefs.NoSender);
+        else request.Refused(request.Refusal);
     }
 }

@@ -188,7 +188,8 @@ internal sealed class BrokerGuardian : ReceiveActor
             image => parts.FirstImage.Set(image),
             // If that process lives, the next registration is refused, and this one ends with the reason.
             other => ControllerStart.Rejoin(
-                parts, $"the metadata have another registration, at {string.Join(", ", other.Endpoints.Select(e => $"{e.Host}:{e.Port}"))}"),
+                parts,
+                $"the metadata have another registration, at {string.Join(", ", other.Endpoints.Select(e => $"{e.Host}:{e.Port}"))}"),
             parts.Environment.Logging.CreateLogger<MetadataFollower>())
         {
             Lease = parts.Metadata.Lease,

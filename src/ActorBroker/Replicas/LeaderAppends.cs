@@ -1,3 +1,4 @@
+using ActorBroker.Appending;
 using ActorBroker.Core;
 using ActorBroker.Core.Replication;
 using ActorBroker.Journal;
@@ -71,7 +72,7 @@ internal sealed class LeaderAppends
         else if (verdict.IsGap)
             request.Refused(_refused.ErrorForGap(request.Header, verdict.Earlier.LastOffset < _leader.EpochStart, _environment.Now));
         else if (!verdict.MayAppend) request.Refused(verdict.Error);
-        else if (FollowsRefused(request.Header, out var error)) request.Refused(error);
+        else if (FollowsRefused(request, out var error)) request.Refused(error);
         else Stage(request);
     }
 
@@ -148,11 +149,14 @@ internal sealed class LeaderAppends
 
     /// <summary>Matters only if the log does not know the producer. Otherwise the sequence shows it, and the refused batch may
     /// have reached the log through another leader.</summary>
-    private bool FollowsRefused(in RecordBatchHeader batch, out ErrorCode error)
+    private bool FollowsRefused(AppendRequest request, out ErrorCode error)
     {
+        var batch = request.Header;
         error = ErrorCode.None;
         if (!batch.HasProducerId || batch.BaseSequence < 0 || PartitionLog.Producers.Contains(batch.ProducerId)) return false;
-        error = _refused.ErrorForUnknownProducer(batch, isNewLog: PartitionLog.LogStartOffset == Offset.Zero, _environment.Now);
+        // A new log has all batches of its producers. A delayed batch has passed the topic's leader, whose refusals this log does not see.
+        var expectsFirstBatch = PartitionLog.LogStartOffset == Offset.Zero || request.Origin is AppendOrigin.Delayed;
+        error = _refused.ErrorForUnknownProducer(batch, expectsFirstBatch, _environment.Now);
         return error != ErrorCode.None;
     }
 

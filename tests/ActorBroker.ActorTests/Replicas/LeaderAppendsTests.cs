@@ -73,6 +73,21 @@ public sealed class LeaderAppendsTests : TestKit
         Assert.Equal((ErrorCode.KafkaStorageError, "disk"), (append.Error, append.Message));
     }
 
+    [Theory]
+    [InlineData(false, ErrorCode.None)]
+    [InlineData(true, ErrorCode.NotEnoughReplicas)]
+    public void In_an_old_log_only_a_delayed_batch_of_an_unknown_producer_waits_for_an_earlier_one(bool isDelayed, ErrorCode error)
+    {
+        var appends = Lead();
+        appends.Add(TestAppend.Of(3, acks: 1));
+        appends.Write();
+        _disk.PartitionLog!.AdvanceLogStart(new Offset(1), nowMs: 0);
+        var later = TestAppend.Of(1, acks: 1, producerId: 7, sequence: 2, origin: isDelayed ? AppendOrigin.Delayed : AppendOrigin.Producer);
+        appends.Add(later);
+        appends.Write();
+        Assert.Equal((true, error), (later.IsAnswered, later.Error));
+    }
+
     [Fact]
     public void After_an_internal_error_an_answered_append_is_not_answered_again()
     {

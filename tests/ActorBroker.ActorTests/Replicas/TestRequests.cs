@@ -7,7 +7,7 @@ using ActorBroker.Replicas;
 namespace ActorBroker.ActorTests.Replicas;
 
 /// <summary>An append request; the test awaits its answer.</summary>
-internal sealed class TestAppend() : AppendRequest(AppendOrigin.Producer)
+internal sealed class TestAppend(AppendOrigin origin = AppendOrigin.Producer) : AppendRequest(origin)
 {
     private readonly TaskCompletionSource<TestAppend> _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -15,7 +15,9 @@ internal sealed class TestAppend() : AppendRequest(AppendOrigin.Producer)
 
     protected override void Answered() => _answered.SetResult(this);
 
-    public static TestAppend Of(int records, short acks = -1, long producerId = -1, int sequence = -1, int valueBytes = 10, string? key = null)
+    public static TestAppend Of(
+        int records, short acks = -1, long producerId = -1, int sequence = -1, int valueBytes = 10, string? key = null,
+        AppendOrigin origin = AppendOrigin.Producer)
     {
         using var builder = new RecordBatchBuilder(RecordBatchOptions.Default with
         {
@@ -27,7 +29,7 @@ internal sealed class TestAppend() : AppendRequest(AppendOrigin.Producer)
             builder.Append(1_000 + i, key is null ? null : Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(new string('v', valueBytes)));
         var batch = builder.Build();
         RecordBatchHeader.TryRead(batch, out var header);
-        return new TestAppend { Batch = batch, Header = header, Acks = acks, Timeout = TimeSpan.FromSeconds(60) };
+        return new TestAppend(origin) { Batch = batch, Header = header, Acks = acks, Timeout = TimeSpan.FromSeconds(60) };
     }
 }
 

@@ -34,11 +34,12 @@ public sealed class RefusedBatchesTests
     [Fact]
     public void A_producer_that_does_not_start_with_its_first_batch_is_refused_once()
     {
-        Assert.Equal(ErrorCode.None, ErrorForUnknownProducer(Batch(0), Start, isNewLog: true));
-        Assert.Equal(ErrorCode.NotEnoughReplicas, ErrorForUnknownProducer(Batch(2), Start, isNewLog: true));
-        Assert.Equal(ErrorCode.NotEnoughReplicas, ErrorForUnknownProducer(Batch(3), Start, isNewLog: true));
-        Assert.Equal(ErrorCode.None, ErrorForUnknownProducer(Batch(0), Soon, isNewLog: true));
-        Assert.Equal(ErrorCode.None, ErrorForUnknownProducer(Batch(2), Soon, isNewLog: true)); // Its first batch may have timed out.
+        Assert.Equal(ErrorCode.None, ErrorForUnknownProducer(Batch(0), Start, expectsFirstBatch: true));
+        Assert.Equal(ErrorCode.NotEnoughReplicas, ErrorForUnknownProducer(Batch(2), Start, expectsFirstBatch: true));
+        Assert.Equal(ErrorCode.NotEnoughReplicas, ErrorForUnknownProducer(Batch(3), Start, expectsFirstBatch: true));
+        Assert.Equal(ErrorCode.None, ErrorForUnknownProducer(Batch(0), Soon, expectsFirstBatch: true));
+        // Its first batch may have timed out.
+        Assert.Equal(ErrorCode.None, ErrorForUnknownProducer(Batch(2), Soon, expectsFirstBatch: true));
     }
 
     [Fact]
@@ -127,8 +128,8 @@ public sealed class RefusedBatchesTests
         Assert.Equal(ErrorCode.NotEnoughReplicas, ErrorForGap(Batch(6, producer: 1000), Later, isNewLeader: true));
     }
 
-    private ErrorCode ErrorForUnknownProducer(in RecordBatchHeader batch, TimeSpan now, bool isNewLog = false) =>
-        _refused.ErrorForUnknownProducer(batch, isNewLog, now);
+    private ErrorCode ErrorForUnknownProducer(in RecordBatchHeader batch, TimeSpan now, bool expectsFirstBatch = false) =>
+        _refused.ErrorForUnknownProducer(batch, expectsFirstBatch, now);
 
     private ErrorCode ErrorForGap(in RecordBatchHeader batch, TimeSpan now, bool isNewLeader = false) =>
         _refused.ErrorForGap(batch, isNewLeader, now);
