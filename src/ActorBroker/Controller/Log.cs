@@ -71,8 +71,8 @@ internal static partial class Log
     public static partial void Replaced(ILogger log, BrokerId winner, Epoch epoch, Epoch other);
 
     [LoggerMessage(4104, LogLevel.Warning,
-        "The voters are {Found}, and controller.quorum.voters of this broker names {Configured}. Correct that key on "
-        + "all brokers before their next start: a broker that has lost its disk relies on it")]
+        "The voters are {Found}, and this broker's configuration names {Configured}. Name them all in controller.quorum.voters or "
+        + "controller.quorum.bootstrap.servers of all brokers before their next start: a broker that has lost its disk relies on that")]
     public static partial void OtherVoters(ILogger log, string found, string configured);
 
     [LoggerMessage(4105, LogLevel.Error,

@@ -225,9 +225,6 @@ internal sealed class BrokerHost : IAsyncDisposable
     private void PlanStop() => _parts.System.PlanStop(new StopSteps(
         MoveLeaders: async () =>
         {
-            // Akka stops a downed node by itself, sometimes before it has published that status.
-            if (CoordinatedShutdown.Get(_parts.System.ActorSystem).ShutdownReason is CoordinatedShutdown.ClusterDowningReason)
-                ControllerStart.Rejoin(_parts, "the cluster has downed it");
             // Only with the epoch of its last registration does the broker's stop count as clean.
             if (!_joining.Registration.IsCompleted)
                 await Task.WhenAny(_joining.Registration, Task.Delay(Options.Cluster.ControllerRetry, _parts.Environment.Time))

@@ -120,6 +120,8 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         if (member.Status == MemberStatus.Removed && !isSelf) _members.Remove(member.UniqueAddress);
         else _members[member.UniqueAddress] = member;
         if (isSelf) Timers.Cancel(Tick.Instance);
+        // Akka may end a downed node's membership before it has published that status. Then only the node's removal arrives.
+        if (isSelf && (member.Status == MemberStatus.Down || _cluster.IsTerminated)) _parts.Rejoin("the cluster has downed it");
         if (member.Status == MemberStatus.Up && BrokerRole.Of(member) is { } broker) Remember(broker, member.Address);
         Report();
     }

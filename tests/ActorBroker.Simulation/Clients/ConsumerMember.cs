@@ -17,6 +17,10 @@ internal sealed class ConsumerMember(GroupMember.Place place) : GroupMember(plac
     /// <summary>The next heartbeat acknowledges the last assignment.</summary>
     private bool _hasNews;
 
+    /// <summary>When the first heartbeat was sent whose response, even a lost one, may have revoked partitions. The coordinator removes the
+    /// member one rebalance timeout later, whatever heartbeats follow, unless it has given them up.</summary>
+    private TimeSpan? _mayRevokeSince;
+
     protected override short OffsetsVersion => 9;
 
     protected override async Task StepAsync(Link link)
@@ -26,6 +30,7 @@ internal sealed class ConsumerMember(GroupMember.Place place) : GroupMember(plac
         var saysOwned = all || _hasNews;
         (_sendsAll, _hasNews) = (true, false); // If there is no response.
         var sent = Cluster.Node.World.Now;
+        var revokedAt = _mayRevokeSince ??= sent;
         var beat = await BeatAsync(link, Generation, all, saysOwned);
         (_sendsAll, _hasNews) = (beat.ErrorCode != ErrorCode.None, false);
         if (beat.ErrorCode != ErrorCode.None)
@@ -33,7 +38,10 @@ internal sealed class ConsumerMember(GroupMember.Place place) : GroupMember(plac
             await FailedAsync(beat.ErrorCode);
             return;
         }
-        Renewed(sent);
+        var revokes = beat.Assignment is { } kept && Owned.Except(kept.SelectMany(each => each.Partitions)).Any();
+        var latest = revokedAt + RebalanceTimeout - SessionTimeout;
+        Renewed(revokes && latest < sent ? latest : sent);
+        if (!revokes) _mayRevokeSince = null;
         Generation = beat.MemberEpoch;
         if (beat.Assignment is { } assignment) await ChangeAsync(link, [.. assignment.SelectMany(each => each.Partitions)], assignment, sent);
         if (await TryReadAsync(link, Unread, Generation) && Cluster.Node.Random.Next(3) > 0) await CommitAsync(link);

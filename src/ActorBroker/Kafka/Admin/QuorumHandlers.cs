@@ -16,6 +16,8 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
     /// <summary>The request has no timeout of its own, and its sender most needs an answer when there is no controller.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
     protected override async ValueTask<DescribeQuorumResponse> HandleAsync(DescribeQuorumRequest request, RequestContext context)
     {
         if (request.Topics is not [{ Name: DescribeQuorumRequest.MetadataTopic, Partitions: [{ Index: 0 }] }])
@@ -23,13 +25,27 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
                 ErrorCode.UnknownTopicOrPartition, $"Only partition 0 of {DescribeQuorumRequest.MetadataTopic} has a quorum.", [], []);
         try
         {
-            var answer = await controller.AskAsync<ControllerCommand.DescribeQuorum.Answer>(new ControllerCommand.DescribeQuorum(), Timeout)
-                .ConfigureAwait(false);
+            var answer = await AskAsync().ConfigureAwait(false);
             return answer.Status is { } status ? ResponseOf(status) : new(answer.Verdict.Error, answer.Verdict.Message, [], []);
         }
         catch (TimeoutException e)
         {
             return new(ErrorCode.RequestTimedOut, e.Message, [], []);
+        }
+    }
+
+    /// <summary>A controller that was removed from the voters resigns soon. Kafka's tool fails if the leader is no voter, so this waits for
+    /// the next one.</summary>
+    private async Task<ControllerCommand.DescribeQuorum.Answer> AskAsync()
+    {
+        var started = time.GetTimestamp();
+        while (true)
+        {
+            var answer = await controller.AskAsync<ControllerCommand.DescribeQuorum.Answer>(new ControllerCommand.DescribeQuorum(), Timeout)
+                .ConfigureAwait(false);
+            if (answer.Status is not { } status || status.Voters.Any(voter => voter.Address.Id == status.Leader)
+                || time.GetElapsedTime(started) > Timeout) return answer;
+            await Task.Delay(Pause, time).ConfigureAwait(false);
         }
     }
 
