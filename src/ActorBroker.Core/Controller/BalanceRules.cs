@@ -47,7 +47,7 @@ internal static class BalanceRules
     /// <param name="sizes">Null, or without a partition: the size is not known and counts as 0.</param>
     public static ClusterLoad LoadOf(
         MetadataImage image, ImmutableArray<BrokerId> leaving, ImmutableDictionary<(TopicId, int), long>? sizes = null) => new(
-        [.. image.Brokers.Values.Select(b => new ClusterLoad.Broker(
+        [.. image.DataBrokers.Select(b => new ClusterLoad.Broker(
             b.Id, b.Rack, leaving.Contains(b.Id) ? BrokerUse.Leaving : Placement.IsUsable(b) ? BrokerUse.Usable : BrokerUse.Away))],
         [.. image.Topics.Values.SelectMany(t => t.Partitions, (t, p) => new ClusterLoad.Partition(
             new(t.Name, p.Index), p.Target, p.Leader.IsNone ? [] : p.Isr, sizes?.GetValueOrDefault((t.Id, p.Index)) ?? 0))]);

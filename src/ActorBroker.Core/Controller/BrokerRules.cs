@@ -27,6 +27,8 @@ internal static class BrokerRules
         if (isRepeated) return new Decision([], new ControllerCommand.RegisterBroker.Answer(clusterId, before!.Epoch));
         if (image.ClusterId.Length > 0 && VersionRules.Admits(image, command.Versions) is { IsOk: false } refusal)
             return new Decision([], new ControllerCommand.RegisterBroker.Answer(clusterId, -1, refusal));
+        if (command.Endpoints.IsDefaultOrEmpty && AdmitsOnlyController(image, id) is { IsOk: false } noController)
+            return new Decision([], new ControllerCommand.RegisterBroker.Answer(clusterId, -1, noController));
         if (before is not null && command.RivalIsAlive)
             return new Decision(
                 [],
@@ -51,6 +53,14 @@ internal static class BrokerRules
         sweep.All(p => p.Replicas.Contains(id) ? Returned(p, id, isClean, command.IsFenced) : null);
         return new Decision(sweep.Events, new ControllerCommand.RegisterBroker.Answer(clusterId, epoch));
     }
+
+    /// <summary>The last release would show such a node to clients, and give it replicas.</summary>
+    private static Verdict AdmitsOnlyController(MetadataImage image, BrokerId id) =>
+        image.ClusterId.Length == 0 ? Verdict.Ok
+        : !image.HasReplicas(id) ? VersionGate.Needs(image, MetadataVersion.V2, "process.roles=controller")
+        : new(
+            ErrorCode.InvalidRequest,
+            $"Broker {id} has replicas, so it needs the role broker. First run: actorbroker cluster decommission {id}");
 
     /// <summary>
     /// A broker that registers again gets a new leader epoch for the partitions that it led. It may have lost records that it had not flushed,

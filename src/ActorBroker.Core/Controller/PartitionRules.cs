@@ -109,10 +109,10 @@ internal static class PartitionRules
             return new Verdict(
                 ErrorCode.InvalidReplicaAssignment, $"A broker is named twice in the replicas {string.Join(", ", replicas)}.");
         foreach (var replica in replicas)
-            if (!image.Brokers.ContainsKey(replica))
+            if (image.Brokers.GetValueOrDefault(replica) is not { IsOnlyController: false })
                 return new Verdict(
                     ErrorCode.InvalidReplicaAssignment,
-                    $"There is no broker {replica}; there are {string.Join(", ", image.Brokers.Keys)}.");
+                    $"There is no broker {replica}; there are {string.Join(", ", image.DataBrokers.Select(b => b.Id))}.");
         return Verdict.Ok;
     }
 }

@@ -34,7 +34,7 @@ public static class Placement
         return PartitionImage.New(index, replicas, running) with { LeaderEpoch = epoch };
     }
 
-    internal static bool IsUsable(BrokerImage broker) => broker.IsActive && !broker.IsDraining;
+    internal static bool IsUsable(BrokerImage broker) => broker is { IsActive: true, IsDraining: false, IsOnlyController: false };
 
     private static Dictionary<BrokerId, int> Leaders(IEnumerable<PartitionImage> partitions) =>
         partitions.CountBy(p => p.Replicas[0]).ToDictionary();

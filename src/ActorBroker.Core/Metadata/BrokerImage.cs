@@ -28,6 +28,10 @@ public sealed record BrokerImage(BrokerId Id, long Epoch, ImmutableArray<BrokerE
     /// <summary>Being decommissioned: it gets no new replicas, and serves those that it has.</summary>
     public bool IsDraining { get; init; }
 
+    /// <summary>A node with <c>process.roles=controller</c> has no listener for clients, so it gets no replicas, and clients do not see
+    /// it.</summary>
+    public bool IsOnlyController => Endpoints.IsDefaultOrEmpty;
+
     /// <summary>It may lead partitions and be in sync.</summary>
     public bool IsActive => !IsFenced && !IsStopping;
 

@@ -67,8 +67,11 @@ public sealed record MetadataImage
     /// <summary>The broker is registered, not fenced, and not about to stop.</summary>
     public bool IsActive(BrokerId id) => Brokers.TryGetValue(id, out var broker) && broker.IsActive;
 
-    /// <summary>Brokers that are not fenced.</summary>
-    public IEnumerable<BrokerImage> ServingBrokers => Brokers.Values.Where(b => !b.IsFenced);
+    /// <summary>The brokers without the nodes that are only controllers.</summary>
+    public IEnumerable<BrokerImage> DataBrokers => Brokers.Values.Where(b => !b.IsOnlyController);
+
+    /// <summary>The brokers that serve clients.</summary>
+    public IEnumerable<BrokerImage> ServingBrokers => DataBrokers.Where(b => !b.IsFenced);
 
     /// <summary>The broker is registered and not fenced.</summary>
     public bool IsServing(BrokerId id) => Brokers.TryGetValue(id, out var broker) && !broker.IsFenced;

@@ -61,7 +61,8 @@ internal sealed record ClusterHealth(
         var moved = moving.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p.Index))).ToHashSet();
         var health = new ClusterHealth(
             cluster.ClusterId,
-            cluster.ControllerId.IsNone ? null : cluster.ControllerId.Value,
+            // DescribeCluster names a broker in the place of a node that is only a controller.
+            cluster.ControllerId.IsNone ? null : (quorum?.Journal.LeaderId ?? cluster.ControllerId).Value,
             cluster.Brokers.Length,
             [.. cluster.Brokers.Where(b => b.IsFenced).Select(b => b.BrokerId).Union(silent).Select(b => b.Value).Order()],
             topics.Length,
@@ -74,12 +75,7 @@ internal sealed record ClusterHealth(
             [])
         {
             Voters = [.. quorum?.Voters.Select(voter => voter.Value) ?? []],
-            // The controller misses a voter some seconds after it has fenced the broker.
-            VotersNotCounting =
-            [
-                .. quorum?.Voters.Where(id => quorum.NotCounting.Contains(id) || cluster.Brokers.Any(b => b.BrokerId == id && b.IsFenced))
-                    .Select(id => id.Value) ?? [],
-            ],
+            VotersNotCounting = [.. quorum?.NotCounting.Select(voter => voter.Value) ?? []],
         };
         // The new replicas of a partition that is being reassigned still have to catch up.
         var isBehind = topics.Any(t => t.Partitions.Any(

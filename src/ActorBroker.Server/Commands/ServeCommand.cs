@@ -101,7 +101,8 @@ internal static class ServeCommand
             var options = Load(configFile, keys, listen, io.Variables);
             await using var alone = ZooKeeperAddress.Claim(options);
             await using var broker = await EmbeddedBroker.StartAsync(options, logging, stop);
-            io.Out.Write(Encoding.UTF8.GetBytes($"ActorBroker ready: kafka://{broker.BootstrapServers}\n"));
+            var served = options.IsOnlyController ? "controller" : $"kafka://{broker.BootstrapServers}";
+            io.Out.Write(Encoding.UTF8.GetBytes($"ActorBroker ready: {served}\n"));
             io.Out.Flush();
 
             await using var groups = new GroupMetrics(broker, logging);

@@ -29,11 +29,13 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
     {
         var admin = new ClusterAdmin(client);
         var cluster = await admin.DescribeAsync(cancellation);
-        if (cluster.Brokers.All(b => b.BrokerId != broker)) throw new KafkaException(ErrorCode.BrokerIdNotRegistered, $"There is no broker {broker}");
+        var (quorum, isSilent) = cluster.ControllerId.IsNone ? default : await new QuorumAdmin(client).TryDescribeAsync(cancellation);
+        // Only the quorum has the nodes that are only controllers.
+        if (cluster.Brokers.All(b => b.BrokerId != broker) && quorum?.Voters.Contains(broker) != true)
+            throw new KafkaException(ErrorCode.BrokerIdNotRegistered, $"There is no broker {broker}");
         var topics = (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics;
         var minimum = await admin.MinInSyncAsync(topics.Select(t => t.Name!), cancellation);
         if (cluster.ControllerId.IsNone) return Of(broker, cluster, [], [], topics, minimum);
-        var (quorum, isSilent) = await new QuorumAdmin(client).TryDescribeAsync(cancellation);
         var voters = cluster.Brokers.Any(b => b.BrokerId == broker && b.IsFenced) ? []
             : quorum?.Voters ?? await ConfiguredVotersAsync(client, broker, cancellation);
         return Of(
@@ -48,7 +50,7 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
         BrokerId broker, DescribeClusterResponse cluster, BrokerId[] voters, BrokerId[] notCounting, MetadataResponse.Topic[] topics,
         Dictionary<string, int> minimum)
     {
-        var others = cluster.Brokers.Count(b => !b.IsFenced && b.BrokerId != broker && voters.Except(notCounting).Contains(b.BrokerId));
+        var others = voters.Except([broker, .. notCounting, .. cluster.Brokers.Where(b => b.IsFenced).Select(b => b.BrokerId)]).Count();
         return new(
             topics.Where(t => minimum.ContainsKey(t.Name!)).Sum(t => t.Partitions.Count(p =>
                 p.ReplicaNodes.Contains(broker) && p.ReplicaNodes.Length > minimum[t.Name!]

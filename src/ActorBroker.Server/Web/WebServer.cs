@@ -117,6 +117,7 @@ internal sealed class WebServer : IAsyncDisposable
         });
         app.MapHealth();
         app.MapMetrics();
+        if (broker.Host.Options.IsOnlyController) return app; // The other pages need a client of this node.
         app.MapRest();
         app.MapDashboard();
         return app;

@@ -60,7 +60,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         _guardianEnded = _guardian.WatchAsync();
         _guardian.Tell(new AlterPartitionManager.Use(Controller));
         var handlers = KafkaHandlers.Of(parts, Controller, gateways);
-        _listeners = parts.Environment.Listeners(parts, handlers);
+        _listeners = parts.Options.IsOnlyController ? new NoListeners() : parts.Environment.Listeners(parts, handlers);
         _joining = new BrokerJoining(parts, _controller, _listeners.Endpoints);
         Groups = gateways.Groups;
         ShareOffsets = new ShareOffsets(parts.Shares, Groups, parts.Metadata);
@@ -154,7 +154,7 @@ internal sealed class BrokerHost : IAsyncDisposable
             var stopped = Task.WhenAny(system.Stopped, host._guardianEnded); // The guardian stops at once if it can't start.
             var clusterId = await host._joining.RunAsync(foundId, newId, stopped, epoch => host._brokerEpoch = epoch).ConfigureAwait(false);
             host._listeners.Open();
-            Log.Ready(log, options.Id, clusterId, host.BootstrapServers,
+            Log.Ready(log, options.Id, clusterId, options.IsOnlyController ? "the controller listener" : host.BootstrapServers,
                 (long)environment.Time.GetElapsedTime(started).TotalMilliseconds);
             foreach (var listener in options.Listeners)
                 if (listener.Sasl is { Tokens: null, Passwords.IsEmpty: true } && metadata.Current.Credentials.IsEmpty)

@@ -48,7 +48,7 @@ internal static class AnyCommands
                     [new ConfigChange(ConfigResource.Group(owner), [new ConfigEdit(key, operation, value)], replace)]);
             var register = from b in Gens.Choose(0, 4)
                            select (ControllerCommand)new ControllerCommand.RegisterBroker(
-                               new BrokerId(b), ImmutableArray<BrokerEndpoint>.Empty, null,
+                               new BrokerId(b), Clusters.Endpoints, null,
                                "other")
                            { Versions = MetadataVersions.Supported };
             var acl = from resource in Gens.Elements("a", "b", "")
@@ -85,7 +85,9 @@ internal static class AnyCommands
         from b in Id
         from epoch in Gens.Choose(-1, 3)
         from fenced in Gens.Elements(false, true)
-        select (ControllerCommand)new ControllerCommand.RegisterBroker(b, [], "r", "c", PreviousEpoch: epoch, IsFenced: fenced)
+        from isOnlyController in Gens.Elements(false, false, false, true)
+        select (ControllerCommand)new ControllerCommand.RegisterBroker(
+            b, isOnlyController ? [] : Clusters.Endpoints, "r", "c", PreviousEpoch: epoch, IsFenced: fenced)
         {
             Versions = MetadataVersions.Supported,
         },

@@ -11,6 +11,8 @@ namespace ActorBroker.Core.Tests.Controller;
 /// <summary>A controller in a test: its events and its state.</summary>
 internal sealed record Clusters
 {
+    public static readonly ImmutableArray<BrokerEndpoint> Endpoints = [new("PLAINTEXT", "h", 9092)];
+
     private UInt128 _nextId = 1;
 
     public List<MetadataEvent> Events { get; } = [];
@@ -66,11 +68,11 @@ internal sealed record Clusters
     }
 
     public void Register(int id, string? rack = null) =>
-        Do(new ControllerCommand.RegisterBroker(new BrokerId(id), [new BrokerEndpoint("PLAINTEXT", "h", 9092)], rack, "cluster"));
+        Do(new ControllerCommand.RegisterBroker(new BrokerId(id), Endpoints, rack, "cluster"));
 
     /// <summary>Registers a broker that has lost no records.</summary>
     public void RegisterClean(int id, string? rack = null) => Do(new ControllerCommand.RegisterBroker(
-        new BrokerId(id), [], rack, "cluster", PreviousEpoch: Image.Brokers[new BrokerId(id)].Epoch));
+        new BrokerId(id), Endpoints, rack, "cluster", PreviousEpoch: Image.Brokers[new BrokerId(id)].Epoch));
 
     public ControllerCommand.ChangeBroker.Answer Change(int id, BrokerChange change) =>
         Assert.IsType<ControllerCommand.ChangeBroker.Answer>(

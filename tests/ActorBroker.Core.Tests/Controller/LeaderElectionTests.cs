@@ -218,7 +218,7 @@ public class LeaderElectionTests
     public void A_second_process_with_the_same_id_is_refused_and_a_repeated_registration_changes_nothing()
     {
         var cluster = new Clusters();
-        var register = new ControllerCommand.RegisterBroker(new BrokerId(0), [], null, "c", Incarnation: 7);
+        var register = new ControllerCommand.RegisterBroker(new BrokerId(0), Clusters.Endpoints, null, "c", Incarnation: 7);
         Assert.Equal(1, ((ControllerCommand.RegisterBroker.Answer)cluster.Do(register)).BrokerEpoch);
         Assert.Equal(1, ((ControllerCommand.RegisterBroker.Answer)cluster.Do(register with { RivalIsAlive = true })).BrokerEpoch);
         var other = register with { Incarnation = 8, RivalIsAlive = true };
@@ -232,7 +232,7 @@ public class LeaderElectionTests
     {
         var cluster = Clusters.Of(1);
         cluster.CreateOn("t", 0);
-        cluster.Do(new ControllerCommand.RegisterBroker(new BrokerId(0), [], null, "c", IsFenced: true));
+        cluster.Do(new ControllerCommand.RegisterBroker(new BrokerId(0), Clusters.Endpoints, null, "c", IsFenced: true));
         Expect(cluster, "[0] isr [] elr [] leader -1 epoch 1");
         cluster.Change(0, BrokerChange.Unfence);
         Expect(cluster, "[0] isr [0] elr [] leader 0 epoch 2");

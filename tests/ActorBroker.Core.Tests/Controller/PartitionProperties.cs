@@ -37,6 +37,7 @@ public class PartitionProperties
     private static void Holds(PartitionImage p, MetadataImage image)
     {
         Assert.NotEmpty(p.Replicas);
+        Assert.DoesNotContain(p.Replicas, id => image.Brokers.GetValueOrDefault(id) is { IsOnlyController: true });
         Assert.Equal(p.Replicas.Length, p.Replicas.Distinct().Count());
         Assert.Empty(p.Isr.Except(p.Replicas));
         Assert.Empty(p.Elr.Except(p.Replicas));

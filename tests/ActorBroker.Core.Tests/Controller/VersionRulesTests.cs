@@ -92,7 +92,8 @@ public class VersionRulesTests
         var cluster = Clusters.Of(2);
         var before = cluster.Image;
         cluster.Versions = MetadataVersions.Unreported;
-        var answer = (ControllerCommand.RegisterBroker.Answer)cluster.Do(new ControllerCommand.RegisterBroker(new(1), [], null, "c"));
+        var answer = (ControllerCommand.RegisterBroker.Answer)cluster.Do(
+            new ControllerCommand.RegisterBroker(new(1), Clusters.Endpoints, null, "c"));
         Assert.Equal(ErrorCode.UnsupportedVersion, answer.Verdict.Error);
         Assert.Same(before, cluster.Image);
     }

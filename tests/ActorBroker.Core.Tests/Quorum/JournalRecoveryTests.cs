@@ -48,7 +48,8 @@ public sealed class JournalRecoveryTests
         var state = ClusterSnapshot.Read(ref wire).Restore();
         foreach (var id in order.Select(id => new BrokerId(id)))
         {
-            Do(new ControllerCommand.RegisterBroker(id, [], null, "", IsFenced: true) { Versions = MetadataVersions.Supported });
+            Do(new ControllerCommand.RegisterBroker(id, Clusters.Endpoints, null, "", IsFenced: true)
+            { Versions = MetadataVersions.Supported });
             Do(new ControllerCommand.ChangeBroker(id, state.Image.Brokers[id].Epoch, BrokerChange.Unfence));
         }
         Assert.Equal([0, 0, 1], [LeaderOf("led-elsewhere"), LeaderOf("behind"), LeaderOf("gone")]);

@@ -184,7 +184,7 @@ internal sealed class ReplicationWorld
     {
         if (broker.IsRunning) return;
         Command(new ControllerCommand.RegisterBroker(
-            broker.Id, [], null, "cluster", PreviousEpoch: broker.HasCrashed ? -1 : broker.Epoch));
+            broker.Id, Controller.Clusters.Endpoints, null, "cluster", PreviousEpoch: broker.HasCrashed ? -1 : broker.Epoch));
         broker.Start(EpochOf(broker));
         broker.Receive(Image);
     }

@@ -43,6 +43,49 @@ public sealed class KafkaFilesTests : IDisposable
         }
     }
 
+    /// <summary>Kafka's isolated mode, as in the compose files of its images.</summary>
+    [Fact]
+    [Trait("Category", "Process")]
+    public async Task Nodes_that_are_only_controllers_vote_but_have_no_replicas_and_no_clients()
+    {
+        int[] ports = [Ports.Free(), Ports.Free(), Ports.Free()];
+        var nodes = await Task.WhenAll(Enumerable.Range(0, 5).Select(id => EmbeddedBroker.StartAsync(BrokerOptions.Load(
+            variables: new Dictionary<string, string>
+            {
+                ["KAFKA_NODE_ID"] = $"{id}",
+                ["KAFKA_PROCESS_ROLES"] = id < 3 ? "controller" : "broker",
+                ["KAFKA_CONTROLLER_QUORUM_VOTERS"] = string.Join(',', ports.Select((port, voter) => $"{voter}@localhost:{port}")),
+                ["KAFKA_CONTROLLER_LISTENER_NAMES"] = "CONTROLLER",
+                ["KAFKA_INTER_BROKER_LISTENER_NAME"] = "PLAINTEXT",
+                ["KAFKA_LISTENERS"] = id < 3 ? $"CONTROLLER://:{ports[id]}" : "PLAINTEXT://:0",
+                ["KAFKA_LOG_DIRS"] = Path.Combine(_folder, $"{id}"),
+            })))).WaitAsync(TimeSpan.FromSeconds(120));
+        try
+        {
+            string[] at = ["-b", nodes[3].BootstrapServers];
+            await RunAsync(["topics", "create", "t", "--partitions", "5", "--replication-factor", "2", .. at]);
+            Assert.False(await SucceedsAsync("topics", "create", "u", "--replication-factor", "3"));
+            Assert.False(await SucceedsAsync("topics", "create", "u", "--replica-assignment", "0:3"));
+            await UntilAsync(() => SucceedsAsync("cluster", "status"));
+            var status = (await TestIo.RunAsync("", ["cluster", "status", "--json", .. at])).Io.Json;
+            Assert.Equal(2, status.GetProperty("brokers").GetInt32());
+            var controller = status.GetProperty("controller").GetInt32();
+            Assert.InRange(controller, 0, 2);
+
+            Assert.True(await SucceedsAsync("cluster", "status", "--can-stop", $"{controller}"));
+            await nodes[controller].DisposeAsync();
+            await RunAsync(["topics", "create", "u", "--replication-factor", "2", .. at]);
+            await UntilAsync(async () => !await SucceedsAsync("cluster", "status", "--can-stop", $"{(controller + 1) % 3}"));
+            Assert.Equal(0, (await TestIo.RunAsync("x\n", ["produce", "u", .. at])).Exit);
+
+            async Task<bool> SucceedsAsync(params string[] args) => (await TestIo.RunAsync("", [.. args, .. at])).Exit == 0;
+        }
+        finally
+        {
+            await Task.WhenAll(nodes.Select(node => node.DisposeAsync().AsTask()));
+        }
+    }
+
     [Fact]
     [Trait("Category", "Process")]
     public async Task Brokers_with_one_seed_node_and_no_voters_are_one_cluster()

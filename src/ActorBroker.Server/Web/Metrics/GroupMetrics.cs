@@ -76,6 +76,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
     /// <summary>Reads all groups. Readers at the same time share one refresh.</summary>
     public async Task RefreshAsync(CancellationToken cancellation)
     {
+        if (_broker.Host.Options.IsOnlyController) return;
         Task refresh;
         lock (_lock) refresh = _refresh = _refresh.IsCompleted ? Task.Run(() => TryReadAsync(_disposed.Token), CancellationToken.None) : _refresh;
         if (await Task.WhenAny(refresh, Task.Delay(LongestWait, cancellation)) == refresh) await refresh;

@@ -28,6 +28,9 @@ public sealed record BrokerOptions(
     /// <summary>TLS and login of the HTTP server. Its address is not in it.</summary>
     public ListenerOptions Http { get; private init; } = new("HTTP", "", 0, null);
 
+    /// <summary><c>process.roles=controller</c>: the node has no listener for clients, and no replicas.</summary>
+    public bool IsOnlyController => Listeners.IsEmpty;
+
     public InterBrokerOptions InterBroker { get; private init; } = new("", null, false, null);
 
     /// <summary>Loads a configuration. Single keys override variables, these override the file, and the file overrides the defaults of

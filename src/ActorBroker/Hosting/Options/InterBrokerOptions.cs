@@ -23,7 +23,8 @@ public sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, bool 
         var (name, protocol) = (settings["inter.broker.listener.name"], settings[ProtocolKey]);
         if (name is not null && protocol is not null) problem(ProtocolKey, "set either this or inter.broker.listener.name.");
         var listener = ListenerOf(listeners, settings);
-        if (listener is null && protocol is not null) problem(ProtocolKey, "there is no listener with this protocol.");
+        if (listener is null && protocol is not null && !listeners.IsEmpty)
+            problem(ProtocolKey, "there is no listener with this protocol.");
         if (listener is null) return new(name ?? "", null, false, null);
         var own = settings.OfListener(listener.Name);
         var user = listener.Sasl is { } sasl ? UserOf(own, sasl) : null;

@@ -46,6 +46,7 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
         if (cause is null)
         {
             if (_roles is ["broker"]) problem(RolesKey, $"a broker that is no controller needs {VotersKey} or {BootstrapKey}.");
+            if (_roles is ["controller"]) problem(RolesKey, $"a controller that is no broker needs {VotersKey} or {BootstrapKey}.");
             return (_settings, akka);
         }
         if (akka.HasPath(ProviderKey))
@@ -66,11 +67,6 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
     {
         if (_settings["cluster.id"] is { } clusterId && !ClusterId().IsMatch(clusterId))
             problem("cluster.id", "allowed are up to 64 letters, digits, - and _, as of kafka-storage.sh random-uuid.");
-        if (_roles is ["controller"])
-            problem(
-                RolesKey,
-                "each node of ActorBroker is a broker, and the voters are some of them. Do not start this node, and set on the brokers: "
-                + $"process.roles=broker,controller and {VotersKey}=ID@HOST:PORT,... with the ids and hosts of three of them.");
         if (_roles is ["broker"] && Voters.Any(voter => voter.Id.Value == _id))
             problem(RolesKey, $"{VotersKey} names this broker, {_id}, so its roles are broker,controller.");
     }

@@ -61,7 +61,12 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
         foreach (var name in advertised.Keys)
             if (!ofController.Contains(name, StringComparer.OrdinalIgnoreCase))
                 problem("advertised.listeners", $"listeners has no listener '{name}'.");
-        if (listeners.All(l => l.IsAkka))
+        if (ConfigRule.Elements(settings["process.roles"] ?? "") is ["controller"])
+        {
+            if (listeners.Count > 0)
+                problem("listeners", "with process.roles=controller it has only controller.listener.names, such as CONTROLLER://:9093.");
+        }
+        else if (listeners.All(l => l.IsAkka))
             problem("listeners", "at least one listener for Kafka clients is needed, such as PLAINTEXT://127.0.0.1:9092.");
         return [.. listeners.OrderBy(l => l.IsAkka)]; // Brokers use the first one.
     }

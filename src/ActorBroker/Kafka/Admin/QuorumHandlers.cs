@@ -55,10 +55,13 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
         var voters = status.Voters.Select(voter =>
         {
             var answeredMs = voter.End == Offset.None ? -1 : nowMs - (long)voter.Silence.TotalMilliseconds;
-            var caughtUpMs = !voter.Counts ? -1 : voter.Address.Id == status.Leader ? nowMs : answeredMs;
+            // The controller fences a node some seconds before the quorum misses it.
+            var isFenced = metadata.Current.Brokers.GetValueOrDefault(voter.Address.Id) is { IsFenced: true };
+            var caughtUpMs = !voter.Counts || isFenced ? -1 : voter.Address.Id == status.Leader ? nowMs : answeredMs;
             return new DescribeQuorumResponse.Replica(voter.Address.Id, new TopicId(voter.Disk), voter.End, answeredMs, caughtUpMs);
         });
-        var observers = metadata.Current.ServingBrokers.Select(broker => broker.Id).Except(status.Voters.Select(voter => voter.Address.Id))
+        var observers = metadata.Current.Brokers.Keys.Where(metadata.Current.IsServing)
+            .Except(status.Voters.Select(voter => voter.Address.Id))
             .Select(id => new DescribeQuorumResponse.Replica(id, TopicId.None, status.Committed));
         var nodes = status.Voters.Select(voter => voter.Address).Where(address => address.IsKnown)
             .Select(address => new DescribeQuorumResponse.Node(address.Id, [new("CONTROLLER", address.Host, (ushort)address.Port)]));

@@ -17,11 +17,13 @@ internal static class BrokerAddresses
     }
 
     /// <summary>
-    /// The broker that clients see as the controller: the one on which the controller runs, or this broker if that one does not serve. Each
-    /// broker accepts requests for the controller, so a client may use any of them, for example after the controller has moved.
+    /// The broker that clients see as the controller: the one on which the controller runs, or this broker if that one serves no clients.
+    /// Each broker accepts requests for the controller, so a client may use any of them, for example after the controller has moved.
     /// </summary>
     public static BrokerId Controller(MetadataCache metadata, BrokerId self) =>
-        metadata.Shown.IsServing(metadata.Controller) ? metadata.Controller : self;
+        metadata.Shown.Brokers.GetValueOrDefault(metadata.Controller) is { IsFenced: false, IsOnlyController: false } broker
+            ? broker.Id
+            : self;
 
     /// <summary>Replicas whose broker does not serve, or whose storage has failed.</summary>
     public static BrokerId[] Offline(PartitionImage partition, MetadataImage image) =>

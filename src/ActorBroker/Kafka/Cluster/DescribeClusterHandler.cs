@@ -29,7 +29,7 @@ internal sealed class DescribeClusterHandler(MetadataCache metadata, BrokerOptio
             ClusterId = image.ClusterId,
             // An operator must see that there is no controller. Metadata names a broker instead, because clients need one.
             ControllerId = metadata.Controller.IsNone ? BrokerId.None : BrokerAddresses.Controller(metadata, options.Id),
-            Brokers = [.. (request.IncludeFencedBrokers ? image.Brokers.Values : image.ServingBrokers).Select(b =>
+            Brokers = [.. (request.IncludeFencedBrokers ? image.DataBrokers : image.ServingBrokers).Select(b =>
             {
                 var (host, port) = BrokerAddresses.Of(b, context.Client);
                 return new DescribeClusterResponse.Broker(b.Id, host, port, b.Rack, b.IsFenced) { IsDraining = b.IsDraining };
