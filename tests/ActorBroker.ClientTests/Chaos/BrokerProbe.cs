@@ -57,6 +57,12 @@ internal sealed class BrokerProbe(IPEndPoint broker, TimeSpan? timeout = null) :
         try
         {
             using var limit = new CancellationTokenSource(_timeout);
+            // Between two requests there is something to read only if the connection has ended, mostly with the broker's last process.
+            if (_socket?.Poll(0, SelectMode.SelectRead) == true)
+            {
+                _socket.Dispose();
+                _socket = null;
+            }
             _socket ??= await ConnectAsync(limit.Token);
             await SendAsync(_socket, TRequest.Key, (TRequest)request, version, limit.Token);
             return Read<TResponse>(await ReceiveAsync(_socket, limit.Token), TRequest.Key, version);
