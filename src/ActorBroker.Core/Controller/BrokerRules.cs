@@ -45,6 +45,7 @@ internal static class BrokerRules
             {
                 Incarnation = command.Incarnation,
                 Versions = command.Versions,
+                Settings = command.Settings,
                 IsFenced = command.IsFenced,
                 // A decommissioned broker without replicas is removed when it stops, so it returns as a new broker.
                 IsDraining = before is { IsDraining: true } && image.HasReplicas(id),
@@ -60,7 +61,8 @@ internal static class BrokerRules
         : !image.HasReplicas(id) ? VersionGate.Needs(image, MetadataVersion.V2, "process.roles=controller")
         : new(
             ErrorCode.InvalidRequest,
-            $"Broker {id} has replicas, so it needs the role broker. First run: actorbroker cluster decommission {id}");
+            $"Broker {id} has replicas, so it needs the role broker. Start it with that role, and move them away: actorbroker cluster "
+            + $"remove-voter {id}, if it is a voter, and actorbroker cluster decommission {id}");
 
     /// <summary>
     /// A broker that registers again gets a new leader epoch for the partitions that it led. It may have lost records that it had not flushed,

@@ -62,6 +62,7 @@ public sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoc
     public Decision Handle(ControllerCommand command, ControllerPolicy policy)
     {
         if (VersionGate.Refusal(Image, command) is { } refusal) return new Decision([], refusal);
+        policy = SharedSettings.Apply(policy, Image);
         var decision = ScheduledTopicRules.After(Image, Decide(command, policy), FirstEpoch);
         decision = ScheduledTopicRules.WithReplicas(Image, decision, policy);
         decision = ThrottleRules.AfterMoves(Image, InternalTopicRules.After(Image, decision, policy));

@@ -23,6 +23,9 @@ public abstract partial record ControllerCommand
         /// <summary>The levels that the broker's program supports. A new cluster starts at the highest.</summary>
         public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
 
+        /// <inheritdoc cref="BrokerImage.Settings"/>
+        public ImmutableArray<KeyValuePair<string, string>> Settings { get; init; } = [];
+
         public sealed record Answer(string ClusterId, long BrokerEpoch, Verdict Verdict = default) : ControllerAnswer;
     }
 

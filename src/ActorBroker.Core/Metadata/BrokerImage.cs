@@ -19,6 +19,9 @@ public sealed record BrokerImage(BrokerId Id, long Epoch, ImmutableArray<BrokerE
     /// <summary>The levels that the broker's program supports.</summary>
     public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
 
+    /// <summary>The broker's settings that the controller applies, see <see cref="Controller.SharedSettings"/>.</summary>
+    public ImmutableArray<KeyValuePair<string, string>> Settings { get; init; } = [];
+
     /// <summary>Unreachable: it is in no ISR and leads no partition.</summary>
     public bool IsFenced { get; init; }
 

@@ -10,13 +10,13 @@ namespace ActorBroker.Core.Metadata;
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>state</term><description>transitions</description></listheader>
-/// <item><term>held</term><description>renewed by an answer of the controller, or by answers of so many brokers that they are, with this
-/// one, half of all brokers or half of the voters: then no other majority can have elected another controller. No renewal within the
-/// limit → <b>ended</b></description></item>
+/// <item><term>held</term><description>renewed by an answer of the controller; by answers of so many voters that they are, with this
+/// broker, half of the voters, because then no majority can have elected another controller; or by answers of all other brokers, because
+/// then none of them leads in its place. No renewal within the limit → <b>ended</b></description></item>
 /// <item><term>ended</term><description>an answer of the controller, when this broker has published all changes that the controller had
 /// then → <b>held</b></description></item>
 /// </list>
-/// Fenced brokers count among all brokers: they may be on the other side of a network partition, together with the rest. The answer of a
+/// Fenced brokers count among all brokers: they may be on the other side of a network partition, together with the voters. The answer of a
 /// broker with a newer image does not renew the lease: that image may name another leader. An answer counts from the time of its request,
 /// since it may have waited while this process was paused. A controller on this node is paused together with it, so its answers count
 /// only together with answers of other brokers, none of which may have a newer image. Time is time since some start.
@@ -28,6 +28,7 @@ public sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
     private readonly Dictionary<BrokerId, (TimeSpan Asked, long Version)> _answers = [];
     private readonly List<TimeSpan> _asked = [];
     private HashSet<BrokerId> _others = [];
+    private HashSet<BrokerId> _otherLeaders = []; // Without the nodes that are only controllers.
     private (TimeSpan Asked, long Version, bool IsHere) _controller = (TimeSpan.MinValue, long.MaxValue, false);
     private ImmutableArray<BrokerId> _voters = voters;
     private bool _isVoter;
@@ -49,6 +50,7 @@ public sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
         _published = image.Version;
         Received(_published);
         _others = [.. image.Brokers.Keys.Where(id => id != self)];
+        _otherLeaders = [.. image.DataBrokers.Select(broker => broker.Id).Where(id => id != self)];
         if (!image.Voters.Voters.IsEmpty) _voters = [.. image.Voters.Voters.Select(voter => voter.Id)];
         _isVoter = _voters.Contains(self);
         if (!image.Brokers.ContainsKey(self)) return; // Not registered yet, so it leads nothing.
@@ -96,7 +98,7 @@ public sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
     /// <summary>The last time at which enough other brokers were asked that have answered.</summary>
     private TimeSpan OthersAsked(TimeSpan now)
     {
-        var asked = Asked(_others.Contains, Half(_others.Count + 1) - 1);
+        var asked = Asked(_otherLeaders.Contains, _otherLeaders.Count);
         var voted = _voters.IsEmpty ? TimeSpan.MinValue : Asked(_voters.Contains, Half(_voters.Length) - (_isVoter ? 1 : 0));
         return asked > voted ? asked : voted;
 

@@ -73,7 +73,7 @@ public static partial class MetadataEventCodec
                 break;
             case MetadataEvent.BrokerRegistered e:
                 Write(wire, e.Broker);
-                e.Broker.Versions.WriteAsTags(wire);
+                RegistrationTags.Write(wire, e.Broker.Versions, e.Broker.Settings);
                 return;
             case MetadataEvent.BrokerChanged e:
                 wire.BrokerId(e.Broker);
@@ -147,7 +147,10 @@ public static partial class MetadataEventCodec
         if (wire.Int16() is not Version and var version)
             throw new WireException($"Version {version} of the event {kind} is newer than this broker.");
         if (kind == BrokerRegistered)
-            return new MetadataEvent.BrokerRegistered(ReadBroker(ref wire) with { Versions = MetadataVersions.ReadTags(ref wire) });
+        {
+            var (broker, tags) = (ReadBroker(ref wire), RegistrationTags.Read(ref wire));
+            return new MetadataEvent.BrokerRegistered(broker with { Versions = tags.Versions, Settings = tags.Settings });
+        }
         MetadataEvent change = kind switch
         {
             ClusterCreated => new MetadataEvent.ClusterCreated(wire.String(Flexible)),

@@ -26,21 +26,9 @@ public readonly record struct MetadataVersions(MetadataVersion Min, MetadataVers
     /// <summary>Of a broker that reports none.</summary>
     public static readonly MetadataVersions Unreported = new(MetadataVersion.V1, MetadataVersion.V1);
 
-    private const uint Tag = 0;
-
     public bool Contains(MetadataVersion level) => Min <= level && level <= Max;
 
     public override string ToString() => Min == Max ? $"{(short)Min}" : $"{(short)Min} to {(short)Max}";
-
-    /// <summary>Writes the tagged fields that end a message. A broker that knows only <see cref="MetadataVersion.V1"/> skips
-    /// them.</summary>
-    public void WriteAsTags(WireWriter wire)
-    {
-        wire.TagCount(1);
-        var tag = wire.BeginTag(Tag);
-        Write(wire);
-        wire.EndTag(tag);
-    }
 
     public void Write(WireWriter wire)
     {
@@ -49,13 +37,4 @@ public readonly record struct MetadataVersions(MetadataVersion Min, MetadataVers
     }
 
     public static MetadataVersions Read(ref WireReader wire) => new((MetadataVersion)wire.Int16(), (MetadataVersion)wire.Int16());
-
-    /// <summary>Reads the tagged fields that end a message.</summary>
-    public static MetadataVersions ReadTags(ref WireReader wire)
-    {
-        var versions = Unreported;
-        for (var tags = wire.Tags(); wire.Next(ref tags);)
-            if (tags.Number == Tag) versions = Read(ref wire);
-        return versions;
-    }
 }

@@ -1,7 +1,9 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Quorum;
+using ActorBroker.Hosting;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -30,8 +32,9 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
         var admin = new ClusterAdmin(client);
         var cluster = await admin.DescribeAsync(cancellation);
         var (quorum, isSilent) = cluster.ControllerId.IsNone ? default : await new QuorumAdmin(client).TryDescribeAsync(cancellation);
-        // Only the quorum has the nodes that are only controllers.
-        if (cluster.Brokers.All(b => b.BrokerId != broker) && quorum?.Voters.Contains(broker) != true)
+        // Only the quorum has the nodes that are only controllers, and without a controller no node can be stopped.
+        if (cluster.Brokers.All(b => b.BrokerId != broker) && !cluster.ControllerId.IsNone && !isSilent
+            && quorum?.Journal.CurrentVoters.Concat(quorum.Journal.Observers).Any(node => node.Id == broker) != true)
             throw new KafkaException(ErrorCode.BrokerIdNotRegistered, $"There is no broker {broker}");
         var topics = (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics;
         var minimum = await admin.MinInSyncAsync(topics.Select(t => t.Name!), cancellation);
@@ -40,6 +43,25 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
             : quorum?.Voters ?? await ConfiguredVotersAsync(client, broker, cancellation);
         return Of(
             broker, isSilent ? cluster with { ControllerId = BrokerId.None } : cluster, voters, quorum?.NotCounting ?? [], topics, minimum);
+    }
+
+    /// <summary>For a node of this process that is only a controller. It has no client, and no replicas.</summary>
+    public static async Task<StopCheck> OfControllerAsync(BrokerHost host)
+    {
+        QuorumStatus? quorum;
+        try
+        {
+            quorum = (await host.Controller.AskAsync<ControllerCommand.DescribeQuorum.Answer>(
+                new ControllerCommand.DescribeQuorum(), host.Options.Cluster.SessionTimeout)).Status;
+        }
+        catch (TimeoutException)
+        {
+            quorum = null; // The check then says that there is no controller.
+        }
+        var (voters, image) = (quorum?.Voters ?? [], host.Metadata.Current);
+        return Of(
+            host.Id, new() { ControllerId = quorum?.Leader ?? BrokerId.None }, [.. voters.Select(voter => voter.Address.Id)],
+            [.. voters.Where(voter => !voter.Counts || !image.IsServing(voter.Address.Id)).Select(voter => voter.Address.Id)], [], []);
     }
 
     /// <summary>A partition that needs all of its replicas does not count, nor does a quorum that needs all of its voters. Otherwise their brokers

@@ -1,6 +1,5 @@
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
-using ActorBroker.Protocol;
 using ActorBroker.Server.Commands;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -15,34 +14,40 @@ internal static class HealthEndpoints
     /// <summary>Some load balancers send HEAD.</summary>
     private static readonly string[] _methods = [HttpMethods.Get, HttpMethods.Head];
 
-    public static void MapHealth(this IEndpointRouteBuilder app)
+    public static void MapHealth(this IEndpointRouteBuilder app, EmbeddedBroker broker)
     {
         var health = app.MapGroup("/healthz");
         health.MapMethods("/live", _methods, () => Results.Text("The process runs."));
-        health.MapMethods("/ready", _methods, async (KafkaClient client, EmbeddedBroker broker, CancellationToken cancellation) =>
+        health.MapMethods("/ready", _methods, async (IServiceProvider services, CancellationToken cancellation) =>
         {
             if (broker.Host.HasFullDisk) return NotNow("A disk of the broker is full.");
-            var cluster = await new ClusterAdmin(client).DescribeAsync(cancellation);
-            return cluster.ControllerId.IsNone ? NotNow("There is no controller.") : Results.Text("The broker serves clients.");
+            var (controller, ready) = broker.Host.Options.IsOnlyController
+                ? (broker.Host.Metadata.Controller, "The node has a controller.")
+                : ((await new ClusterAdmin(services.GetRequiredService<KafkaClient>()).DescribeAsync(cancellation)).ControllerId,
+                    "The broker serves clients.");
+            return controller.IsNone ? NotNow("There is no controller.") : Results.Text(ready);
         });
         // These need no login, and a check reads the metadata of all topics.
         var checks = new SharedResult<StopCheck>(app.ServiceProvider.GetRequiredService<TimeProvider>());
-        health.MapMethods("/can-stop", _methods, async (KafkaClient client, EmbeddedBroker broker, CancellationToken cancellation) =>
+        health.MapMethods("/can-stop", _methods, async (IServiceProvider services, CancellationToken cancellation) =>
         {
-            var check = await CheckAsync(client, broker, cancellation);
+            var check = await CheckAsync(services, cancellation);
             return check.Harm is { } harm ? NotNow(harm) : Results.Text("This broker can be stopped.");
         });
-        health.MapMethods("/can-continue", _methods, async (KafkaClient client, EmbeddedBroker broker, CancellationToken cancellation) =>
+        health.MapMethods("/can-continue", _methods, async (IServiceProvider services, CancellationToken cancellation) =>
         {
-            var check = await CheckAsync(client, broker, cancellation);
+            var check = await CheckAsync(services, cancellation);
             return check.Behind > 0 ? NotNow($"Replicas on this broker that are not in sync: {check.Behind}")
                 : check.LacksVote ? NotNow("The vote of this broker does not count yet.")
                 : check.Harm is { } harm ? NotNow(harm)
                 : Results.Text("A rolling update can continue with the next broker.");
         });
 
-        Task<StopCheck> CheckAsync(KafkaClient client, EmbeddedBroker broker, CancellationToken cancellation) =>
-            checks.GetAsync(() => StopCheck.ReadAsync(client, new BrokerId(broker.Id), CancellationToken.None)).WaitAsync(cancellation);
+        Task<StopCheck> CheckAsync(IServiceProvider services, CancellationToken cancellation) => checks.GetAsync(() =>
+            broker.Host.Options.IsOnlyController
+                ? StopCheck.OfControllerAsync(broker.Host)
+                : StopCheck.ReadAsync(services.GetRequiredService<KafkaClient>(), new(broker.Id), CancellationToken.None))
+            .WaitAsync(cancellation);
     }
 
     private static IResult NotNow(string why) => Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable);

@@ -7,8 +7,8 @@ internal static partial class Log
     [LoggerMessage(9004, LogLevel.Error, "The changed certificates of HTTP can't be read, so the earlier ones stay in use")]
     public static partial void CertificatesNotRead(ILogger log, Exception cause);
 
-    [LoggerMessage(9001, LogLevel.Information, "Dashboard, metrics and REST API: {Url}")]
-    public static partial void Started(ILogger log, string url);
+    [LoggerMessage(9001, LogLevel.Information, "{Served}: {Url}")]
+    public static partial void Started(ILogger log, string served, string url);
 
     [LoggerMessage(9002, LogLevel.Warning, "There is no dashboard at {Address}: {Reason}. Choose another port by --http, or use --no-http")]
     public static partial void NotStarted(ILogger log, Exception? error, string address, string reason);

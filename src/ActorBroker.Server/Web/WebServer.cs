@@ -55,8 +55,9 @@ internal sealed class WebServer : IAsyncDisposable
         {
             app = Build(broker, groups, address, logging);
             await app.StartAsync();
-            Log.Started(log, app.Urls.First());
-            _ = FirstScreen.PrepareAsync(app, app.Lifetime.ApplicationStopping);
+            var hasDashboard = !broker.Host.Options.IsOnlyController;
+            Log.Started(log, hasDashboard ? "Dashboard, metrics and REST API" : "Metrics and health checks", app.Urls.First());
+            if (hasDashboard) _ = FirstScreen.PrepareAsync(app, app.Lifetime.ApplicationStopping);
             return app;
         }
         catch (Exception e) // Clients of the broker do not need this server, whatever is wrong with it.
@@ -115,7 +116,7 @@ internal sealed class WebServer : IAsyncDisposable
                 if (value is string text) values[name] = text.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
             return next(context);
         });
-        app.MapHealth();
+        app.MapHealth(broker);
         app.MapMetrics();
         if (broker.Host.Options.IsOnlyController) return app; // The other pages need a client of this node.
         app.MapRest();

@@ -39,6 +39,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
             throw new BrokerConfigException(
                 [$"cluster.id = {wanted}: the cluster has the id {id}. Correct this key or CLUSTER_ID, or remove it."]);
         if (image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
+        else if (!image.Brokers.ContainsKey(_options.Id)) ControllerStorage.CheckIsKnown(parts.Directories, image);
         var registration = RegisterAsync(newId, stopped, registered);
         Registration = registration;
         var answer = await registration.ConfigureAwait(false);
@@ -65,7 +66,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
             var command = new ControllerCommand.RegisterBroker(
                 _options.Id, endpoints, _options.Rack, newId, parts.Incarnation, parts.Directories.ClosedInEpoch,
                 IsFenced: _options.Cluster.IsClustered)
-            { Versions = MetadataVersions.Supported };
+            { Versions = MetadataVersions.Supported, Settings = SharedSettings.Of(_options.Settings) };
             // Not AskAsync, which also waits until this broker has the metadata: if the registration is refused, it never gets them.
             var response = await UnlessStopped(controller.SendAsync(command, Forever, stopped), stopped).ConfigureAwait(false);
             var answer = (ControllerCommand.RegisterBroker.Answer)response.Answer;

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
@@ -67,6 +68,18 @@ internal static class ControllerStorage
             $"{orphan.Directory} has a partition, but no data directory has a {Folder} with its topic. Was a directory removed from "
             + "log.dirs, or were files deleted? Correct log.dirs, restore "
             + $"{Folder}, or move the partitions to another place.");
+    }
+
+    /// <summary>Checks that the cluster knows a topic of a broker that it does not know. After the loss of all journals, a node without
+    /// partitions begins an empty cluster, which has the old id if <c>cluster.id</c> is set.</summary>
+    /// <exception cref="LogStorageException">The broker has partitions, and would set them all aside.</exception>
+    public static void CheckIsKnown(DataDirectories directories, MetadataImage image)
+    {
+        var found = directories.All.SelectMany(d => d.Found).ToList();
+        if (found.Count == 0 || found.Exists(partition => image.Topic(partition.TopicId) is not null)) return;
+        throw new LogStorageException(LogStorageFailure.Directory, found[0].Directory,
+            $"{found[0].Directory} has a partition, but the cluster knows neither this broker nor any of its topics. Did the voters lose "
+            + $"their disks? Restore their {Folder}, or empty this broker's data directories to join as a new broker.");
     }
 
     /// <summary>The folder of the voter's journal.</summary>

@@ -90,6 +90,7 @@ internal static class AnyCommands
             b, isOnlyController ? [] : Clusters.Endpoints, "r", "c", PreviousEpoch: epoch, IsFenced: fenced)
         {
             Versions = MetadataVersions.Supported,
+            Settings = isOnlyController ? [new("num.partitions", "2")] : [], // They are stored, but have no effect.
         },
         from level in Gens.Choose(0, 3)
         from validate in Gens.Elements(false, true)

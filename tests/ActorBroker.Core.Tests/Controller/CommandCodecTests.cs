@@ -33,7 +33,8 @@ public class CommandCodecTests
         [
             new ControllerCommand.RegisterBroker(
                 one, [new BrokerEndpoint("PLAINTEXT", "h", 9092), new BrokerEndpoint("OUTSIDE", "", 1)], "rack", "c",
-                UInt128.MaxValue - 5, 77, IsFenced: true),
+                UInt128.MaxValue - 5, 77, IsFenced: true)
+            { Settings = [new("num.partitions", "4"), new("min.insync.replicas", "2")] },
             new ControllerCommand.DecommissionBroker(one),
             new ControllerCommand.DescribeQuorum(),
             new ControllerCommand.AddVoter(two, [new(two, "h", 4053)]),

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
@@ -7,6 +9,22 @@ namespace ActorBroker.Core.Tests.Controller;
 /// <summary>Nodes with <c>process.roles=controller</c>, which register without endpoints.</summary>
 public class OnlyControllerTests
 {
+    private static readonly Dictionary<string, string> Defaults = new()
+    {
+        ["num.partitions"] = "1",
+        ["default.replication.factor"] = "1",
+        ["delete.topic.enable"] = "true",
+        ["auto.leader.rebalance.enable"] = "false",
+        ["auto.replica.rebalance.enable"] = "false",
+        ["leader.imbalance.per.broker.percentage"] = "10",
+        ["broker.session.timeout.ms"] = "2500",
+        ["offsets.topic.replication.factor"] = "3",
+        ["transaction.state.log.replication.factor"] = "3",
+        ["transaction.state.log.min.isr"] = "2",
+        ["share.coordinator.state.topic.replication.factor"] = "3",
+        ["share.coordinator.state.topic.min.isr"] = "2",
+    };
+
     [Fact]
     public void It_gets_no_replicas()
     {
@@ -30,6 +48,44 @@ public class OnlyControllerTests
     [Fact]
     public void A_cluster_of_the_last_release_admits_none() =>
         Assert.Equal(ErrorCode.UnsupportedVersion, Register(Clusters.Of(1, versions: MetadataVersions.Unreported), 7));
+
+    [Fact]
+    public void The_controller_applies_the_settings_that_only_the_brokers_have()
+    {
+        var cluster = OfBrokersWith(minInSync: [2, 2, 2]);
+        Assert.Equal((4, 3), cluster.Create("t").Topic!.Partitions is var all ? (all.Length, all[0].Replicas.Length) : default);
+        Assert.Equal(ErrorCode.TopicDeletionDisabled, cluster.Delete("t").Verdict.Error);
+    }
+
+    /// <summary>Without an eligible replica, the last leader would lead again also with an empty disk.</summary>
+    [Theory]
+    [InlineData(2, "[2]")]
+    [InlineData(1, "[]")]
+    public void The_lowest_minimum_of_the_brokers_decides_which_replicas_are_eligible(int ofOne, string eligible)
+    {
+        var cluster = OfBrokersWith(minInSync: [ofOne, 2, 2]);
+        cluster.CreateOn("t", 0, 1, 2);
+        cluster.Change(1, BrokerChange.Fence);
+        cluster.Change(2, BrokerChange.Fence);
+        Assert.Equal(eligible, Clusters.Ids(cluster.Partition("t").Elr));
+    }
+
+    private static Clusters OfBrokersWith(int[] minInSync)
+    {
+        var cluster = new Clusters { Policy = ControllerPolicy.From(SettingsWith(("min.insync.replicas", "3"))) };
+        foreach (var (id, minimum) in minInSync.Index())
+            cluster.Do(new ControllerCommand.RegisterBroker(new(id), Clusters.Endpoints, null, "c")
+            {
+                Settings = SharedSettings.Of(SettingsWith(
+                    ("min.insync.replicas", $"{minimum}"), ("num.partitions", "4"), ("default.replication.factor", "3"),
+                    ("delete.topic.enable", "false"))),
+            });
+        return cluster;
+    }
+
+    private static BrokerSettings SettingsWith(params (string Key, string Value)[] keys) =>
+        new(keys.ToImmutableDictionary(each => each.Key, each => each.Value), Clusters.DefaultPolicy.Settings.Defaults.SetItems(Defaults),
+            _ => "");
 
     private static ErrorCode Register(Clusters cluster, int id) =>
         ((ControllerCommand.RegisterBroker.Answer)cluster.Do(new ControllerCommand.RegisterBroker(new(id), [], null, "c"))).Verdict.Error;

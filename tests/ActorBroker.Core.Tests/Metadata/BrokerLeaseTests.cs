@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Tests.Controller;
 using ActorBroker.Protocol;
 using FsCheck;
 using FsCheck.Fluent;
@@ -48,7 +49,7 @@ public class BrokerLeaseTests
     }
 
     [Fact]
-    public void While_the_controller_moves_half_of_the_brokers_are_enough()
+    public void While_the_controller_moves_half_of_the_voters_are_enough()
     {
         var lease = Held(brokers: 3, at: At(0));
         for (var s = 1.0; s < 30; s++)
@@ -102,6 +103,22 @@ public class BrokerLeaseTests
     {
         var lease = Held(brokers: 6, at: At(0), voters: 3);
         lease.BrokerAnswered(new(2), At(1), version: 6, At(1));
+        Assert.Equal(At(3), lease.HeldUntil);
+    }
+
+    /// <summary>Voters 2 and 3 can elect a controller, which makes broker 6 the leader.</summary>
+    [Fact]
+    public void Without_half_of_the_voters_all_other_brokers_must_answer()
+    {
+        var image = Enumerable.Range(2, 2).Aggregate(
+            Brokers(6), (all, id) => all.Apply(new MetadataEvent.BrokerRegistered(new BrokerImage(new(id), 2, [], null))));
+        var lease = new BrokerLease(Limit, [new(2), new(3), new(4)]);
+        lease.Published(image, Self, At(0));
+        lease.ControllerAnswered(At(0), image.Version, isHere: false, At(0));
+        lease.BrokerAnswered(new(4), At(1), image.Version, At(1));
+        lease.BrokerAnswered(new(5), At(1), image.Version, At(1));
+        Assert.Equal(At(2), lease.HeldUntil);
+        lease.BrokerAnswered(new(6), At(1), image.Version, At(1)); // Nodes 2 and 3 are only controllers.
         Assert.Equal(At(3), lease.HeldUntil);
     }
 
@@ -202,5 +219,5 @@ public class BrokerLeaseTests
     /// <summary>The version of the image is the number of brokers.</summary>
     private static MetadataImage Brokers(int count) => Enumerable.Range(1, count).Aggregate(
         MetadataImage.Empty,
-        (image, id) => image.Apply(new MetadataEvent.BrokerRegistered(new BrokerImage(new(id), 1, [], null))));
+        (image, id) => image.Apply(new MetadataEvent.BrokerRegistered(new BrokerImage(new(id), 1, Clusters.Endpoints, null))));
 }

@@ -1,6 +1,10 @@
 using ActorBroker.Hosting.Options;
+using ActorBroker.Journal.Files;
 using ActorBroker.Server.Serving;
 using ActorBroker.Server.Tests.Support;
+using ActorBroker.Server.Web;
+using ActorBroker.Server.Web.Metrics;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Server.Tests.EndToEnd;
 
@@ -58,21 +62,23 @@ public sealed class KafkaFilesTests : IDisposable
                 ["KAFKA_CONTROLLER_LISTENER_NAMES"] = "CONTROLLER",
                 ["KAFKA_INTER_BROKER_LISTENER_NAME"] = "PLAINTEXT",
                 ["KAFKA_LISTENERS"] = id < 3 ? $"CONTROLLER://:{ports[id]}" : "PLAINTEXT://:0",
+                [id < 3 ? "KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS" : "KAFKA_NUM_PARTITIONS"] = "5",
                 ["KAFKA_LOG_DIRS"] = Path.Combine(_folder, $"{id}"),
             })))).WaitAsync(TimeSpan.FromSeconds(120));
         try
         {
             string[] at = ["-b", nodes[3].BootstrapServers];
-            await RunAsync(["topics", "create", "t", "--partitions", "5", "--replication-factor", "2", .. at]);
+            await RunAsync(["topics", "create", "t", "--replication-factor", "2", .. at]);
             Assert.False(await SucceedsAsync("topics", "create", "u", "--replication-factor", "3"));
             Assert.False(await SucceedsAsync("topics", "create", "u", "--replica-assignment", "0:3"));
             await UntilAsync(() => SucceedsAsync("cluster", "status"));
             var status = (await TestIo.RunAsync("", ["cluster", "status", "--json", .. at])).Io.Json;
-            Assert.Equal(2, status.GetProperty("brokers").GetInt32());
+            Assert.Equal((2, 5), (status.GetProperty("brokers").GetInt32(), status.GetProperty("partitions").GetInt32()));
             var controller = status.GetProperty("controller").GetInt32();
             Assert.InRange(controller, 0, 2);
 
             Assert.True(await SucceedsAsync("cluster", "status", "--can-stop", $"{controller}"));
+            await CheckHealthAsync(nodes[controller]);
             await nodes[controller].DisposeAsync();
             await RunAsync(["topics", "create", "u", "--replication-factor", "2", .. at]);
             await UntilAsync(async () => !await SucceedsAsync("cluster", "status", "--can-stop", $"{(controller + 1) % 3}"));
@@ -133,6 +139,54 @@ public sealed class KafkaFilesTests : IDisposable
     public void With_zookeeper_on_another_machine_a_broker_that_looks_like_one_of_several_is_refused(int id, string replicas) =>
         Assert.Throws<BrokerConfigException>(() => ZooKeeperAddress.Claim(
             Options(id, "zookeeper:2181", new KeyValuePair<string, string?>("offsets.topic.replication.factor", replicas))));
+
+    [Fact]
+    [Trait("Category", "Process")]
+    public async Task A_broker_does_not_set_its_partitions_aside_after_the_only_controller_has_lost_its_disk()
+    {
+        var port = Ports.Free();
+        await using (var controller = await StartAsync(0))
+        await using (var broker = await StartAsync(1))
+        {
+            await RunAsync("topics", "create", "t", "-b", broker.BootstrapServers);
+            Assert.Equal(0, (await TestIo.RunAsync("x\n", "produce", "t", "-b", broker.BootstrapServers)).Exit);
+        }
+        Directory.Delete(Path.Combine(_folder, "0"), recursive: true);
+        await using var empty = await StartAsync(0);
+        var refusal = await Assert.ThrowsAsync<LogStorageException>(() => StartAsync(1));
+        Assert.Contains("knows neither this broker", refusal.Message, StringComparison.Ordinal);
+
+        Task<EmbeddedBroker> StartAsync(int id) => EmbeddedBroker.StartAsync(BrokerOptions.Load(null, new Dictionary<string, string?>
+        {
+            ["cluster.id"] = "same",
+            ["node.id"] = $"{id}",
+            ["process.roles"] = id == 0 ? "controller" : "broker",
+            ["controller.quorum.voters"] = $"0@localhost:{port}",
+            ["controller.listener.names"] = "CONTROLLER",
+            ["listeners"] = id == 0 ? $"CONTROLLER://:{port}" : "PLAINTEXT://:0",
+            ["log.dirs"] = Path.Combine(_folder, $"{id}"),
+        })).WaitAsync(TimeSpan.FromSeconds(120));
+    }
+
+    private static async Task CheckHealthAsync(EmbeddedBroker node)
+    {
+        var port = Ports.Free();
+        await using var groups = new GroupMetrics(node, NullLoggerFactory.Instance);
+        await using var web = WebServer.Start(node, groups, new("127.0.0.1", port), NullLoggerFactory.Instance);
+        using var http = new HttpClient { BaseAddress = new($"http://127.0.0.1:{port}") };
+        foreach (var path in (string[])["healthz/ready", "healthz/can-stop", "healthz/can-continue", "metrics"])
+            await UntilAsync(async () =>
+            {
+                try
+                {
+                    return (await http.GetAsync(new Uri(path, UriKind.Relative))).IsSuccessStatusCode;
+                }
+                catch (HttpRequestException)
+                {
+                    return false; // The server starts in the background.
+                }
+            });
+    }
 
     private static BrokerOptions Options(int id, string zookeeper, params KeyValuePair<string, string?>[] more) =>
         BrokerOptions.Load(null, [new("broker.id", $"{id}"), new("zookeeper.connect", zookeeper), .. more]);

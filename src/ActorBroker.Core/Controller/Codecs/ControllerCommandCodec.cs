@@ -46,7 +46,7 @@ public static partial class ControllerCommandCodec
         {
             case RegisterBroker c:
                 Write(wire, c);
-                c.Versions.WriteAsTags(wire);
+                RegistrationTags.Write(wire, c.Versions, c.Settings);
                 return;
             case RaiseMetadataVersion c:
                 wire.Int16((short)c.Level);
@@ -122,7 +122,11 @@ public static partial class ControllerCommandCodec
     {
         if (wire.Int16() is not Version and var version)
             throw new WireException($"Version {version} of the command {kind} is newer than this broker.");
-        if (kind == "register-broker") return ReadRegistration(ref wire) with { Versions = MetadataVersions.ReadTags(ref wire) };
+        if (kind == "register-broker")
+        {
+            var (registration, tags) = (ReadRegistration(ref wire), RegistrationTags.Read(ref wire));
+            return registration with { Versions = tags.Versions, Settings = tags.Settings };
+        }
         ControllerCommand command = kind switch
         {
             "raise-metadata-version" => new RaiseMetadataVersion((MetadataVersion)wire.Int16(), wire.Boolean()),

@@ -1,0 +1,41 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
+
+namespace ActorBroker.Core.Controller;
+
+/// <summary>The keys that users set on brokers, but that the controller applies. Each broker registers its values, because the controller
+/// may run on a node whose configuration lacks them, as with <c>process.roles=controller</c>.</summary>
+public static class SharedSettings
+{
+    private static readonly string[] Keys =
+    [
+        "num.partitions", "default.replication.factor", "delete.topic.enable", TopicPolicy.UncleanKey, "offsets.topic.replication.factor",
+        "transaction.state.log.replication.factor", "transaction.state.log.min.isr", "share.coordinator.state.topic.replication.factor",
+        "share.coordinator.state.topic.min.isr",
+    ];
+
+    /// <summary>What a broker registers: the keys that its user has set, and always the minimum with which it commits records.</summary>
+    public static ImmutableArray<KeyValuePair<string, string>> Of(BrokerSettings settings) =>
+        [.. Keys.Where(settings.Given.ContainsKey).Append(TopicPolicy.MinInSyncKey).Select(key => KeyValuePair.Create(key, settings[key]!))];
+
+    /// <summary>A key that is not set on the controller gets the value of the broker with the lowest id that sets it. Of
+    /// <c>min.insync.replicas</c> the lowest value of all brokers counts, because it decides which replicas have all committed
+    /// records.</summary>
+    internal static ControllerPolicy Apply(ControllerPolicy policy, MetadataImage image)
+    {
+        var registered = image.DataBrokers.SelectMany(broker => broker.Settings).ToLookup(setting => setting.Key, setting => setting.Value);
+        if (registered.Count == 0) return policy;
+        var given = policy.Settings.Given;
+        foreach (var key in Keys.Where(key => registered.Contains(key) && !policy.Settings.Given.ContainsKey(key)))
+            given = given.Add(key, registered[key].First());
+        if (registered[TopicPolicy.MinInSyncKey].MinBy(value => int.Parse(value, CultureInfo.InvariantCulture)) is { } lowest)
+            given = given.SetItem(TopicPolicy.MinInSyncKey, lowest);
+        return ControllerPolicy.From(policy.Settings with { Given = given }) with
+        {
+            Voters = policy.Voters,
+            BrokerSessionTimeout = policy.BrokerSessionTimeout,
+        };
+    }
+}
