@@ -73,7 +73,14 @@ internal static partial class Regressions
     }
 
     /// <summary>In seed 1032 two brokers had each removed the other, so Akka dropped their messages and told neither of them.</summary>
-    public static void Two_brokers_that_have_removed_each_other_elect_a_controller_without_the_third()
+    public static void Two_brokers_that_have_removed_each_other_elect_a_controller_without_the_third() =>
+        RemoveEachOther(secondsApart: 0);
+
+    /// <summary>In seed 6612 their connections had ended before. Akka then publishes no event about its own quarantine.</summary>
+    public static void Two_brokers_that_have_removed_each_other_while_they_were_connecting_elect_a_controller() =>
+        RemoveEachOther(secondsApart: 40);
+
+    private static void RemoveEachOther(int secondsApart)
     {
         using var cluster = new Voters(3);
         foreach (var (away, other) in new[] { (cluster[1], cluster[3]), (cluster[3], cluster[1]) })
@@ -82,6 +89,7 @@ internal static partial class Regressions
             cluster.World.Network.HealOneWay(other.Host, cluster[2].Host);
             cluster.World.Network.HealOneWay(cluster[2].Host, other.Host);
             cluster.World.Network.Split([away.Host], [cluster[2].Host, other.Host]);
+            cluster.Pass(secondsApart);
             cluster[2].Start();
             cluster.Serve(withinSeconds: 10, other.Id.Value, 2);
         }

@@ -78,7 +78,13 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
             if (++_intervalsWithoutOrders > IntervalsUntilSeeds) _joinAt = parts.Seeds();
             Join();
         });
-        Receive<ClusterEvent.IMemberEvent>(changed => Update(changed.Member));
+        Receive<ClusterEvent.IMemberEvent>(changed =>
+        {
+            // Akka quarantines a downed member at its removal, but publishes that only if it has a connection to it.
+            if (changed is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down, Member.UniqueAddress: var node })
+                _quarantined[node.Address] = node.Uid;
+            Update(changed.Member);
+        });
         // Akka drops all messages between a node and a cluster that has removed it. The node receives only this event.
         Receive<ThisActorSystemQuarantinedEvent>(by => parts.Rejoin($"{by.RemoteAddress} has removed it from the cluster"));
         Receive<QuarantinedEvent>(removed => _quarantined[removed.Address] = removed.Uid);
