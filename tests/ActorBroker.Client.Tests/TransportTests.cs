@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
+using System.Net;
 using System.Net.NetworkInformation;
+using System.Net.Sockets;
 using System.Text;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
@@ -92,6 +95,47 @@ public sealed class TransportTests
         finally
         {
             folder.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Both actor systems live on, so Akka.Remote resumes their association, which it does with an acknowledgement.</summary>
+    [Fact]
+    public async Task A_client_connects_again_after_its_connection_to_a_running_broker_broke()
+    {
+        await using var broker = await StartAsync();
+        using var relay = new TcpListener(IPAddress.Loopback, 0);
+        relay.Start();
+        var address = new HostAndPort("127.0.0.1", ((IPEndPoint)relay.LocalEndpoint).Port);
+        var sockets = new ConcurrentQueue<TcpClient>();
+        _ = ForwardAsync();
+        for (var round = 0; round < 3; round++)
+        {
+            await UntilAsync(AnswersAsync);
+            while (sockets.TryDequeue(out var socket)) socket.Dispose();
+        }
+
+        // The acknowledgement is sent with the second request at the latest. An attempt may fail because of the last connection's end.
+        async Task<bool> AnswersAsync()
+        {
+            var failure = await Record.ExceptionAsync(async () =>
+            {
+                await using var first = await BrokerConnection.ConnectAsync(address, OverAkka, None);
+                await using var second = await BrokerConnection.ConnectAsync(address, OverAkka, None);
+                await first.SendAsync(new MetadataRequest { Topics = [] }, None);
+            });
+            return failure is null;
+        }
+
+        async Task ForwardAsync()
+        {
+            while (true)
+            {
+                var (from, to) = (await relay.AcceptTcpClientAsync(), new TcpClient(Address.Host, Address.Port));
+                sockets.Enqueue(from);
+                sockets.Enqueue(to);
+                _ = Task.WhenAny(from.GetStream().CopyToAsync(to.GetStream()), to.GetStream().CopyToAsync(from.GetStream()))
+                    .ContinueWith(_ => Array.ForEach([from, to], socket => socket.Dispose()), TaskScheduler.Default);
+            }
         }
     }
 

@@ -49,14 +49,25 @@ internal sealed partial class AkkaAllowList(string ownSystem)
     {
         Require(frame.Length <= MaxFrameBytes, "a message is too large");
         var fields = new ProtobufFields(frame);
-        if (fields.Has(1))
-        {
-            var container = fields.Message(1);
-            AdmitEnvelope(container.Message(2));
-            container.End();
-        }
+        if (fields.Has(1)) AdmitContainer(fields.Message(1));
         else AdmitCommand(fields.Message(2));
         fields.End();
+    }
+
+    /// <summary>When Akka connects again to a system that it knows, it acknowledges that it has got no system message, in a frame of its
+    /// own or before the next message.</summary>
+    private void AdmitContainer(ProtobufFields container)
+    {
+        Require(_peer is not null, "a message precedes the handshake");
+        var hasAcknowledgement = container.Has(1);
+        if (hasAcknowledgement)
+        {
+            var acknowledgement = container.Message(1);
+            Require(acknowledgement.Fixed64(1) == NoSequence, "system messages are not allowed");
+            acknowledgement.End();
+        }
+        if (!hasAcknowledgement || container.Has(2)) AdmitEnvelope(container.Message(2));
+        container.End();
     }
 
     private void AdmitCommand(ProtobufFields command)
@@ -80,7 +91,6 @@ internal sealed partial class AkkaAllowList(string ownSystem)
 
     private void AdmitEnvelope(ProtobufFields envelope)
     {
-        Require(_peer is not null, "a message precedes the handshake");
         var recipient = PathOf(envelope.Message(1));
         AdmitPayload(envelope.Message(2));
         var sender = PathOf(envelope.Message(4));

@@ -17,6 +17,8 @@ public sealed class AkkaAllowListTests
         var list = OfBroker();
         list.Admit(Heartbeat);
         list.Admit(Message(Client, Open));
+        list.Admit(Container(NothingReceived));
+        list.Admit(Container(NothingReceived, Envelope(Client, Open)));
         list.Admit(Message(Client, Open, to: "akka.tcp://actorbroker@[::1]:1/user/gateway#7"));
     }
 
@@ -66,8 +68,8 @@ public sealed class AkkaAllowListTests
         {
             var other = hostile[random.Next(hostile.Length)];
             var frame = Damaged(i % 2 == 0 ? Message(Client, Open) : other, other, random);
-            if (!Admits(list, frame) || Merged(frame, 1) is not { Length: > 0 } container) continue;
-            var payload = Fields(Merged(Merged(container, 2), 2)).ToList();
+            if (!Admits(list, frame) || Merged(Merged(frame, 1), 2) is not { Length: > 0 } envelope) continue;
+            var payload = Fields(Merged(envelope, 2)).ToList();
             Assert.Equal(SessionSerializer.Id, payload.Last(field => field.Number == 2).Value);
             Assert.Equal("o"u8.ToArray(), payload.Last(field => field.Number == 3).Value);
             messages++;

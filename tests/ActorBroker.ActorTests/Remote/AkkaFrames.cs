@@ -14,6 +14,9 @@ internal static class AkkaFrames
 
     public static readonly byte[] Heartbeat = Field(2, Number(1, 3));
 
+    /// <summary>The field with which Akka acknowledges that it has got no system message.</summary>
+    public static byte[] NothingReceived => Field(1, Fixed(1, ulong.MaxValue));
+
     public static byte[] Open => Payload(SessionSerializer.Id, "o", OpenContent());
 
     /// <summary>Frames for a client with this name that must end its connection, after a correct handshake.</summary>
@@ -29,6 +32,8 @@ internal static class AkkaFrames
         ["a system message"] = Message(system, Payload(SystemMessage, "", [])),
         ["a sequence number"] = Message(system, Open, sequence: 5),
         ["an acknowledgement"] = Field(1, Field(1, Fixed(1, 1))),
+        ["a request for a system message"] = Field(1, Field(1, Fixed(1, ulong.MaxValue), Fixed(2, 1))),
+        ["Kill behind an empty acknowledgement"] = Field(1, NothingReceived, Envelope(system, Payload(Misc, "K", []))),
         ["a message for clients"] = Message(system, Payload(SessionSerializer.Id, "O", new byte[11])),
         ["a damaged message"] = Message(system, Payload(SessionSerializer.Id, "o", [1])),
         ["a second serializer, which protobuf prefers"] = Message(system, [.. Open, .. Number(2, Misc)]),
@@ -48,8 +53,13 @@ internal static class AkkaFrames
     public static byte[] Handshake(string system, string host = "h") =>
         Field(2, Number(1, 1), Field(2, Field(1, Field(1, system), Field(2, host), Number(3, 1), Field(4, "tcp")), Fixed(2, 77)));
 
-    public static byte[] Message(string system, byte[] payload, string to = Gateway, ulong sequence = ulong.MaxValue) => Field(1, Field(
-        2, Field(1, Field(1, to)), Field(2, payload), Field(4, Field(1, $"akka.tcp://{system}@h:1/user/a#12")), Fixed(5, sequence)));
+    public static byte[] Message(string system, byte[] payload, string to = Gateway, ulong sequence = ulong.MaxValue) =>
+        Container(Envelope(system, payload, to, sequence));
+
+    public static byte[] Container(params byte[][] fields) => Field(1, fields);
+
+    public static byte[] Envelope(string system, byte[] payload, string to = Gateway, ulong sequence = ulong.MaxValue) => Field(
+        2, Field(1, Field(1, to)), Field(2, payload), Field(4, Field(1, $"akka.tcp://{system}@h:1/user/a#12")), Fixed(5, sequence));
 
     public static byte[] Payload(int serializer, string manifest, byte[] content) =>
         [.. Field(1, content), .. Number(2, serializer), .. Field(3, manifest)];
