@@ -17,7 +17,7 @@ public sealed class LogCopy
 
     private const int BufferBytes = 256 << 10;
 
-    /// <summary>A flush of a small file takes as long as copying this many bytes.</summary>
+    /// <summary>A small file counts as this many bytes, which also limits the files that a step has open.</summary>
     private const int FileCostBytes = 64 << 10;
 
     private readonly ILogFileSystem _files;
@@ -45,25 +45,7 @@ public sealed class LogCopy
 
     /// <summary>Copies and flushes the next few megabytes.</summary>
     /// <returns>Their number; 0: so little is missing that the owner can close the log and wait for <see cref="Complete"/>.</returns>
-    internal long Continue()
-    {
-        if (_planned.Count == 0 && IsNearlyComplete()) return 0;
-        var cost = 0L;
-        while (cost < StepBytes && _planned.TryPeek(out var part))
-        {
-            try
-            {
-                var (bytes, isDone) = Copy(part, StepBytes - cost);
-                cost += Math.Max(bytes, FileCostBytes);
-                if (isDone) _planned.Dequeue();
-            }
-            catch (Exception e) when (e is FileNotFoundException or EndOfStreamException && HasChanged(part))
-            {
-                _planned.Clear();
-            }
-        }
-        return Math.Max(cost, 1);
-    }
+    internal long Continue() => _planned.Count == 0 && IsNearlyComplete() ? 0 : Math.Max(CopyStep(isClosed: false), 1);
 
     /// <summary>Finds what is missing. The log may have been truncated or compacted since the last step.</summary>
     internal bool IsNearlyComplete()
@@ -78,8 +60,38 @@ public sealed class LogCopy
     internal void Complete()
     {
         Plan(isClosed: true);
-        while (_planned.TryDequeue(out var part)) Copy(part, long.MaxValue);
+        while (_planned.Count > 0) CopyStep(isClosed: true);
         _files.FlushDirectory(Folder);
+    }
+
+    /// <summary>The files are flushed together. One after the other, many small segments would take longer to copy than to
+    /// write.</summary>
+    private long CopyStep(bool isClosed)
+    {
+        var (cost, written) = (0L, new List<ILogFile>());
+        try
+        {
+            while (cost < StepBytes && _planned.TryPeek(out var part))
+            {
+                try
+                {
+                    var (bytes, isDone) = Copy(part, StepBytes - cost, written);
+                    cost += Math.Max(bytes, FileCostBytes);
+                    if (isDone) _planned.Dequeue();
+                }
+                catch (Exception e) when (!isClosed && e is FileNotFoundException or EndOfStreamException && HasChanged(part))
+                {
+                    _planned.Clear();
+                }
+            }
+            foreach (var file in written) file.StartFlush();
+            foreach (var file in written) file.Flush();
+            return cost;
+        }
+        finally
+        {
+            foreach (var file in written) file.Dispose();
+        }
     }
 
     /// <summary>The log's owner has deleted, replaced or truncated the file, or may have rebuilt an index.</summary>
@@ -123,13 +135,14 @@ public sealed class LogCopy
         }
     }
 
-    private (long Bytes, bool IsDone) Copy(Part part, long maxBytes)
+    private (long Bytes, bool IsDone) Copy(Part part, long maxBytes, List<ILogFile> written)
     {
         var start = _copied.GetValueOrDefault(part.Name).Bytes;
         var end = part.Bytes - start <= maxBytes ? part.Bytes : start + maxBytes;
         var path = Path.Combine(Source.Directory, part.Name);
         using var from = _files.Open(path, LogFileMode.ReadExisting);
-        using var to = _files.Open(Path.Combine(Folder, part.Name), start == 0 ? LogFileMode.CreateEmpty : LogFileMode.OpenExisting);
+        var to = _files.Open(Path.Combine(Folder, part.Name), start == 0 ? LogFileMode.CreateEmpty : LogFileMode.OpenExisting);
+        written.Add(to);
         _copied[part.Name] = part with { Bytes = start }; // The next plan must know the file, also if this fails.
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         try
@@ -146,7 +159,6 @@ public sealed class LogCopy
         {
             ArrayPool<byte>.Shared.Return(buffer);
         }
-        to.Flush();
         _copied[part.Name] = part with { Bytes = end };
         if (part.IsBatches) Volatile.Write(ref _copiedBytes, _copiedBytes + end - start);
         return (end - start, end == part.Bytes);

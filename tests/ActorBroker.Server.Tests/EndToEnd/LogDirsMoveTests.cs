@@ -20,23 +20,29 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
+    /// <param name="maxWrites">During one move. A writer that starts a segment with each write is faster than a disk with slow flushes
+    /// can copy them, and then a move ends only when the writer pauses.</param>
     [Theory]
-    [InlineData("segment.bytes=20000")]
-    [InlineData("flush.messages=1")]
-    [InlineData("cleanup.policy=compact")]
-    public async Task A_leader_moves_back_and_forth_while_it_is_written_and_read(string config)
+    [InlineData("segment.bytes=20000", 50)]
+    [InlineData("flush.messages=1", int.MaxValue)]
+    [InlineData("cleanup.policy=compact", int.MaxValue)]
+    public async Task A_leader_moves_back_and_forth_while_it_is_written_and_read(string config, int maxWrites)
     {
         await RunAsync($"topics create t --config {config}");
-        var (lines, moves) = (new List<string>(), MoveOftenAsync());
-        while (!moves.IsCompleted)
+        List<string> lines = [];
+        foreach (var directory in "babab")
         {
-            string[] next = [.. Enumerable.Range(lines.Count, 200).Select(i => $"{i}:{new string('x', 100)}")];
-            var reading = RunAsync($"consume t --partition 0 --offset {lines.Count} --max-messages 200");
-            await RunAsync("produce t --acks all --key-separator :", string.Join('\n', next));
-            Assert.Equal(200, (await reading).Lines.Length);
-            lines.AddRange(next);
+            var move = RunAsync($"log-dirs move t --broker 0 --to {_folder}/{directory} --wait");
+            for (var writes = 0; writes < maxWrites && !move.IsCompleted; writes++)
+            {
+                string[] next = [.. Enumerable.Range(lines.Count, 200).Select(i => $"{i}:{new string('x', 100)}")];
+                var reading = RunAsync($"consume t --partition 0 --offset {lines.Count} --max-messages 200");
+                await RunAsync("produce t --acks all --key-separator :", string.Join('\n', next));
+                Assert.Equal(200, (await reading).Lines.Length);
+                lines.AddRange(next);
+            }
+            await move;
         }
-        await moves;
 
         await _broker.DisposeAsync();
         await InitializeAsync();
@@ -44,11 +50,6 @@ public sealed class LogDirsMoveTests : IAsyncLifetime
             $"consume t --from-beginning --max-messages {lines.Count} --property print.key=true --property key.separator=:");
         Assert.Equal(lines, read.Lines);
         Assert.Equal((false, true), (Directory.Exists($"{_folder}/a/t-0"), Directory.Exists($"{_folder}/b/t-0")));
-
-        async Task MoveOftenAsync()
-        {
-            foreach (var directory in "babab") await RunAsync($"log-dirs move t --broker 0 --to {_folder}/{directory} --wait");
-        }
     }
 
     [Fact]

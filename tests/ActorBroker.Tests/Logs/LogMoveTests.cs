@@ -50,6 +50,26 @@ public sealed class LogMoveTests
         }
     }
 
+    /// <summary>A copy that waits for the disk once for each file is slower than a writer that starts many segments, and never
+    /// ends.</summary>
+    [Fact]
+    public void The_files_of_a_step_go_to_the_disk_together()
+    {
+        var directories = Open();
+        var log = directories.Open(Orders, Topic, Config);
+        Append(log, 400, "v");
+        var (move, started, waits) = (Start(directories, log), new HashSet<string>(), 0);
+        _files.BeforeStartFlush = path => started.Add(path);
+        _files.Watch = call =>
+        {
+            // One wait covers all files whose write-back has started.
+            if (call.Kind == FileCallKind.Flush && call.Path.StartsWith('b') && !started.Remove(call.Path)) waits++;
+            else if (call.Kind == FileCallKind.Flush && started.Count == 0) waits++;
+        };
+        Run(move);
+        Assert.InRange(waits, 1, _files.List("b/orders-0").Count / 10);
+    }
+
     /// <summary>The log has moved before, so the new directory still has its deleted folder.</summary>
     [Fact]
     public void After_a_power_cut_at_any_step_the_log_is_whole_and_in_one_directory()
