@@ -39,6 +39,8 @@ run_tests() {
     }
     END { print p + 0, f + 0, s + 0 }' "$log")
   report+="$name: $p passed, $f failed, $s skipped in $((SECONDS - started)) s"$'\n'
+  # The logs of a failed test can be long, so the report at the end repeats its name and the start of its message.
+  if [ "$f" -ne 0 ]; then report+=$(grep -A 6 '^  Failed ' "$log" | cut -c 1-300 | head -n 40)$'\n'; fi
   if [ "$f" -eq 0 ] && { [ "$status" -ne 0 ] || [ "$p" -eq 0 ]; }; then
     report+="$name counts as one failure: a test host crashed or hung, or no test ran (exit code $status)."$'\n'
     f=1

@@ -101,16 +101,16 @@ internal sealed class BrokerProcess : IAsyncDisposable
     /// <summary>Starts the broker again with the same port and data directory.</summary>
     public async Task StartAgainAsync()
     {
-        var ended = _process;
-        (_process, _) = await LaunchAsync(Data, Bootstrap, _arguments, _wrapper, Executable);
-        await ended.DisposeAsync();
-        _earlierLogs += ended.Errors;
+        await _process.DisposeAsync();
+        _earlierLogs += _process.Errors;
+        await LaunchAsync(Data, Bootstrap, _arguments, _wrapper, Executable, started => _process = started);
     }
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
+    /// <param name="started">Gets the process before the broker is ready.</param>
     private static async Task<(ChildProcess Process, string Bootstrap)> LaunchAsync(
-        string data, string listen, string[] arguments, string[] wrapper, string? executable = null)
+        string data, string listen, string[] arguments, string[] wrapper, string? executable = null, Action<ChildProcess>? started = null)
     {
         string[] serve =
         [
@@ -119,6 +119,7 @@ internal sealed class BrokerProcess : IAsyncDisposable
             .. arguments,
         ];
         var process = ChildProcess.Start(serve[0], serve[1..]);
+        started?.Invoke(process);
         try
         {
             var line = await process.LineAsync(line => line.StartsWith(Ready, StringComparison.Ordinal));

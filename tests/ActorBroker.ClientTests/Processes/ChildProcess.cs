@@ -14,14 +14,15 @@ internal sealed class ChildProcess : IAsyncDisposable
     private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
     private readonly StringBuilder _errors = new();
     private readonly Task _output;
+    private bool _isDisposed;
 
     private ChildProcess(Process process)
     {
-        _process = process;
+        (_process, Id) = (process, process.Id);
         _output = Task.WhenAll(ReadLinesAsync(), ReadErrorsAsync());
     }
 
-    public int Id => _process.Id;
+    public int Id { get; }
 
     public bool HasExited => _process.HasExited;
 
@@ -130,6 +131,8 @@ internal sealed class ChildProcess : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        if (_isDisposed) return;
+        _isDisposed = true;
         if (!_process.HasExited) _process.Kill(entireProcessTree: true);
         await _process.WaitForExitAsync().WaitAsync(Patience);
         await OutputAsync();

@@ -8,6 +8,11 @@ internal sealed class BlockedLinks
     private HashSet<(int From, int To)> _blocked = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public bool IsEmpty
+    {
+        get { lock (_gate) return _blocked.Count == 0; }
+    }
+
     /// <summary>Blocks these links and opens all others.</summary>
     public void Set(IEnumerable<(int From, int To)> links)
     {

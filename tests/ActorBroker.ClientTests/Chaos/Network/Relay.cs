@@ -46,7 +46,8 @@ internal sealed class Relay : IAsyncDisposable
         {
             while (true)
             {
-                connections.Add(ForwardAsync(await _listener.AcceptAsync(_closed.Token)));
+                var accepted = await _listener.AcceptAsync(_closed.Token);
+                connections.Add(Task.Run(() => ForwardAsync(accepted)));
                 connections.RemoveAll(connection => connection.IsCompleted);
             }
         }
@@ -65,12 +66,13 @@ internal sealed class Relay : IAsyncDisposable
             {
                 source.NoDelay = true;
                 var address = (IPEndPoint)source.RemoteEndPoint!;
-                var known = 0;
-                int Source() => known == 0 ? known = BrokerAt(address) : known;
-                await _blocked.UntilOpenAsync(Source(), _target, _closed.Token);
+                // Brokers probe the port of a silent broker many times a second, and send nothing.
+                if (await source.ReceiveAsync(new byte[1], SocketFlags.Peek, _closed.Token) == 0) return;
+                var broker = new Lazy<int>(() => BrokerAt(address));
+                await UntilOpenAsync(() => (broker.Value, _target));
                 await target.ConnectAsync(_targetAddress, _closed.Token);
                 await Task.WhenAny(
-                    PumpAsync(source, target, () => (Source(), _target)), PumpAsync(target, source, () => (_target, Source())));
+                    PumpAsync(source, target, () => (broker.Value, _target)), PumpAsync(target, source, () => (_target, broker.Value)));
             }
             catch (Exception e) when (e is SocketException or OperationCanceledException or ObjectDisposedException)
             {
@@ -88,20 +90,26 @@ internal sealed class Relay : IAsyncDisposable
             while (true)
             {
                 var received = await source.ReceiveAsync(chunk, _closed.Token);
-                await UntilOpenAsync(link());
+                await UntilOpenAsync(link);
                 if (received == 0) return;
                 for (var sent = 0; sent < received;) sent += await sink.SendAsync(chunk.AsMemory(sent, received - sent), _closed.Token);
             }
         }
         catch (SocketException)
         {
-            await UntilOpenAsync(link());
+            await UntilOpenAsync(link);
         }
     }
 
-    private ValueTask UntilOpenAsync((int From, int To) link) => _blocked.UntilOpenAsync(link.From, link.To, _closed.Token);
+    /// <summary>Finding the connecting broker can take longer than a handshake may, so it happens only while a link is blocked.</summary>
+    private async ValueTask UntilOpenAsync(Func<(int From, int To)> link)
+    {
+        if (_blocked.IsEmpty) return;
+        var (from, to) = link();
+        await _blocked.UntilOpenAsync(from, to, _closed.Token);
+    }
 
-    /// <summary>0: unknown, because the broker is still starting.</summary>
+    /// <summary>0: the broker has closed the connection already.</summary>
     private int BrokerAt(IPEndPoint address)
     {
         var brokers = _brokers();
