@@ -48,6 +48,9 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     private int _stateEpoch;
     private long _storedVersion;
     private long? _writingVersion;
+
+    /// <summary>A write is repeated many times a second, so the log gets only a new error.</summary>
+    private ErrorCode _lastWriteError;
     private TimeSpan? _armedFor;
     private bool _isWritingDeadLetters;
 
@@ -343,9 +346,11 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
             Context.Parent.Tell(new SharePartitions.Outdated(_key));
             return;
         }
+        var isRepeated = written.Error == _lastWriteError;
+        _lastWriteError = written.Error;
         if (written.Error is not ErrorCode.None)
         {
-            Log.WriteFailed(_environment.Log, _replica.Partition, _key.Group, written.Error);
+            if (!isRepeated) Log.WriteFailed(_environment.Log, _replica.Partition, _key.Group, written.Error);
             RetryLater();
             return;
         }
