@@ -120,7 +120,8 @@ internal sealed class SharedSystemBroker : IExtension
     {
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceStop, "stop-broker", async () =>
         {
-            if (_shared is { } shared) await shared.StopAsync().ConfigureAwait(false);
+            if (Broker is { } broker) await broker.DisposeAsync().ConfigureAwait(false);
+            else if (_shared is { } starting) await starting.StopAsync().ConfigureAwait(false);
             return Done.Instance;
         });
         // The program may have disabled the coordinated shutdown.

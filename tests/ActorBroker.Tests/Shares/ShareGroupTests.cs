@@ -153,6 +153,8 @@ public sealed class ShareGroupTests : AcceptanceTest
         await a.FetchAsync();
         await a.AcknowledgeAsync(0, 0, AcknowledgeType.Release);
         await a.AcknowledgeAsync(1, 1, AcknowledgeType.Accept);
+        // A delivery that is still open is not stored (KIP-932), so it would count only if the stop released it in time.
+        await a.AcknowledgeAsync(2, 2, AcknowledgeType.Release);
         await RestartAsync();
         Assert.Equal([new(0, "1", 2), new(2, "3", 2)], await (await ShareMember.JoinAsync(Client, "c", "t")).FetchAsync(LongMs));
     }
