@@ -44,7 +44,6 @@ internal sealed class ControlledShutdown(BrokerParts parts, IController controll
     /// <returns><c>false</c>: there is no controller.</returns>
     private async Task<bool> WhileAnswerableAsync(Task task)
     {
-        using var checks = new PeriodicTimer(CheckInterval, parts.Environment.Time);
         for (var without = TimeSpan.Zero; !task.IsCompleted; without = parts.Metadata.Controller.IsNone
             ? without + CheckInterval : TimeSpan.Zero)
         {
@@ -53,7 +52,7 @@ internal sealed class ControlledShutdown(BrokerParts parts, IController controll
                 Log.StopsAsLeader(log, parts.Options.Id, "it reaches no controller.");
                 return false;
             }
-            await Task.WhenAny(task, checks.WaitForNextTickAsync().AsTask()).ConfigureAwait(false);
+            await Task.WhenAny(task, Task.Delay(CheckInterval, parts.Environment.Time)).ConfigureAwait(false);
         }
         return true;
     }
