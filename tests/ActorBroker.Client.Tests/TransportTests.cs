@@ -220,6 +220,27 @@ public sealed class TransportTests
         Assert.Single((await client.RefreshAsync(null, None)).Brokers);
     }
 
+    /// <summary>A broker that is cut off from the others closes the connection that asks for metadata, and keeps the producer's.</summary>
+    [Fact]
+    public async Task A_client_asks_the_brokers_in_turn_while_they_close_its_connections()
+    {
+        await using var broker = await StartAsync();
+        var options = InProcessConnector.OptionsFor(broker.Gateway, new());
+        HostAndPort a = new("a", 1), b = new("b", 1);
+        await using var client = new KafkaClient(options with
+        {
+            BootstrapServers = [a, b],
+            Connect = (_, cancellation) => options.Connect(InProcessConnector.Address, cancellation),
+        });
+        await client.ConnectionAsync(a, Purpose.Produce, None);
+        foreach (var expected in new[] { a, b, a, b })
+        {
+            var connection = await client.AnyAsync(None);
+            Assert.Equal(expected, connection.Address);
+            connection.Abort("the broker has closed it");
+        }
+    }
+
     [Fact]
     public async Task A_connection_in_the_process_that_is_cancelled_is_closed()
     {

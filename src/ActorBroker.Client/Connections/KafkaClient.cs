@@ -18,7 +18,10 @@ internal enum Purpose
 internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposable
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<(HostAndPort, Purpose), Task<BrokerConnection>> _connections = [];
+
+    /// <summary>The last attempt to connect for each broker and purpose. Later attempts have higher numbers.</summary>
+    private readonly Dictionary<(HostAndPort, Purpose), (Task<BrokerConnection> Task, long Number)> _connections = [];
+    private long _attempts;
     private ClusterMetadata _metadata = ClusterMetadata.Empty;
     private readonly ILogger _log = options.Logging.CreateLogger<KafkaClient>();
     private readonly CancellationTokenSource _closing = new();
@@ -72,7 +75,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
     public async Task<BrokerConnection> AnyAsync(CancellationToken cancellation)
     {
         List<IOException> failed = [];
-        foreach (var address in Metadata.Brokers.Concat(Options.BootstrapServers).Distinct().OrderBy(LoadOf).ToList())
+        foreach (var address in Metadata.Brokers.Concat(Options.BootstrapServers).Distinct().OrderBy(RankOf).ToList())
         {
             try
             {
@@ -118,28 +121,31 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
         lock (_lock)
         {
             if (_closing.IsCancellationRequested) throw new ObjectDisposedException(nameof(ActorBrokerClient), "The client was closed");
-            var known = _connections.GetValueOrDefault((address, purpose));
-            var usable = known is { IsCompleted: false }
-                || (known is { IsCompletedSuccessfully: true } && !known.Result.IsBroken);
-            if (!usable)
+            if (!_connections.TryGetValue((address, purpose), out var known) || HasFailed(known.Task))
                 known = _connections[(address, purpose)] =
-                    Task.Run(() => ConnectAsync(address, purpose), CancellationToken.None);
-            connecting = known!;
+                    (Task.Run(() => ConnectAsync(address, purpose), CancellationToken.None), ++_attempts);
+            connecting = known.Task;
         }
         return await connecting.WaitAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The number of requests that a broker has not answered; a fetch waits on purpose and does not count. A broker without a connection comes
-    /// after the idle ones.</summary>
-    private int LoadOf(HostAndPort address)
+    private static bool HasFailed(Task<BrokerConnection> connecting) =>
+        connecting.IsCompleted && (!connecting.IsCompletedSuccessfully || connecting.Result.IsBroken);
+
+    /// <summary>Brokers are ordered by the number of requests that they have not answered; a fetch waits on purpose and does not count. A
+    /// broker without a connection comes after the idle ones. Brokers whose connection has failed come last, and take turns, because a
+    /// broker that is cut off from its cluster accepts each new connection and closes it at the request for metadata.</summary>
+    private (long FailedAttempt, int Load) RankOf(HostAndPort address)
     {
         lock (_lock)
         {
+            if (_connections.TryGetValue((address, Purpose.General), out var last) && HasFailed(last.Task)) return (last.Number, 0);
             var load = -1;
             foreach (var purpose in (ReadOnlySpan<Purpose>)[Purpose.General, Purpose.Produce])
-                if (_connections.GetValueOrDefault((address, purpose)) is { IsCompletedSuccessfully: true, Result: { IsBroken: false } connection })
+                if (_connections.GetValueOrDefault((address, purpose)).Task
+                    is { IsCompletedSuccessfully: true, Result: { IsBroken: false } connection })
                     load = Math.Max(load, 0) + (2 * connection.InFlight);
-            return load < 0 ? 1 : load;
+            return (0, load < 0 ? 1 : load);
         }
     }
 
@@ -157,7 +163,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
         Task<BrokerConnection>[] all;
         lock (_lock)
         {
-            all = [.. _connections.Values];
+            all = [.. _connections.Values.Select(attempt => attempt.Task)];
             _connections.Clear();
         }
         foreach (var connecting in all)

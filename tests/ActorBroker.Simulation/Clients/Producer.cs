@@ -28,7 +28,8 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
     private int _lives;
     private int _batchesLeft;
 
-    private sealed record Batch(int Sequence, byte[] Bytes, int[] Attempts)
+    /// <param name="Later">The number of batches that the producer makes after this one.</param>
+    private sealed record Batch(int Sequence, byte[] Bytes, int[] Attempts, int Later)
     {
         public Task<ProduceResponse>? Answer { get; set; }
     }
@@ -38,6 +39,10 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
     /// <summary>If it is set, the table chooses and checks the records instead of the recorder, because compaction removes some.</summary>
     public KeyValueTable? Table { get; init; }
 
+    /// <summary>A leader recognizes only a producer's last five batches as duplicates. So acknowledged batches count too, if they follow
+    /// one without an answer.</summary>
+    private bool HasRoom => _unacknowledged is not [var oldest, ..] || oldest.Later - _batchesLeft + 1 < MaxInFlight;
+
     private string Key => string.Create(CultureInfo.InvariantCulture, $"{name}.{_lives}");
 
     public async Task RunAsync()
@@ -46,7 +51,7 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
         while (!recorder.IsEnding || _unacknowledged.Count > 0)
         {
             if (_batchesLeft == 0 && _unacknowledged.Count == 0) await InitAsync();
-            while (!recorder.IsEnding && _batchesLeft > 0 && _unacknowledged.Count < MaxInFlight && cluster.Node.World.Now >= nextAt)
+            while (!recorder.IsEnding && _batchesLeft > 0 && HasRoom && cluster.Node.World.Now >= nextAt)
             {
                 _unacknowledged.Add(Next());
                 nextAt = cluster.Node.World.Now + TimeSpan.FromMilliseconds(cluster.Node.Random.Next(10) < 4 ? 0 : cluster.Node.Random.Next(1500));
@@ -101,7 +106,7 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
                 cluster.Node.Time.GetUtcNow().ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(key),
                 value is null ? default : (OptionalBytes)Encoding.UTF8.GetBytes(value));
         }
-        var batch = new Batch(_nextSequence, builder.Build(), attempts);
+        var batch = new Batch(_nextSequence, builder.Build(), attempts, _batchesLeft);
         _nextSequence += count;
         return batch;
     }
