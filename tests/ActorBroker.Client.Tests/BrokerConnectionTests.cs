@@ -23,6 +23,23 @@ public sealed class BrokerConnectionTests
         Assert.Equal(2, requests);
     }
 
+    /// <summary>Such a broker names no coordinator, and closes the connection at a request for metadata.</summary>
+    [Fact]
+    public async Task A_client_finds_its_coordinator_although_its_first_broker_is_cut_off_from_the_others()
+    {
+        await using FakeBroker cutOff = new(), other = new();
+        cutOff.On<FindCoordinatorRequest, FindCoordinatorResponse>(
+            _ => new(0, [FindCoordinatorResponse.Coordinator.None("g", ErrorCode.CoordinatorNotAvailable, "none")]));
+        other.HasTopic("t", 1);
+        other.On<FindCoordinatorRequest, FindCoordinatorResponse>(
+            _ => new(0, [new("g", new(1), other.Address.Host, other.Address.Port, ErrorCode.None, null)]));
+        await using var client = new KafkaClient(other.ClientOptions with { BootstrapServers = [cutOff.Address, other.Address] });
+
+        var connection = await Retry.RunAsync(client.Options, new Coordinator(client, CoordinatorType.Group, "g").ConnectAsync, None);
+
+        Assert.Equal(other.Address, connection.Address);
+    }
+
     [Fact]
     public async Task Requests_have_the_highest_version_that_both_sides_support()
     {

@@ -9,6 +9,7 @@ internal class Coordinator(KafkaClient client, CoordinatorType type, string key)
 {
     /// <summary>Boxed, so that heartbeats can forget it while a commit reads it.</summary>
     private volatile StrongBox<HostAndPort>? _address;
+    private bool _hasSearched;
 
     public KafkaClient Client { get; } = client;
 
@@ -53,6 +54,10 @@ internal class Coordinator(KafkaClient client, CoordinatorType type, string key)
 
     private async Task<HostAndPort> FindAsync(CancellationToken cancellation)
     {
+        // A broker that is cut off from its cluster would name no coordinator, or an old one, for as long as that lasts. At a request
+        // for metadata it closes the connection, and the client turns to another broker.
+        if (_hasSearched) await Client.RefreshAsync([], cancellation);
+        _hasSearched = true;
         var connection = await Client.AnyAsync(cancellation);
         var response = await connection.SendAsync(new FindCoordinatorRequest(type, [key]), cancellation);
         var found = response.Coordinators[0];

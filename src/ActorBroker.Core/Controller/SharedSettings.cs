@@ -18,7 +18,8 @@ public static class SharedSettings
 
     /// <summary>What a broker registers: the keys that its user has set, and always the minimum with which it commits records.</summary>
     public static ImmutableArray<KeyValuePair<string, string>> Of(BrokerSettings settings) =>
-        [.. Keys.Where(settings.Given.ContainsKey).Append(TopicPolicy.MinInSyncKey).Select(key => KeyValuePair.Create(key, settings[key]!))];
+        [.. Keys.Where(settings.Given.ContainsKey).Append(TopicPolicy.MinInSyncKey)
+            .Select(key => KeyValuePair.Create(key, settings[key]!))];
 
     /// <summary>A key that is not set on the controller gets the value of the broker with the lowest id that sets it. Of
     /// <c>min.insync.replicas</c> the lowest value of all brokers counts, because it decides which replicas have all committed

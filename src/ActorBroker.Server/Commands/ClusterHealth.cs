@@ -97,7 +97,8 @@ internal sealed record ClusterHealth(
         if (missing.Length > 0) yield return $"Unreachable: broker {missing}. Start it, or read in its log why it does not serve clients.";
         if (VotersNotCounting.Except(UnreachableBrokers).ToList() is { Count: > 0 } behind)
             yield return $"The vote of broker {string.Join(", ", behind)} does not count. Start it if it does not run; "
-                + "otherwise it is catching up with the controller's journal, or its log says why not. Stop no other voter meanwhile: actorbroker cluster voters";
+                + "otherwise it is catching up with the controller's journal, or its log says why not. "
+                + "Stop no other voter meanwhile: actorbroker cluster voters";
         foreach (var advice in LeaderAdvice.For(details)) yield return advice;
         if (UnavailablePartitions > 0 && details.Count == 0)
             yield return "Some partitions have no leader: actorbroker topics describe --unavailable-partitions";

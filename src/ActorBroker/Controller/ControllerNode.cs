@@ -27,7 +27,8 @@ internal sealed record ControllerNodeParts(
 /// <item><term>seeks: asks the voters for the controller</term><description>a controller announces itself → <b>follows</b>.
 /// <see cref="Core.Membership.PreVote"/> allows it → <b>candidate</b></description></item>
 /// <item><term>follows</term><description>the controller is silent, its process has ended, or its node seeks →
-/// <b>seeks</b></description></item> <item><term>candidate</term><description><see cref="ControllerActor.Elected"/> → <b>controller</b>. A
+/// <b>seeks</b></description></item>
+/// <item><term>candidate</term><description><see cref="ControllerActor.Elected"/> → <b>controller</b>. A
 /// controller announces itself → <b>follows</b>. The pre-vote has no majority any more → <b>seeks</b></description></item>
 /// <item><term>controller</term><description>one of a higher epoch announces itself → <b>follows</b>. The actor has stopped →
 /// <b>seeks</b>, and is no candidate for a while</description></item>
