@@ -39,6 +39,14 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
         (InSync, IsProposed) = (isInSync, false);
     }
 
+    /// <summary>The controller has refused a proposal. A follower in it must fetch again before the next one. Otherwise a broker that has
+    /// restarted and does not reach the leader would be in each proposal, and no other change of the ISR would be accepted.</summary>
+    public void Refused()
+    {
+        if (IsProposed) LogEnd = Offset.None;
+        IsProposed = false;
+    }
+
     public void Fetched(Offset end, Offset start, Offset leaderEnd, long brokerEpoch, TimeSpan now)
     {
         BrokerEpoch = brokerEpoch;

@@ -167,7 +167,7 @@ public sealed class LeaderState : ReplicaState
         {
             case ErrorCode.IneligibleReplica or ErrorCode.OperationNotAttempted:
                 // The controller changed nothing, so the proposed replicas can't be elected.
-                foreach (var follower in _followers) follower.IsProposed = false;
+                foreach (var follower in _followers) follower.Refused();
                 PendingProposal = null;
                 AdvanceHighWatermark();
                 return false;

@@ -154,6 +154,18 @@ public sealed class LeaderStateTests
         Assert.Null(leader.PendingProposal);
     }
 
+    /// <summary>Broker 2 has restarted and does not reach the leader, so the controller refuses each ISR with it (seed 8405).</summary>
+    [Fact]
+    public void A_follower_that_the_controller_refuses_does_not_keep_another_one_out()
+    {
+        var leader = Leader(Image(One, Two, Three) with { Isr = [One] });
+        leader.FollowerFetched(Two, Offset.Zero, Offset.Zero, Seconds(1), brokerEpoch: 1);
+        leader.FollowerFetched(Three, Offset.Zero, Offset.Zero, Seconds(1), brokerEpoch: 1);
+        leader.ProposalAnswered(Propose(leader, 1)!, ErrorCode.IneligibleReplica);
+        leader.FollowerFetched(Three, Offset.Zero, Offset.Zero, Seconds(2), brokerEpoch: 1);
+        Assert.Equal([One, Three], Propose(leader, 2)!.Isr.Select(replica => replica.Broker));
+    }
+
     [Fact]
     public void A_proposal_without_a_known_outcome_is_sent_again_until_newer_metadata_arrives()
     {
