@@ -1,6 +1,5 @@
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
-using ActorBroker.Client.Forwarding;
 using ActorBroker.Client.Hosting;
 using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
@@ -21,7 +20,6 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     private readonly RecordProducer _producer;
     private readonly ProducerOptions _producing;
     private readonly ConsumerOptions _consumers;
-    private readonly LocalStore? _store;
 
     /// <summary>Connects when it is first used, so it can be created while no broker runs.</summary>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
@@ -31,13 +29,12 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         _consumers = new ConsumerOptions(options.Settings);
         _client = new KafkaClient(options);
         _producing = new ProducerOptions(options.Settings);
-        if (options.Settings["store.dir"] is not null) _store = new LocalStore(_client, new LocalStoreOptions(options.Settings));
+        if (options.Settings["store.dir"] is not null) Store = StorePackage.Open(_client);
         _producer = new RecordProducer(_client, _producing);
     }
 
-    /// <summary>Store and forward: records go to the local disk first.</summary>
-    /// <exception cref="InvalidOperationException"><c>store.dir</c> is not set.</exception>
-    public LocalStore Store => _store ?? throw new InvalidOperationException("Set store.dir to the folder for the records");
+    /// <summary>The <c>LocalStore</c> of the package for store and forward; null: <c>store.dir</c> is not set.</summary>
+    internal IAsyncDisposable? Store { get; }
 
     /// <summary>Connects a program that has no actors. Dispose the client at the end.</summary>
     /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas.</param>
@@ -169,7 +166,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     {
         try
         {
-            if (_store is null) await PingAsync(cancellation).ConfigureAwait(false);
+            if (Store is null) await PingAsync(cancellation).ConfigureAwait(false);
             return this;
         }
         catch
@@ -184,7 +181,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     /// <summary>Disconnects when all records are delivered, or at the cancellation.</summary>
     internal async Task CloseAsync(CancellationToken cancellation)
     {
-        if (_store is not null) await _store.DisposeAsync().ConfigureAwait(false);
+        if (Store is not null) await Store.DisposeAsync().ConfigureAwait(false);
         await _producer.FlushAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _producer.DisposeAsync().ConfigureAwait(false);
         await _client.DisposeAsync().ConfigureAwait(false);

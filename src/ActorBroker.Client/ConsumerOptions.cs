@@ -1,4 +1,4 @@
-using ActorBroker.Core.Groups.Assignors;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client;

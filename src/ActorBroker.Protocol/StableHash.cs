@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace ActorBroker.Protocol;
 
 /// <summary>
@@ -25,22 +23,5 @@ public static class StableHash
         var hash = FnvBasis;
         foreach (var b in name) hash = (hash ^ b) * FnvPrime;
         return (int)hash;
-    }
-
-    /// <summary>Compares strings ordinally, with these hash codes. Dictionaries with it also find ASCII names by the UTF-8 of a
-    /// request.</summary>
-    public static IEqualityComparer<string> Names { get; } = new NameComparer();
-
-    private sealed class NameComparer : IEqualityComparer<string>, IAlternateEqualityComparer<ReadOnlySpan<byte>, string>
-    {
-        public bool Equals(string? x, string? y) => string.Equals(x, y, StringComparison.Ordinal);
-
-        public bool Equals(ReadOnlySpan<byte> alternate, string other) => Ascii.Equals(alternate, other);
-
-        public int GetHashCode(string name) => Of(name);
-
-        public int GetHashCode(ReadOnlySpan<byte> alternate) => Of(alternate);
-
-        public string Create(ReadOnlySpan<byte> alternate) => Encoding.UTF8.GetString(alternate);
     }
 }

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Buffers.Text;
 
 namespace ActorBroker.Protocol;
 
@@ -25,7 +24,9 @@ public readonly record struct TopicId(UInt128 Value)
     {
         id = default;
         Span<byte> bytes = stackalloc byte[16];
-        if (text.Length != 22 || !Base64Url.TryDecodeFromChars(text, bytes, out var written) || written != 16) return false;
+        if (text.Length != 22 || text.ContainsAny('+', '/')) return false;
+        var padded = $"{text}==".Replace('-', '+').Replace('_', '/');
+        if (!Convert.TryFromBase64String(padded, bytes, out var written) || written != 16) return false;
         id = Read(bytes);
         return true;
     }
@@ -37,6 +38,6 @@ public readonly record struct TopicId(UInt128 Value)
     {
         Span<byte> bytes = stackalloc byte[16];
         Write(bytes);
-        return Base64Url.EncodeToString(bytes);
+        return Convert.ToBase64String(bytes).TrimEnd('=').Replace('+', '-').Replace('/', '_');
     }
 }

@@ -52,7 +52,7 @@ public sealed class RecordKeyTests(ConsumerBroker broker) : IClassFixture<Consum
         {
             await broker.CreateTopicAsync("keys");
             await broker.CreateTopicAsync("copied-keys");
-            foreach (var key in Keys) await client.Store.CreateProducer<string>().SendAsync(new("keys", key, "v"), _limit);
+            foreach (var key in Keys) await LocalStore.Get(client).CreateProducer<string>().SendAsync(new("keys", key, "v"), _limit);
             using var stop = new CancellationTokenSource();
             var copying = client.TransformAsync<string>(
                 "keys", "copy", async (r, t) => await t.SendAsync(r.To("copied-keys", r.Key, r.Value)), "copy", cancellation: stop.Token);

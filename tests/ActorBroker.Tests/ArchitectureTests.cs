@@ -1,11 +1,12 @@
 using System.Reflection;
+using System.Runtime.Versioning;
 using System.Xml.Linq;
 using Microsoft.Extensions.Logging;
 using Mono.Cecil;
 
 namespace ActorBroker.Tests;
 
-/// <summary>Each project refers only to those below it: Server, ActorBroker, Client, Core and Journal, Protocol.</summary>
+/// <summary>Each project refers only to those below it: Server, ActorBroker, then Client, Core and Journal, then Protocol.</summary>
 public class ArchitectureTests
 {
     private static readonly string[] Ours =
@@ -13,6 +14,7 @@ public class ArchitectureTests
 
     [Theory]
     [InlineData("ActorBroker.Protocol")]
+    [InlineData("ActorBroker.Client", "ActorBroker.Protocol")]
     [InlineData("ActorBroker.Core", "ActorBroker.Protocol")]
     [InlineData("ActorBroker.Journal", "ActorBroker.Protocol")]
     [InlineData("ActorBroker.Broker", "ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol")]
@@ -28,7 +30,8 @@ public class ArchitectureTests
             ["ActorBroker.Core"] = ["ActorBroker.Protocol"],
             ["ActorBroker.Journal"] = ["ActorBroker.Protocol"],
             ["ActorBroker"] = ["ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol", "Hocon"],
-            ["ActorBroker.Client"] = ["ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol"],
+            ["ActorBroker.Client"] = ["ActorBroker.Protocol"],
+            ["ActorBroker.Client.StoreAndForward"] = ["ActorBroker.Client", "ActorBroker.Journal"],
             ["ActorBroker.Hosting"] = ["ActorBroker"],
             ["ActorBroker.Server"] =
                 ["ActorBroker", "ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol"],
@@ -40,6 +43,15 @@ public class ArchitectureTests
                 .Select(r => Path.GetFileNameWithoutExtension(r.Attribute("Include")!.Value));
             Assert.Empty(references.Except(allowed[Path.GetFileNameWithoutExtension(file)]));
         }
+    }
+
+    [Theory]
+    [InlineData("ActorBroker.Protocol")]
+    [InlineData("ActorBroker.Client")]
+    public void A_client_program_needs_only_dotnet_8_and_no_cluster(string assembly)
+    {
+        Assert.Equal(".NETCoreApp,Version=v8.0", Assembly.Load(assembly).GetCustomAttribute<TargetFrameworkAttribute>()!.FrameworkName);
+        Assert.DoesNotContain(References(assembly), name => name.StartsWith("Akka.Cluster", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -1,7 +1,7 @@
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
-using ActorBroker.Core.Groups;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Admin;

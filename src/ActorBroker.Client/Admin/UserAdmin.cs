@@ -1,14 +1,14 @@
 using System.Security.Cryptography;
 using ActorBroker.Client.Connections;
-using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Client.Admin;
 
 /// <summary>A new password of a user for one mechanism.</summary>
 /// <param name="Password">Null: the user can't log in by the mechanism any more.</param>
-internal sealed record PasswordChange(string User, ScramMechanism Mechanism, string? Password, int Iterations = ScramCredential.MinIterations);
+internal sealed record PasswordChange(string User, ScramMechanism Mechanism, string? Password, int Iterations = ScramHash.MinIterations);
 
 /// <summary>Lists, creates and deletes users who log in by SCRAM.</summary>
 internal sealed class UserAdmin(KafkaClient client)
@@ -34,7 +34,7 @@ internal sealed class UserAdmin(KafkaClient client)
                 .Select(change => new AlterUserScramCredentialsRequest.Deletion(change.User, change.Mechanism))],
             [.. changes.Where(change => change.Password is not null).Select(change =>
             {
-                var salt = RandomNumberGenerator.GetBytes(DecoyCredentials.SaltBytes);
+                var salt = RandomNumberGenerator.GetBytes(ScramHash.SaltBytes);
                 return new AlterUserScramCredentialsRequest.Upsertion(
                     change.User, change.Mechanism, change.Iterations, salt,
                     ScramHash.SaltedPassword(change.Mechanism, change.Password!, salt, change.Iterations));

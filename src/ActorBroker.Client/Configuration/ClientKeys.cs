@@ -1,5 +1,5 @@
 using System.Collections.Frozen;
-using ActorBroker.Core.Configs;
+using ActorBroker.Protocol.Configs;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 

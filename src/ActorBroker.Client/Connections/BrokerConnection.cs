@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.InteropServices;
-using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Actors;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Client.Connections;
 

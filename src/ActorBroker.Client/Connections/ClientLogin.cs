@@ -1,5 +1,4 @@
-using ActorBroker.Core.Security;
-using ActorBroker.Core.Security.Sasl;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Client.Connections;
 
@@ -15,9 +14,9 @@ internal static class ClientLogin
         if (!settings.OneOf("security.protocol", ("PLAINTEXT", false), ("SSL", false), ("SASL_PLAINTEXT", true), ("SASL_SSL", true))) return null;
         var mechanism = settings.OneOf(
             "sasl.mechanism", ("PLAIN", "PLAIN"), ("SCRAM-SHA-256", "SCRAM-SHA-256"), ("SCRAM-SHA-512", "SCRAM-SHA-512"),
-            (OAuthBearerServer.Mechanism, OAuthBearerServer.Mechanism));
+            (OAuthBearerClient.Mechanism, OAuthBearerClient.Mechanism));
         var jaas = JaasOf(settings["sasl.jaas.config"]);
-        if (mechanism == OAuthBearerServer.Mechanism)
+        if (mechanism == OAuthBearerClient.Mechanism)
         {
             var provider = settings.TokenProvider ?? TokenEndpoint.From(settings, jaas).GetAsync;
             return async cancellation => new(mechanism, "", await TokenAsync(provider, cancellation).ConfigureAwait(false));

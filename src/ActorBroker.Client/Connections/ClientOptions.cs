@@ -1,4 +1,4 @@
-using ActorBroker.Core.Security.Sasl;
+using ActorBroker.Protocol.Sasl;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

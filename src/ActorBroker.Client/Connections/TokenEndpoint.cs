@@ -3,8 +3,8 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using ActorBroker.Core.Security;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Client.Connections;
 

@@ -1,8 +1,7 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Client.Connections;
-using ActorBroker.Core.Groups;
-using ActorBroker.Core.Groups.Assignors;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Consuming;

@@ -1,6 +1,6 @@
 using ActorBroker.Client.Connections;
-using ActorBroker.Core.Groups;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 using Microsoft.Extensions.Logging;
 

@@ -1,4 +1,3 @@
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

@@ -1,4 +1,3 @@
-using ActorBroker.Core;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;

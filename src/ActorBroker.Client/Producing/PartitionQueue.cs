@@ -1,4 +1,3 @@
-using ActorBroker.Core;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Client.Producing;

@@ -1,5 +1,4 @@
 using ActorBroker.Client.Consuming;
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

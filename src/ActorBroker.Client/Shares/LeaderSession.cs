@@ -1,5 +1,4 @@
 using ActorBroker.Client.Connections;
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

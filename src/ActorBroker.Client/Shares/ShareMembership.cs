@@ -1,7 +1,5 @@
-using System.Buffers.Text;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using Microsoft.Extensions.Logging;
@@ -32,7 +30,7 @@ internal sealed class ShareMembership : IAsyncDisposable
     }
 
     /// <summary>The id has the format of Kafka's Uuid, because Kafka's brokers parse it.</summary>
-    public string Id { get; } = Base64Url.EncodeToString(Guid.NewGuid().ToByteArray());
+    public string Id { get; } = TopicId.Read(Guid.NewGuid().ToByteArray()).ToString();
 
     public IReadOnlyList<TopicIdPartition> Assigned => _assigned;
 

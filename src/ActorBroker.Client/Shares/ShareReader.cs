@@ -1,6 +1,5 @@
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using Microsoft.Extensions.Logging;

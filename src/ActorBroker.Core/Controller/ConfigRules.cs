@@ -4,6 +4,7 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Quotas;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Configs;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller;

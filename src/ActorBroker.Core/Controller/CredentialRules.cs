@@ -3,6 +3,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Core.Controller;
 
@@ -44,9 +45,9 @@ public static class CredentialRules
                 new(ErrorCode.UnsupportedSaslMechanism, "The mechanisms are SCRAM-SHA-256 and SCRAM-SHA-512."),
             { Credential: null } when !exists => new(ErrorCode.ResourceNotFound, $"{change.User} has no credential for this mechanism."),
             { Credential: null } => Verdict.Ok,
-            { Credential.Iterations: < ScramCredential.MinIterations or > ScramCredential.MaxIterations } => new(
+            { Credential.Iterations: < ScramHash.MinIterations or > ScramHash.MaxIterations } => new(
                 ErrorCode.UnacceptableCredential,
-                $"The number of iterations must be between {ScramCredential.MinIterations} and {ScramCredential.MaxIterations}."),
+                $"The number of iterations must be between {ScramHash.MinIterations} and {ScramHash.MaxIterations}."),
             { Credential.Salt.Length: 0 or > MaxSaltBytes } => new(ErrorCode.UnacceptableCredential, $"A salt has 1 to {MaxSaltBytes} bytes."),
             _ when !exists && image.Credentials.Count >= MaxCredentials =>
                 new(ErrorCode.PolicyViolation, $"There are {MaxCredentials} credentials. Delete some that are no longer needed."),

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;
 

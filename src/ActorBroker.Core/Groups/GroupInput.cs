@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Core.Security;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups;
 

@@ -33,7 +33,7 @@ public sealed record MetadataImage
     public RecordedVoters Voters { get; private init; } = RecordedVoters.None;
 
     public ImmutableDictionary<string, TopicImage> Topics { get; private init; } =
-        ImmutableDictionary.Create<string, TopicImage>(StableHash.Names);
+        ImmutableDictionary.Create<string, TopicImage>(NameComparer.Instance);
 
     public ImmutableDictionary<TopicId, TopicImage> TopicsById { get; private init; } =
         ImmutableDictionary<TopicId, TopicImage>.Empty;

@@ -1,3 +1,5 @@
+using ActorBroker.Protocol;
+
 namespace ActorBroker.Core.Security;
 
 /// <summary>Divides a limited number of slots, such as sessions, between users. Not thread-safe.</summary>

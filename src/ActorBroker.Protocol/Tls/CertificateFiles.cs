@@ -32,7 +32,7 @@ internal static class CertificateFiles
         var all = new X509Certificate2Collection();
         all.ImportFromPem(text);
         // Not the certificate that was made from PEM, because Windows can't use its key for TLS.
-        all[0] = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
+        all[0] = new X509Certificate2(own.Export(X509ContentType.Pkcs12));
         return all;
     }
 
@@ -51,10 +51,16 @@ internal static class CertificateFiles
 
     private static bool IsPem(ReadOnlySpan<byte> bytes) => bytes.IndexOf(Encoding.ASCII.GetBytes(PemStart)) >= 0;
 
-    private static X509Certificate2Collection Pkcs12(string file, byte[] bytes, string? password) => bytes.AsSpan().StartsWith(OldJavaFormat)
-        ? throw new CryptographicException(
-            $"It has Java's old format. Convert it: keytool -importkeystore -srckeystore {file} -destkeystore {file}.p12 -deststoretype PKCS12")
-        : X509CertificateLoader.LoadPkcs12Collection(bytes, password);
+    private static X509Certificate2Collection Pkcs12(string file, byte[] bytes, string? password)
+    {
+        if (bytes.AsSpan().StartsWith(OldJavaFormat))
+            throw new CryptographicException(
+                "It has Java's old format. Convert it: "
+                + $"keytool -importkeystore -srckeystore {file} -destkeystore {file}.p12 -deststoretype PKCS12");
+        var all = new X509Certificate2Collection();
+        all.Import(bytes, password);
+        return all;
+    }
 
     private static X509Certificate2Collection KeyFirst(X509Certificate2Collection all, string file)
     {

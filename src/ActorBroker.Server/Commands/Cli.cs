@@ -4,7 +4,7 @@ using System.CommandLine.Parsing;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
-using ActorBroker.Core.Configs;
+using ActorBroker.Protocol.Configs;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Server.Commands;

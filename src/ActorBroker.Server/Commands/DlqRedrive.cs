@@ -5,7 +5,6 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Controller;
 using ActorBroker.Core.Scheduling;
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;

@@ -1,7 +1,7 @@
 using ActorBroker.Client.Admin;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
-using ConsumerProtocol = ActorBroker.Core.Groups.ConsumerProtocol;
 
 namespace ActorBroker.Server.Commands;
 

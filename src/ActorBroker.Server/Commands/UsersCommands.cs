@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using ActorBroker.Client.Admin;
-using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Server.Commands;
 
@@ -40,7 +40,7 @@ internal static class UsersCommands
         };
         var iterations = new Option<int>("--iterations")
         {
-            DefaultValueFactory = _ => ScramCredential.MinIterations,
+            DefaultValueFactory = _ => ScramHash.MinIterations,
             Description = "More make it slower to guess the password from the brokers' files",
         };
         var command = new Command("set", "Create a user, or change the password") { password, mechanism, iterations };
@@ -117,7 +117,7 @@ internal static class UsersCommands
             var (start, end) = (text.IndexOf("=[", StringComparison.Ordinal), text.IndexOf(']', StringComparison.Ordinal));
             if (start < 0 || end < start) throw Malformed();
             var mechanism = MechanismsOf(text[..start]).Single();
-            var (password, iterations) = ("", ScramCredential.MinIterations);
+            var (password, iterations) = ("", ScramHash.MinIterations);
             foreach (var part in text[(start + 2)..end].Split(','))
             {
                 if (part.StartsWith("password=", StringComparison.Ordinal)) password = part["password=".Length..];

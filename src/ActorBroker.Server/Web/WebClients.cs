@@ -1,8 +1,8 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
-using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Hosting;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Server.Web;
 
@@ -25,7 +25,7 @@ internal static class WebClients
     {
         var options = broker.Host.Options;
         var mechanisms = options.Listeners.FirstOrDefault(listener => listener.Name == options.InterBroker.Listener)?.Sasl?.Mechanisms
-            .Where(mechanism => mechanism != OAuthBearerServer.Mechanism).ToList() ?? [];
+            .Where(mechanism => mechanism != OAuthBearerClient.Mechanism).ToList() ?? [];
         // The user may have a password for only one of them.
         var credentials = broker.Host.Metadata.Current.Credentials;
         var mechanism = mechanisms.Find(m => credentials.ContainsKey((user.Name, ScramHash.Parse(m)))) ?? mechanisms.FirstOrDefault();

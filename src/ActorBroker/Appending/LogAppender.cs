@@ -1,4 +1,3 @@
-using ActorBroker.Core;
 using ActorBroker.Core.Scheduling;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;

@@ -1,7 +1,7 @@
 using System.Text;
-using ActorBroker.Core;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Exchanges;

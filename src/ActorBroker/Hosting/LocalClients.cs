@@ -1,8 +1,8 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Security.Acls;
-using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Protocol.Sasl;
 using Akka.Actor;
 
 namespace ActorBroker.Hosting;

@@ -73,7 +73,7 @@ internal sealed class MetadataCache(WorkPool? pool = null)
         List<Promise<MetadataImage>> done = [];
         lock (_gate)
         {
-            Core.Invariant.Holds(image.Version >= _current.Version);
+            Invariant.Holds(image.Version >= _current.Version);
             _current = image;
             _shown = newest is null ? image : image.WithLeadersOf(newest);
             while (_waiting.Count > 0 && _waiting.First() is var (place, waiter) && place.Version <= image.Version)

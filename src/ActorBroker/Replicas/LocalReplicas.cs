@@ -11,7 +11,7 @@ namespace ActorBroker.Replicas;
 /// </summary>
 internal sealed class LocalReplicas
 {
-    private readonly ConcurrentDictionary<string, TopicReplicas> _byName = new(StableHash.Names);
+    private readonly ConcurrentDictionary<string, TopicReplicas> _byName = new(Core.NameComparer.Instance);
     private readonly ConcurrentDictionary<TopicId, TopicReplicas> _byId = new();
     private readonly ConcurrentDictionary<string, TopicReplicas>.AlternateLookup<ReadOnlySpan<byte>> _byUtf8Name;
 

@@ -4,6 +4,7 @@ using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Security;
@@ -45,7 +46,7 @@ internal sealed class Login(SaslOptions options, UserDirectory users, TokenCheck
         _mechanism = mechanism;
         _server = ScramHash.Parse(mechanism) is not ScramMechanism.Unknown and var scram
             ? new ScramServer(scram, user => users.Find(user, scram), Convert.ToBase64String(RandomNumberGenerator.GetBytes(24)))
-            : mechanism == OAuthBearerServer.Mechanism ? new OAuthBearerServer(tokens!.Check) : new PlainServer(users.Matches);
+            : mechanism == OAuthBearerClient.Mechanism ? new OAuthBearerServer(tokens!.Check) : new PlainServer(users.Matches);
         ExpectsToken = sendsTokens;
         return new(ErrorCode.None, allowed);
     }

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Security;
 

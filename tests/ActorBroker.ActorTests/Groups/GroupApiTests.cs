@@ -1,6 +1,7 @@
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using ActorBroker.Core.Groups.Assignors;
+using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Benchmarks.Local;
 

@@ -50,9 +50,9 @@ public sealed class LocalStoreTests : IAsyncLifetime
         var directory = Directory.CreateTempSubdirectory("store").FullName;
         await using (var client = await ActorBrokerClient.ConnectAsync($"kafka://127.0.0.1:{_port}", new() { ["store.dir"] = directory }))
         {
-            await client.Store.CreateProducer<string>().SendAsync(new("orders", "k", "0"));
+            await LocalStore.Get(client).CreateProducer<string>().SendAsync(new("orders", "k", "0"));
             await StartBrokerAsync();
-            await client.Store.FlushAsync().WaitAsync(Patience);
+            await LocalStore.Get(client).FlushAsync().WaitAsync(Patience);
         }
         await AssertStoredAsync([0]);
         Directory.Delete(directory, recursive: true);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Tests.Groups;

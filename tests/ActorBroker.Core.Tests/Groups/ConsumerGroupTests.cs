@@ -3,6 +3,7 @@ using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Tests.Groups;

@@ -1,5 +1,5 @@
-using ActorBroker.Core.Groups;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Tests.Groups;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Groups;
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Tests.Groups;

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Core.Tests.Security;
 

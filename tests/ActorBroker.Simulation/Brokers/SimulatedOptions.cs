@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Simulation.World;
 using Akka.Configuration;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Simulation.Clients;

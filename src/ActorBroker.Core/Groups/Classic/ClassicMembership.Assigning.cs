@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Groups.Assignors;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Groups.Classic;
@@ -101,7 +101,7 @@ internal sealed partial class ClassicMembership
         int? stickyGeneration = assignor is StickyAssignor ? Context.Generation : null;
         return
         [
-            .. assignor.Assign(AssignableTopic.Of(members, Context.Metadata), members)
+            .. assignor.Assign(AssignableTopics.Of(members, Context.Metadata), members)
                 .Select(each => new MemberAssignment(each.Key, ConsumerProtocol.WriteAssignment(each.Value, stickyGeneration))),
         ];
     }

@@ -1,4 +1,5 @@
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups.Classic;
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups.Classic;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Groups.Assignors;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Groups.Consumers;

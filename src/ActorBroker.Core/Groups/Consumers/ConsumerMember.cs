@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups.Consumers;
 

@@ -1,7 +1,7 @@
-using ActorBroker.Core.Groups.Assignors;
 using ActorBroker.Core.Groups.Classic;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups.Consumers;
 

@@ -1,4 +1,5 @@
 using ActorBroker.Core.Groups.Records;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Consumers;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Groups.Assignors;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security;
+using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
@@ -74,7 +74,7 @@ internal sealed class TargetAssigner(GroupContext context, ConsumerMembers membe
 
         List<MemberSubscription> subscriptions = [.. members.Select(SubscriptionOf)];
         _subscribed = [.. subscriptions.SelectMany(member => member.Topics)];
-        var assigned = AssignorList.OfConsumerGroup(ChooseAssignor()).Assign(AssignableTopic.Of(subscriptions, context.Metadata), subscriptions);
+        var assigned = AssignorList.OfConsumerGroup(ChooseAssignor()).Assign(AssignableTopics.Of(subscriptions, context.Metadata), subscriptions);
         foreach (var member in members) members.Owners.SetTarget(member, assigned[member.Id].WithIds(context.Metadata));
         Patterns.Keep(members.Select(member => member.Metadata.TopicRegex).OfType<string>().ToHashSet());
     }

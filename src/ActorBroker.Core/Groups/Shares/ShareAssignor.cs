@@ -1,5 +1,5 @@
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Shares;
 

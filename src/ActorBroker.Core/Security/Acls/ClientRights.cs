@@ -26,7 +26,7 @@ public sealed class ClientRights(
     private readonly Dictionary<string, int>.AlternateLookup<ReadOnlySpan<byte>>[] _allowed =
     [
         .. Enum.GetValues<AclResourceType>().Select(
-            _ => new Dictionary<string, int>(StableHash.Names).GetAlternateLookup<ReadOnlySpan<byte>>()),
+            _ => new Dictionary<string, int>(NameComparer.Instance).GetAlternateLookup<ReadOnlySpan<byte>>()),
     ];
     private readonly HashSet<(Right, string)> _reported = [];
     private AclSet _acls = AclSet.Empty;

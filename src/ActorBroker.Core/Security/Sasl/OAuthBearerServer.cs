@@ -6,8 +6,6 @@ namespace ActorBroker.Core.Security.Sasl;
 /// <param name="check">Checks a token.</param>
 public sealed class OAuthBearerServer(Func<string, SaslStep> check) : ISaslServer
 {
-    public const string Mechanism = "OAUTHBEARER";
-
     private const char Separator = '\u0001';
 
     private static readonly byte[] InvalidToken = "{\"status\":\"invalid_token\"}"u8.ToArray();
@@ -31,18 +29,4 @@ public sealed class OAuthBearerServer(Func<string, SaslStep> check) : ISaslServe
         check(token) is var step && step is SaslStep.Accepted accepted && actingAs.Length > 0 && actingAs != $"a={accepted.User}"
             ? new SaslStep.Refused($"{accepted.User} may not act as another user")
             : step;
-}
-
-/// <summary>The client's side of <see cref="OAuthBearerServer"/>.</summary>
-public sealed class OAuthBearerClient(string token) : ISaslClient
-{
-    private bool _sent;
-
-    public byte[]? Next(ReadOnlySpan<byte> challenge)
-    {
-        // A challenge is an error, which must be confirmed.
-        if (_sent) return challenge.IsEmpty ? null : [1];
-        _sent = true;
-        return Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");
-    }
 }

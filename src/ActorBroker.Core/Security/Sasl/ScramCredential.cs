@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Core.Security.Sasl;
 
@@ -10,10 +11,8 @@ namespace ActorBroker.Core.Security.Sasl;
 public sealed record ScramCredential(
     ScramMechanism Mechanism, int Iterations, ImmutableArray<byte> Salt, ImmutableArray<byte> StoredKey, ImmutableArray<byte> ServerKey)
 {
-    /// <summary>Kafka's limits (KIP-554).</summary>
-    public const int MinIterations = 4096, MaxIterations = 16384;
-
-    public static ScramCredential Of(ScramMechanism mechanism, string password, ReadOnlySpan<byte> salt, int iterations = MinIterations) =>
+    public static ScramCredential Of(
+        ScramMechanism mechanism, string password, ReadOnlySpan<byte> salt, int iterations = ScramHash.MinIterations) =>
         OfSalted(mechanism, ScramHash.SaltedPassword(mechanism, password, salt, iterations), salt, iterations);
 
     public static ScramCredential OfSalted(
@@ -40,12 +39,9 @@ public sealed class DecoyCredentials(byte[] secret, IEnumerable<ScramCredential>
     /// share. No user can have the empty name.</summary>
     public static readonly (string User, ScramMechanism Mechanism) SecretKey = ("", ScramMechanism.Sha256);
 
-    /// <summary>The length of the salts that ActorBroker creates.</summary>
-    public const int SaltBytes = 16;
-
     private const string Base36 = "0123456789abcdefghijklmnopqrstuvwxyz";
 
-    private static readonly Shape[] Default = [new(ScramCredential.MinIterations, SaltBytes, IsText: false)];
+    private static readonly Shape[] Default = [new(ScramHash.MinIterations, ScramHash.SaltBytes, IsText: false)];
 
     /// <summary>Sorted, so that a new user changes few decoys.</summary>
     private readonly Dictionary<ScramMechanism, Shape[]> _shapes = real.GroupBy(each => each.Mechanism, Shape.Of).ToDictionary(
@@ -70,7 +66,7 @@ public sealed class DecoyCredentials(byte[] secret, IEnumerable<ScramCredential>
     }
 
     /// <summary>Returns the same salt for a user every time.</summary>
-    public static byte[] SaltOf(byte[] secret, string user, ScramMechanism mechanism, int bytes = SaltBytes)
+    public static byte[] SaltOf(byte[] secret, string user, ScramMechanism mechanism, int bytes = ScramHash.SaltBytes)
     {
         const int maxInfoBytes = 1024; // OpenSSL refuses longer ones, and a stranger chooses the name.
         var info = Encoding.UTF8.GetBytes($"salt {mechanism} {user}");

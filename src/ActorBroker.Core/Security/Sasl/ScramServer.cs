@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Core.Security.Sasl;
 

@@ -5,17 +5,28 @@ namespace ActorBroker.Protocol.Records.Compression;
 /// <summary>gzip (RFC 1952), with .NET's zlib.</summary>
 internal sealed class GzipCompressor : ICompressor
 {
-    private const int DefaultLevel = -1; // zlib's default, which is 6
+    private const int DefaultLevel = -1; // zlib's default, which is 6, as is that of CompressionLevel.Optimal
+
+    /// <summary>.NET 8 lacks this type. Only a broker chooses a level, and brokers run on a later release.</summary>
+    private static readonly Type? LevelOptions = typeof(GZipStream).Assembly.GetType("System.IO.Compression.ZLibCompressionOptions");
 
     public CompressionCodec Codec => CompressionCodec.Gzip;
 
     public void Compress(ReadOnlySpan<byte> records, PooledBuffer output, int? level = null)
     {
-        var options = new ZLibCompressionOptions { CompressionLevel = level ?? DefaultLevel };
-        using var gzip = new GZipStream(new PooledBufferStream(output), options);
+        var stream = new PooledBufferStream(output);
+        using var gzip = level is null or DefaultLevel ? new GZipStream(stream, CompressionLevel.Optimal) : WithLevel(stream, level.Value);
         gzip.Write(records);
     }
 
     public void Decompress(ReadOnlySpan<byte> compressed, IRecordSink output) => StreamDecompression.Decompress(
         compressed, output, static input => new GZipStream(input, CompressionMode.Decompress), "gzip");
+
+    private static GZipStream WithLevel(Stream output, int level)
+    {
+        var type = LevelOptions ?? throw new PlatformNotSupportedException("The levels of gzip need .NET 9 or later.");
+        var options = Activator.CreateInstance(type);
+        type.GetProperty(nameof(CompressionLevel))!.SetValue(options, level);
+        return (GZipStream)Activator.CreateInstance(typeof(GZipStream), output, options, false)!;
+    }
 }

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Security;
-using ActorBroker.Core.Security.Sasl;
+using ActorBroker.Protocol.Sasl;
 using ActorBroker.Protocol.Tls;
 
 namespace ActorBroker.Hosting.Options;
@@ -41,7 +40,7 @@ public sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, bool 
 
     private static SaslUser? UserOf(BrokerSettings settings, SaslOptions sasl)
     {
-        var mechanism = settings["sasl.mechanism.inter.broker.protocol"] ?? sasl.Mechanisms.FirstOrDefault(m => m != OAuthBearerServer.Mechanism);
+        var mechanism = settings["sasl.mechanism.inter.broker.protocol"] ?? sasl.Mechanisms.FirstOrDefault(m => m != OAuthBearerClient.Mechanism);
         if (mechanism is null) return null;
         if (settings[UserKey] is { } name) return sasl.Passwords.TryGetValue(name, out var known) ? new(mechanism, name, known) : null;
         if ((settings[$"{mechanism.ToLowerInvariant()}.sasl.jaas.config"] ?? settings["sasl.jaas.config"]) is not { } text) return null;

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using ActorBroker.Core.Configs;
+using ActorBroker.Protocol.Configs;
 
 namespace ActorBroker.Hosting.Options;
 

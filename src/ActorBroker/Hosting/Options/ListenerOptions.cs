@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Security.Sasl;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Hosting.Options;
 
@@ -91,7 +91,7 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
             problem("listener.security.protocol.map", $"HTTP can't speak {protocol}.");
         var own = settings.OfListener(HttpName);
         var sasl = protocol.StartsWith("SASL_", StringComparison.Ordinal) ? SaslOptions.From(own, problem) : null;
-        if (sasl?.Mechanisms is [OAuthBearerServer.Mechanism])
+        if (sasl?.Mechanisms is [OAuthBearerClient.Mechanism])
             problem(
                 "sasl.enabled.mechanisms",
                 "HTTP has no logins by token. If users may log in by a password there, set listener.name.http.sasl.enabled.mechanisms=PLAIN.");

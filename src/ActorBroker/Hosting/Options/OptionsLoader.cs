@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
+using ActorBroker.Protocol.Configs;
 using Akka.Configuration;
 
 namespace ActorBroker.Hosting.Options;

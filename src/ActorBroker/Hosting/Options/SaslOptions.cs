@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Security;
-using ActorBroker.Core.Security.Sasl;
+using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Hosting.Options;
 
@@ -45,7 +44,7 @@ public sealed record SaslOptions(
             MaxSession: settings.Time("connections.max.reauth.ms") is var session && session > TimeSpan.Zero ? session : null,
             FailureDelay: settings.Time("connection.failed.authentication.delay.ms"))
         {
-            Tokens = mechanisms.Contains(OAuthBearerServer.Mechanism) ? TokenOptions.From(settings, problem) : null,
+            Tokens = mechanisms.Contains(OAuthBearerClient.Mechanism) ? TokenOptions.From(settings, problem) : null,
         };
     }
 }
@@ -64,7 +63,7 @@ public sealed record TokenOptions(
     {
         if (!Uri.TryCreate(settings[KeysKey], UriKind.Absolute, out var keys) || keys.Scheme is not ("file" or "http" or "https"))
         {
-            problem(KeysKey, $"{OAuthBearerServer.Mechanism} needs the URL of the identity provider's keys, or file:///PATH.");
+            problem(KeysKey, $"{OAuthBearerClient.Mechanism} needs the URL of the identity provider's keys, or file:///PATH.");
             return null;
         }
         return new TokenOptions(

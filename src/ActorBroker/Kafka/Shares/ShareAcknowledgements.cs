@@ -1,5 +1,4 @@
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Kafka.Cluster;
 using ActorBroker.Metadata;

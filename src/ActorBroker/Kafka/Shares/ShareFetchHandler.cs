@@ -1,4 +1,3 @@
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Shares;
 using ActorBroker.Metadata;

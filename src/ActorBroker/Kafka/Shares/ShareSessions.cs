@@ -1,4 +1,3 @@
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Shares;

@@ -4,10 +4,10 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Sasl;
 using ActorBroker.Protocol.Tls;
 using ActorBroker.Threads;
 

@@ -1,0 +1,322 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Forwarding;
+using ActorBroker.Client.Producing;
+using ActorBroker.Journal;
+using ActorBroker.Journal.Directories;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using Microsoft.Extensions.Logging;
+using Log = ActorBroker.Client.Forwarding.Log;
+
+namespace ActorBroker.Client;
+
+/// <summary>
+/// Store and forward: records go to the local disk first, and are deleted there when the brokers have them. They outlive a crash of the
+/// program and an outage of all brokers.
+/// </summary>
+/// <remarks>
+/// The order of a topic's records is kept in each partition, and records with the same key go to the same partition. A record is stored once
+/// at the broker, even if the program is killed. Only after a power cut, or if the program starts again more than a day later, some records may
+/// be stored twice. A record that the broker refuses for good, for instance because it is too large, goes to the dead letters.
+/// </remarks>
+public sealed class LocalStore : IAsyncDisposable
+{
+    /// <summary>The local log with the refused records. Brokers have no topic of this name.</summary>
+    private const string Refused = "__refused";
+
+    /// <summary>A record of this size is not stored.</summary>
+    private const int MaxRecordBytes = 64 << 20;
+
+    /// <summary>Limit of the records that wait for the disk.</summary>
+    private const long MaxPendingBytes = 64 << 20;
+
+    private static readonly ConcurrentDictionary<LocalStore, bool> All = new();
+
+    private readonly KafkaClient _client;
+    private readonly LocalStoreOptions _options;
+    private readonly ILogger _logger;
+    private readonly TimeProvider _time;
+    private readonly LogDirectory _directory;
+    private readonly LogConfig _config;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<TopicPartition, LocalQueue> _queues = [];
+    private readonly List<Task> _forwarders = [];
+    private readonly Signal _work = new();
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly Task _writer;
+    private TaskCompletionSource _progress = NewSignal(); // completed and replaced when records were written or deleted
+    private long _storedBytes;
+    private long _pendingBytes;
+    private bool _isFull;
+    private bool _isClosed;
+
+    static LocalStore() => ClientTelemetry.Meter.CreateObservableGauge(
+        "store-waiting-records",
+        () => All.Keys.Select(store => new Measurement<long>(
+            store.WaitingRecords, new KeyValuePair<string, object?>("messaging.client.id", store._client.Options.ClientId))),
+        "{record}", "Records in the local store that the brokers do not have yet");
+
+    /// <summary><see cref="StorePackage"/> calls this constructor.</summary>
+    internal LocalStore(KafkaClient client) : this(client, new(client.Options.Settings))
+    {
+    }
+
+    internal LocalStore(KafkaClient client, LocalStoreOptions options)
+    {
+        (_client, _options, _time) = (client, options, client.Options.Time);
+        _logger = client.Options.Logging.CreateLogger<LocalStore>();
+        Interceptors = new(options.Interceptors, _logger);
+        // Forwarded records are deleted at once, but only whole files. So a file is a small part of the store.
+        _config = new()
+        {
+            SegmentBytes = (int)Math.Clamp(options.MaxBytes / 8, 1 << 10, 16 << 20),
+            RetentionBytes = 0,
+            FileDeleteDelayMs = 0,
+        };
+        var id = new TopicId(new UInt128((ulong)Random.Shared.NextInt64(), (ulong)Random.Shared.NextInt64()));
+        _directory = LogDirectory.Open(options.Files, options.Directory, new("local-store", new BrokerId(0), id), _logger);
+        try
+        {
+            foreach (var found in _directory.Found) Open(found.Partition);
+        }
+        catch
+        {
+            _stopping.Cancel();
+            _directory.Dispose();
+            throw;
+        }
+        _writer = Task.Run(WriteAsync);
+        All[this] = true;
+    }
+
+    internal Interceptors Interceptors { get; }
+
+    /// <summary>The number of records that the brokers do not have yet. While a partition has no leader, this also counts later records of the topic's other
+    /// partitions.</summary>
+    public long WaitingRecords
+    {
+        get
+        {
+            lock (_lock)
+                return _queues.Values.Sum(queue => queue.Name.Topic == Refused ? 0 : queue.StoredEnd - queue.Forwarded);
+        }
+    }
+
+    /// <summary>The number of records that the brokers refused and no dead-letter topic accepted. They stay in the folder
+    /// <c>__refused-0</c>, and <c>actorbroker log dump</c> prints them.</summary>
+    public long RefusedRecords
+    {
+        get
+        {
+            lock (_lock) return _queues.TryGetValue(new(Refused, 0), out var queue) ? queue.Journal.LogEndOffset.Value : 0;
+        }
+    }
+
+    /// <summary>The store of a client, which opens it at its start and closes it at its end.</summary>
+    /// <exception cref="InvalidOperationException"><c>store.dir</c> is not set.</exception>
+    public static LocalStore Get(ActorBrokerClient client) =>
+        client.Store as LocalStore ?? throw new InvalidOperationException("Set store.dir to the folder for the records");
+
+    /// <summary>A producer that stores values of one type here. It needs no disposal.</summary>
+    public StoreAndForwardProducer<T> CreateProducer<T>(ISerializer<T>? serializer = null) =>
+        new(this, serializer ?? Serializers.Default<T>());
+
+    /// <summary>Returns when the brokers have all records that were stored before.</summary>
+    public async Task FlushAsync(CancellationToken cancellation = default)
+    {
+        List<(LocalQueue Queue, Offset End)> stored;
+        lock (_lock) stored = [.. _queues.Values.Where(q => q.Name.Topic != Refused).Select(q => (q, q.StoredEnd))];
+        while (true)
+        {
+            Task progress;
+            lock (_lock)
+            {
+                ObjectDisposedException.ThrowIf(_isClosed, this);
+                progress = _progress.Task;
+            }
+            if (stored.TrueForAll(s => s.Queue.Forwarded >= s.End)) return;
+            await progress.WaitAsync(cancellation);
+        }
+    }
+
+    /// <summary>Stops at once. Records that the brokers do not have yet are sent when the store is opened again.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        Task[] forwarders;
+        lock (_lock)
+        {
+            if (_isClosed) return;
+            _isClosed = true;
+            forwarders = [.. _forwarders];
+        }
+        All.TryRemove(this, out _);
+        await _stopping.CancelAsync();
+        await Task.WhenAll(forwarders);
+        _work.Complete();
+        await _writer;
+        _progress.SetResult(); // Its waiters see that the store is closed.
+        try
+        {
+            _directory.Close(clean: true);
+        }
+        catch (LogStorageException e)
+        {
+            Log.WriteFailed(_logger, e, _options.Directory); // The next start checks the files.
+        }
+        foreach (var queue in _queues.Values) queue.Dispose();
+    }
+
+    /// <summary>Copies the record before it returns.</summary>
+    /// <returns>Completes when the record is stored.</returns>
+    internal Task StoreAsync(in ProducerRecord record, CancellationToken cancellation)
+    {
+        if (TopicNames.Problem(record.Topic) is { } problem) throw new KafkaException(ErrorCode.InvalidTopicException, problem);
+        if (record.Topic == Refused) throw new KafkaException(ErrorCode.InvalidTopicException, $"{Refused} is for refused records");
+        ArgumentOutOfRangeException.ThrowIfNegative(record.Partition ?? 0);
+        if (record.MaxBytes > Math.Min(MaxRecordBytes, _options.MaxBytes))
+            throw new KafkaException(ErrorCode.MessageTooLarge, $"The record has {record.MaxBytes} bytes, more than the store accepts");
+        return TryStore(record) ?? WaitAndStoreAsync(record.Copy(), cancellation);
+    }
+
+    /// <returns>Null: there is no room.</returns>
+    private Task? TryStore(in ProducerRecord record)
+    {
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(_isClosed, this);
+            _isFull = _storedBytes + _pendingBytes + record.MaxBytes > _options.MaxBytes;
+            return _isFull || _pendingBytes >= MaxPendingBytes ? null : Add(LocalQueue.NameOf(record.Topic, record.Partition), record);
+        }
+    }
+
+    private async Task WaitAndStoreAsync(ProducerRecord record, CancellationToken cancellation)
+    {
+        var started = _time.GetTimestamp();
+        while (true)
+        {
+            Task progress;
+            lock (_lock) progress = _progress.Task;
+            if (TryStore(record) is { } stored)
+            {
+                await stored;
+                return;
+            }
+            _work.Set(); // The writer deletes what is forwarded.
+            await WaitForRoomAsync(progress, _options.MaxBlock - _time.GetElapsedTime(started), cancellation);
+        }
+    }
+
+    private async Task WaitForRoomAsync(Task progress, TimeSpan left, CancellationToken cancellation)
+    {
+        try
+        {
+            await progress.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, _time, cancellation);
+        }
+        catch (TimeoutException)
+        {
+            throw new TimeoutException(
+                $"{_options.Directory} is full: it has store.max.bytes = {_options.MaxBytes}, and the brokers did not accept enough records "
+                + $"within max.block.ms = {_options.MaxBlock.TotalMilliseconds}");
+        }
+    }
+
+    /// <summary>Needs the lock.</summary>
+    /// <returns>Completes when the record is stored.</returns>
+    private Task Add(TopicPartition name, in ProducerRecord record)
+    {
+        var queue = _queues.TryGetValue(name, out var known) ? known : Open(name);
+        var before = queue.PendingBytes;
+        var stored = queue.Add(record, _time.GetUtcNow().ToUnixTimeMilliseconds());
+        _pendingBytes += queue.PendingBytes - before;
+        _work.Set();
+        return stored;
+    }
+
+    private LocalQueue Open(TopicPartition name)
+    {
+        var queue = new LocalQueue(_directory, _options.Files, name, _config, _time.GetUtcNow().ToUnixTimeMilliseconds());
+        _queues[name] = queue;
+        _storedBytes += queue.Journal.SizeBytes;
+        if (name.Topic == Refused) return queue;
+        if (queue.StoredEnd - queue.Forwarded is > 0 and var waiting)
+            Log.Found(_logger, _options.Directory, waiting, name.Topic);
+        var forwarder = new Forwarder(_client, queue, _options.Codec, StoreRefusedAsync, _work.Set, _logger);
+        _forwarders.Add(Task.Run(() => forwarder.RunAsync(_stopping.Token)));
+        return queue;
+    }
+
+    /// <summary>The only loop that changes the logs. Records that are added while it writes are written together in its next round.</summary>
+    private async Task WriteAsync()
+    {
+        while (await _work.WaitAsync())
+        {
+            LocalQueue[] queues;
+            List<(LocalQueue Queue, List<PendingBatch> Batches)> pending = [];
+            var bytes = 0L;
+            bool isFull;
+            lock (_lock)
+            {
+                queues = [.. _queues.Values];
+                foreach (var queue in queues)
+                {
+                    if (queue.PendingBytes == 0) continue;
+                    bytes += queue.PendingBytes;
+                    pending.Add((queue, queue.TakePending()));
+                }
+                isFull = _isFull;
+            }
+            var nowMs = _time.GetUtcNow().ToUnixTimeMilliseconds();
+            foreach (var (queue, batches) in pending) queue.Write(batches, _options.Flush, nowMs);
+            foreach (var queue in queues) Delete(queue, isFull, nowMs);
+            TaskCompletionSource progress;
+            lock (_lock)
+            {
+                _pendingBytes -= bytes;
+                _storedBytes = queues.Sum(queue => queue.Journal.SizeBytes);
+                (progress, _progress) = (_progress, NewSignal());
+            }
+            progress.SetResult();
+        }
+    }
+
+    private void Delete(LocalQueue queue, bool isFull, long nowMs)
+    {
+        try
+        {
+            if (isFull || queue.Forwarded > queue.Journal.HighWatermark) queue.DeleteForwarded(isFull, nowMs);
+        }
+        catch (Exception e) // The next round tries again.
+        {
+            Log.WriteFailed(_logger, e, queue.Journal.Directory);
+        }
+    }
+
+    /// <summary>Adds a refused record to the dead letters, even if the store is full.</summary>
+    private Task StoreRefusedAsync(string topic, RecordBatchBuilder record, ErrorCode code, string? reason)
+    {
+        var name = _options.DeadLetterTopic is { } letters && letters != topic ? LocalQueue.NameOf(letters, null) : new(Refused, 0);
+        Log.Refused(_logger, topic, code, reason, name.Topic == Refused ? Path.Combine(_options.Directory, name.ToString()) : name.Topic);
+        record.Options = RecordBatchOptions.Default;
+        using var reader = RecordBatchReader.Open(record.BuildInPlace().Span, int.MaxValue);
+        foreach (var refused in reader)
+        {
+            RecordHeader[] headers =
+            [
+                .. ConsumedRecord.HeadersOf(refused), DeadLetterHeaders.Header(DeadLetterHeaders.Topic, topic),
+                .. DeadLetterHeaders.Reason(new KafkaException(code, reason)),
+            ];
+            ReadOnlyMemory<byte>? none = null; // The literal null would become empty bytes.
+            var letter = new ProducerRecord(
+                name.Topic, refused.HasKey ? refused.Key.ToArray() : none, refused.HasValue ? refused.Value.ToArray() : none, null, headers,
+                refused.TimestampMs);
+            lock (_lock) return Add(name, letter);
+        }
+        return Task.CompletedTask;
+    }
+
+    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+}

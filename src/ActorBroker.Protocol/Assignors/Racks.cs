@@ -1,0 +1,14 @@
+namespace ActorBroker.Protocol.Assignors;
+
+internal static class Racks
+{
+    /// <summary>Can an assignor save traffic between racks (KIP-881)? Not if each partition has replicas on the same racks, nor if no member
+    /// is on one of them.</summary>
+    public static bool Matter(IReadOnlySet<string> ofMembers, IReadOnlyCollection<IReadOnlySet<string>> ofPartitions)
+    {
+        if (ofMembers.Count == 0) return false;
+        var all = new HashSet<string>();
+        foreach (var racks in ofPartitions) all.UnionWith(racks);
+        return all.Overlaps(ofMembers) && ofPartitions.Any(racks => racks.Count < all.Count);
+    }
+}
