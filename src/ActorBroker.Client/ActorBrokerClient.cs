@@ -45,7 +45,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     public static async Task<ActorBrokerClient> ConnectAsync(
         string bootstrapServers, ClientSettings? settings = null, ILoggerFactory? logging = null, CancellationToken cancellation = default)
     {
-        var options = ClientOptions.OfProgram(ClientSettings.For(bootstrapServers, settings));
+        var options = new ClientOptions(ClientSettings.For(bootstrapServers, settings));
         var client = new ActorBrokerClient(logging is null ? options : options with { Logging = logging });
         return await client.ConnectedAsync(cancellation).ConfigureAwait(false);
     }

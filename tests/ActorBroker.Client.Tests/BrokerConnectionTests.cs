@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Tests.Support;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Actors;
+using ActorBroker.Protocol.Connections;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Tests;

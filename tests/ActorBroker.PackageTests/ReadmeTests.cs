@@ -11,12 +11,12 @@ public sealed partial class ReadmeTests : IDisposable
 
     private static readonly string[] Files = ["README.md", "ops/client.md", "ops/from-other-brokers.md"];
 
-    private const string AkkaAddress = "127.0.0.1:9192";
+    private const string Address = "127.0.0.1:9092";
 
     /// <summary>The broker that the README starts before its programs with a client.</summary>
     private const string Broker = $$"""
         await using var broker = await ActorBroker.EmbeddedBroker.StartAsync(
-            new() { Configs = { ["listeners"] = "PLAINTEXT://127.0.0.1:0,AKKA://{{AkkaAddress}}" } });
+            new() { Configs = { ["listeners"] = "PLAINTEXT://{{Address}}" } });
         Console.WriteLine("ready");
         Console.ReadLine();
         """;
@@ -37,7 +37,7 @@ public sealed partial class ReadmeTests : IDisposable
         (string Name, string Text)[] texts =
             [.. programs.Select((program, i) => ($"Program{i + 1}", program.Groups[1].Value)), ("Broker", Broker)];
         var address = $"127.0.0.1:{Ports.Free()}";
-        foreach (var (name, text) in texts) _feed.Write($"{name}.cs", text.Replace(AkkaAddress, address, StringComparison.Ordinal));
+        foreach (var (name, text) in texts) _feed.Write($"{name}.cs", text.Replace(Address, address, StringComparison.Ordinal));
         _feed.Write("nuget.config", Sources());
         var versions = Versions(Path.Combine(root.FullName, "Directory.Packages.props"));
 

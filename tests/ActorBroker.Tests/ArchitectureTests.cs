@@ -105,11 +105,11 @@ public class ArchitectureTests
     }
 
     [Fact]
-    public void Only_the_messages_between_client_and_broker_need_actors_in_the_protocol() =>
-        Assert.All(
-            Directory.GetFiles(Hosting.Repository.PathOf("src/ActorBroker.Protocol"), "*.cs", SearchOption.AllDirectories)
-                .Where(file => File.ReadAllText(file).Contains("using Akka", StringComparison.Ordinal)),
-            file => Assert.Equal("Actors", Path.GetFileName(Path.GetDirectoryName(file))));
+    public void The_protocol_needs_no_actors_and_the_client_no_remoting()
+    {
+        Assert.DoesNotContain(References("ActorBroker.Protocol"), IsAkka);
+        Assert.DoesNotContain("Akka.Remote", References("ActorBroker.Client"));
+    }
 
     /// <summary>Alerts and searches use the event id, because the text may change.</summary>
     [Fact]

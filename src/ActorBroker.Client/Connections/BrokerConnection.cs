@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Actors;
+using ActorBroker.Protocol.Connections;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Sasl;
 
@@ -15,6 +15,8 @@ namespace ActorBroker.Client.Connections;
 /// </summary>
 internal sealed class BrokerConnection : IAsyncDisposable
 {
+    public const string AboutGateway = "A listener for AKKA serves programs with Akka.Remote and the package ActorBroker.Messages";
+
     private const int MaxResponseBytes = 512 << 20;
 
     /// <summary>Larger responses get an array of their own.</summary>
@@ -187,6 +189,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
             var range = Array.Find(response.ApiKeys, a => a.ApiKey == ApiKey.ApiVersions);
             response = await RequestVersionsAsync(Math.Min(range.MaxVersion, Preferred), cancellation);
         }
+        if (response.ErrorCode == ErrorCode.MismatchedEndpointType)
+            throw new IOException($"{Address} is not for this client: use the port for Kafka's protocol, by default 9092. {AboutGateway}.");
         KafkaException.ThrowIfError(response.ErrorCode);
         return new(response);
     }

@@ -8,12 +8,10 @@ namespace ActorBroker.Client.Connections;
 /// <param name="Settings">The values.</param>
 internal sealed record ClientOptions(ClientSettings Settings)
 {
-    private const int AkkaPort = 9192;
-
     /// <summary>With the default of each other config.</summary>
     public ClientOptions(IReadOnlyList<HostAndPort> bootstrapServers) : this(new ClientSettings()) => BootstrapServers = bootstrapServers;
 
-    public IReadOnlyList<HostAndPort> BootstrapServers { get; init; } = ServersOf(Settings, HostAndPort.DefaultPort);
+    public IReadOnlyList<HostAndPort> BootstrapServers { get; init; } = ServersOf(Settings);
     public string ClientId { get; init; } = Settings.Text("client.id");
 
     /// <summary>Returns the user for a login; null: brokers need none.</summary>
@@ -41,14 +39,16 @@ internal sealed record ClientOptions(ClientSettings Settings)
     /// <summary>How connections are opened.</summary>
     public Connect Connect { get; init; } = TlsTransport.ConnectorOf(Settings);
 
-    /// <summary>The options of a .NET program, which connects over Akka.Remote unless an address starts with <c>kafka://</c>.</summary>
-    public static ClientOptions OfProgram(ClientSettings settings) =>
-        settings.Text("bootstrap.servers").Contains("kafka://", StringComparison.Ordinal)
-            ? new(settings)
-            : new(settings) { BootstrapServers = ServersOf(settings, AkkaPort), Connect = AkkaConnector.ConnectorOf(settings) };
-
-    private static IReadOnlyList<HostAndPort> ServersOf(ClientSettings settings, int defaultPort) =>
-        HostAndPort.TryParseList(settings["bootstrap.servers"], out var addresses, defaultPort)
+    private static IReadOnlyList<HostAndPort> ServersOf(ClientSettings settings)
+    {
+        const string Key = "bootstrap.servers";
+        if (settings[Key]?.Split(',').Any(IsOfAkka) == true)
+            throw settings.Problem(Key, $"addresses for Kafka's protocol, such as localhost:9092. {BrokerConnection.AboutGateway}");
+        return HostAndPort.TryParseList(settings[Key], out var addresses)
             ? addresses
-            : throw settings.Problem("bootstrap.servers", "HOST:PORT, separated by commas");
+            : throw settings.Problem(Key, "HOST:PORT, separated by commas");
+
+        static bool IsOfAkka(string address) =>
+            address.Split("://") is [var scheme, _] && scheme.Contains("akka", StringComparison.OrdinalIgnoreCase);
+    }
 }

@@ -9,15 +9,13 @@ namespace ActorBroker.Client.Connections;
 internal sealed class ClientTls
 {
     private readonly TlsCertificates _certificates;
+    private readonly bool _checksName;
 
     private ClientTls(TlsSettings settings, bool checksName)
     {
-        Identity = (settings, checksName);
+        _checksName = checksName;
         _certificates = new TlsCertificates(settings, TimeProvider.System, static _ => { });
     }
-
-    /// <summary>Clients whose identities are equal can share a connection.</summary>
-    public (TlsSettings Settings, bool ChecksName) Identity { get; }
 
     /// <summary>Returns null if <c>security.protocol</c> does not ask for TLS.</summary>
     /// <exception cref="ClientConfigException">A certificate can't be read.</exception>
@@ -42,13 +40,12 @@ internal sealed class ClientTls
         var encrypted = new SslStream(stream);
         try
         {
-            await encrypted.AuthenticateAsClientAsync(_certificates.ForClient(host, Identity.ChecksName), cancellation).ConfigureAwait(false);
+            await encrypted.AuthenticateAsClientAsync(_certificates.ForClient(host, _checksName), cancellation).ConfigureAwait(false);
             return encrypted;
         }
         catch (Exception e) // Whatever the cause, the stream is disposed and the caller gets an exception.
         {
             await encrypted.DisposeAsync().ConfigureAwait(false);
-            // Without the cause, because RemoteSessions shows the innermost exception.
             if (e is AuthenticationException) throw new IOException((e.InnerException ?? e).Message);
             if (e is IOException) throw new IOException("the other side has ended the TLS handshake. Does this listener use TLS (security.protocol)?");
             throw;

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using ActorBroker.Protocol.Actors;
+using ActorBroker.Protocol.Connections;
 using Akka.Actor;
 
 namespace ActorBroker.Client.Connections;
@@ -19,6 +19,19 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
 
     private IActorRef _gateway = firstGateway;
     private HostAndPort _inMetadata = Address;
+
+    /// <summary>Asks the gateway for a connection. Answered by <see cref="Opened"/> or <see cref="Refused"/>.</summary>
+    /// <param name="Stream">The broker's end of the connection.</param>
+    /// <param name="User">The user that the client acts for; null: it is anonymous.</param>
+    /// <param name="Address">The address of this user without the port; null: it is this process.</param>
+    public sealed record Open(DuplexStream Stream, string? User = null, string? Address = null) : INoSerializationVerificationNeeded;
+
+    /// <summary>The broker serves the connection.</summary>
+    /// <param name="Host">With <paramref name="Port"/>: how the broker names itself in Metadata responses on this connection.</param>
+    public sealed record Opened(string Host, int Port) : INoSerializationVerificationNeeded;
+
+    /// <param name="Reason">A sentence for the client's error.</param>
+    public sealed record Refused(string Reason) : INoSerializationVerificationNeeded;
 
     /// <summary>The broker has a new actor system. Clients of its old gateway use the new one from now on.</summary>
     public static void Replace(IActorRef old, IActorRef gateway)
@@ -42,15 +55,15 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
         var (client, served) = InProcessStream.Create();
         try
         {
-            var answer = gateway.Ask(new Session.OpenInProcess(served, user, address), cancellation);
+            var answer = gateway.Ask(new Open(served, user, address), cancellation);
             if (await Task.WhenAny(answer, stopped).ConfigureAwait(false) == stopped)
                 throw new IOException("The broker in this process has stopped");
             switch (await answer.ConfigureAwait(false))
             {
-                case Session.OpenedInProcess opened:
+                case Opened opened:
                     _inMetadata = new(opened.Host, opened.Port);
                     return client;
-                case Session.Refused refused: throw new IOException(refused.Reason);
+                case Refused refused: throw new IOException(refused.Reason);
                 case var other: throw new IOException($"{gateway} is no gateway of a broker: it answered {other}");
             }
         }

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using ActorBroker.Protocol.Actors;
+using ActorBroker.Protocol.Connections;
 
 namespace ActorBroker.Client.Connections;
 

@@ -52,7 +52,7 @@ public static class ActorBrokerClientExtensions
         this IServiceCollection services, string bootstrapServers, ClientSettings? settings = null) =>
         services
             .AddSingleton(provider => new ActorBrokerClient(
-                ClientOptions.OfProgram(ClientSettings.For(bootstrapServers, settings)) with
+                new ClientOptions(ClientSettings.For(bootstrapServers, settings)) with
                 {
                     Logging = provider.GetRequiredService<ILoggerFactory>(),
                 }))

@@ -37,7 +37,7 @@ internal static class ServeCommand
         {
             Description =
                 "Address for Kafka clients, instead of all listeners of the configuration. These are by default 127.0.0.1:9092, and "
-                + "127.0.0.1:9192 for .NET programs with ActorBroker.Client. Port 0 is any free port",
+                + "127.0.0.1:9192 for programs with Akka.Remote. Port 0 is any free port",
             HelpName = "[HOST:]PORT",
         };
         var http = new Option<string>("--http")

@@ -4,10 +4,10 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Gateway;
 using ActorBroker.Hosting.Options;
+using ActorBroker.InProcess;
 using ActorBroker.Kafka;
-using ActorBroker.Protocol.Actors;
-using ActorBroker.Remote;
 using ActorBroker.Security;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -72,16 +72,15 @@ internal sealed class KafkaListeners : IKafkaListeners
     {
         var (options, environment) = (parts.Options, parts.Environment);
         var bound = ImmutableArray.CreateBuilder<(ListenerOptions, IClientListener)>();
-        var ofActors = new List<ClientConnections>();
         var log = environment.Logging.CreateLogger<KafkaListener>();
         try
         {
             foreach (var listener in options.Listeners) bound.Add((listener, Bind(listener)));
             // Clients in this process find other brokers where this broker itself does.
             var between = Math.Max(0, options.Listeners.Select(listener => listener.Name).ToList().IndexOf(options.InterBroker.Listener));
-            var inProcess = Connections(options.Listeners[between], logins: null);
+            var inProcess = Connections(options.Listeners[between]);
             return new KafkaListeners(
-                bound.ToImmutable(), between, parts.System, inProcess, new MetadataAnnouncer(parts.Metadata, ofActors, environment.ClientTime));
+                bound.ToImmutable(), between, parts.System, inProcess, new MetadataAnnouncer(parts.Metadata, inProcess, environment.ClientTime));
         }
         catch (Exception e) when (e is SocketException or CryptographicException or IOException or UnauthorizedAccessException)
         {
@@ -97,10 +96,7 @@ internal sealed class KafkaListeners : IKafkaListeners
         {
             var address = new IPEndPoint(AddressOf(listener), listener.Port);
             return listener.IsAkka
-                ? new AkkaListener(listener, address, options, environment, Connections(listener, LoginsOf(listener)), TlsOf(listener))
-                {
-                    Failed = () => parts.System.StopAsync(CoordinatedShutdown.UnknownReason.Instance),
-                }
+                ? new AkkaListener(listener, address, options, environment)
                 : new KafkaListener(listener.Name, address, options.Sockets, handlers, environment.ClientTime, log)
                 {
                     Limits = Limits,
@@ -116,11 +112,8 @@ internal sealed class KafkaListeners : IKafkaListeners
         Logins? LoginsOf(ListenerOptions listener) =>
             listener.Sasl is { } sasl ? new Logins(sasl, parts.Metadata, environment.ClientTime, environment.Pool, log) : null;
 
-        ClientConnections Connections(ListenerOptions listener, Logins? logins)
-        {
-            ofActors.Add(new(listener.Name, options.Sockets, handlers, environment.ClientTime, log) { Limits = Limits, Logins = logins });
-            return ofActors[^1];
-        }
+        ClientConnections Connections(ListenerOptions listener) =>
+            new(listener.Name, options.Sockets, handlers, environment.ClientTime, log) { Limits = Limits };
 
         (int, int) Limits() => (Current("max.connections"), Current("max.connections.per.ip"));
 
@@ -130,7 +123,7 @@ internal sealed class KafkaListeners : IKafkaListeners
     public void Open()
     {
         var own = Endpoints[_between];
-        Gateway = _system.Start(InProcessGateway.Props(_inProcess, own.Host.Length == 0 ? LocalHost : own.Host, own.Port), Session.GatewayName);
+        Gateway = _system.Start(InProcessGateway.Props(_inProcess, own.Host.Length == 0 ? LocalHost : own.Host, own.Port), "gateway");
         foreach (var (_, listener) in _all) listener.Start();
     }
 

@@ -5,7 +5,7 @@ using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka.Produce;
 using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Actors;
+using ActorBroker.Protocol.Connections;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas;
 using ActorBroker.Security;
@@ -80,8 +80,7 @@ internal sealed class KafkaConnection : IDisposable
         try
         {
             if (await _socket.OpenAsync().ConfigureAwait(false) is { } principal) _context.Principal = principal;
-            if (_login is null) _socket.ConfirmLogin();
-            else LimitLogin(_login);
+            if (_login is not null) LimitLogin(_login);
             await ServeAsync().ConfigureAwait(false);
         }
         catch (Exception e) when (e is WireException or FrameException)
@@ -302,7 +301,6 @@ internal sealed class KafkaConnection : IDisposable
         if (login.Principal is null || _loginLimit is null) return;
         _loginLimit.Dispose();
         _loginLimit = null;
-        _socket.ConfirmLogin();
         _context.Principal = login.Principal;
         _reader.LoginFrameBytes = null;
         Log.LoggedIn(_log, Client.Id, Client.Address, login.Principal.ToString());

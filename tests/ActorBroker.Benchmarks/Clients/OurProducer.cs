@@ -29,8 +29,6 @@ internal sealed class OurProducer : IProducer, IAsyncDisposable
         ["ssl.truststore.location"] = issuer,
     }));
 
-    public static OurProducer OverAkka(int port) => new("akka", new([new("127.0.0.1", port)]) { Connect = AkkaConnector.ConnectorOf(new()) });
-
     public static OurProducer InProcess(EmbeddedBroker broker) =>
         new("embedded", new([InProcessConnector.Address]) { Connect = new InProcessConnector(broker.Gateway, TcpTransport.ConnectAsync, user: null).ConnectAsync });
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Benchmarks.Harness;
 using ActorBroker.Benchmarks.Sockets;
 
@@ -20,8 +19,7 @@ internal static class Producers
 
     public static async Task RunAsync(TextWriter output, int rounds)
     {
-        var akkaPort = LocalCluster.FreePorts(1);
-        using var broker = ServerProcess.Broker([.. Retention, $"listeners=PLAINTEXT://127.0.0.1:0,AKKA://127.0.0.1:{akkaPort}"]);
+        using var broker = ServerProcess.Broker(Retention);
         var folder = Directory.CreateTempSubdirectory("actorbroker-bench-");
         try
         {
@@ -30,7 +28,7 @@ internal static class Producers
                 DataDirectory = folder.FullName,
                 Configs = Retention.Select(line => line.Split('=')).ToDictionary(pair => pair[0], pair => (string?)pair[1]),
             });
-            await RunAsync(output, rounds, broker, akkaPort, embedded);
+            await RunAsync(output, rounds, broker, embedded);
         }
         finally
         {
@@ -38,13 +36,12 @@ internal static class Producers
         }
     }
 
-    private static async Task RunAsync(TextWriter output, int rounds, ServerProcess broker, int akkaPort, EmbeddedBroker embedded)
+    private static async Task RunAsync(TextWriter output, int rounds, ServerProcess broker, EmbeddedBroker embedded)
     {
         await using var tcp = OurProducer.OverTcp(broker.Port);
-        await using var akka = OurProducer.OverAkka(akkaPort);
         await using var inProcess = OurProducer.InProcess(embedded);
         using var confluent = new ConfluentProducer(broker.Port);
-        IProducer[] producers = [confluent, tcp, akka, inProcess];
+        IProducer[] producers = [confluent, tcp, inProcess];
 
         // First, while the logs are small, so that the broker deletes no segments meanwhile.
         output.WriteLine($"{PerSecond} records/s of 100 B, open loop: microseconds until the acknowledgement, p50 and p99");

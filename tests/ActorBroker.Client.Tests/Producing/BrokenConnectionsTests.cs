@@ -1,6 +1,6 @@
 using System.Globalization;
 using ActorBroker.Client.Connections;
-using ActorBroker.Protocol.Actors;
+using ActorBroker.Protocol.Connections;
 
 namespace ActorBroker.Client.Tests.Producing;
 

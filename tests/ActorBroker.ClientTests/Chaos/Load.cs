@@ -9,7 +9,7 @@ internal sealed class Load : IAsyncDisposable
     private static readonly string[] _groups = ["librdkafka", "kafkajs", "actorbroker"];
     private readonly int _partitions;
 
-    private Load(string bootstrap, string akkaBootstrap, string topic, int partitions, int perSecond)
+    private Load(string bootstrap, string topic, int partitions, int perSecond)
     {
         _partitions = partitions;
         Producers =
@@ -17,7 +17,7 @@ internal sealed class Load : IAsyncDisposable
             HistoryClient.Produce(bootstrap, topic, partitions, "p1", ClientKind.Confluent, perSecond),
             HistoryClient.Produce(bootstrap, topic, partitions, "p2", ClientKind.Confluent, perSecond),
             HistoryClient.Produce(bootstrap, topic, partitions, "p3", ClientKind.KafkaJs, perSecond),
-            HistoryClient.Produce(akkaBootstrap, topic, partitions, "p4", ClientKind.ActorBroker, perSecond),
+            HistoryClient.Produce(bootstrap, topic, partitions, "p4", ClientKind.ActorBroker, perSecond),
         ];
         Groups = new Dictionary<string, IReadOnlyList<HistoryClient>>
         {
@@ -28,8 +28,8 @@ internal sealed class Load : IAsyncDisposable
             [_groups[1]] = [HistoryClient.Join(bootstrap, topic, _groups[1], ClientKind.KafkaJs)],
             [_groups[2]] =
             [
-                HistoryClient.Join(akkaBootstrap, topic, _groups[2], ClientKind.ActorBroker),
-                HistoryClient.Join(akkaBootstrap, topic, _groups[2], ClientKind.ActorBroker),
+                HistoryClient.Join(bootstrap, topic, _groups[2], ClientKind.ActorBroker),
+                HistoryClient.Join(bootstrap, topic, _groups[2], ClientKind.ActorBroker),
             ],
         };
     }
@@ -42,7 +42,7 @@ internal sealed class Load : IAsyncDisposable
 
     /// <param name="perSecond">Records of each producer.</param>
     public static Load Start(ChaosCluster cluster, string topic, int partitions, int perSecond) =>
-        new(cluster.Bootstrap, cluster.AkkaBootstrap, topic, partitions, perSecond);
+        new(cluster.Bootstrap, topic, partitions, perSecond);
 
     /// <summary>Waits until each partition has acknowledged a record of each producer that was sent after this call.</summary>
     /// <exception cref="TimeoutException">A partition acknowledges no records.</exception>

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using ActorBroker.Core.Security;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka;
-using ActorBroker.Protocol.Actors;
+using ActorBroker.Protocol.Connections;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Tls;
 using ActorBroker.Security;

@@ -5,7 +5,7 @@ using ActorBroker.Security;
 
 namespace ActorBroker.Kafka.Sockets;
 
-/// <summary>A connection that sends and receives bytes: over TCP, between actors, or in a simulator. It has one reader and one writer at a time. Any thread may
+/// <summary>A connection that sends and receives bytes: over TCP, within the process, or in a simulator. It has one reader and one writer at a time. Any thread may
 /// call <see cref="Dispose"/>, which ends both their waits.</summary>
 internal abstract class ClientSocket : IDisposable
 {
@@ -14,15 +14,10 @@ internal abstract class ClientSocket : IDisposable
     /// <exception cref="LoginException">The client does not do its part in time.</exception>
     public virtual ValueTask<KafkaPrincipal?> OpenAsync() => default;
 
-    /// <summary>Called once, when the client has logged in, or at once if it needs no login.</summary>
-    public virtual void ConfirmLogin()
-    {
-    }
-
     /// <param name="buffer">If empty, the method waits until bytes have arrived and returns 0.</param>
     /// <returns>The number of received bytes; 0: the client has closed the connection.</returns>
     /// <exception cref="SocketException">The connection is broken or disposed; also <see cref="ObjectDisposedException"/> and
-    /// <see cref="Protocol.Actors.StreamEndedException"/>.</exception>
+    /// <see cref="Protocol.Connections.StreamEndedException"/>.</exception>
     public abstract ValueTask<int> ReceiveAsync(Memory<byte> buffer);
 
     /// <summary>Returns when the bytes are no longer needed.</summary>

@@ -1,7 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
-using ActorBroker.Protocol.Actors;
+using ActorBroker.Protocol.Connections;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Kafka.Sockets;

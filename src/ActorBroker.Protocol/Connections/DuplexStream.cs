@@ -1,4 +1,4 @@
-namespace ActorBroker.Protocol.Actors;
+namespace ActorBroker.Protocol.Connections;
 
 /// <summary>One end of a connection between a client and a broker, which carries bytes in both directions. It has one reader and one writer at a time. Any thread may call
 /// <see cref="IDisposable.Dispose"/>, which ends both their waits.</summary>
@@ -9,7 +9,7 @@ public abstract class DuplexStream : IDisposable
 
     /// <param name="buffer">If empty, the method waits until bytes have arrived and returns 0.</param>
     /// <returns>The number of received bytes; 0: the other side has closed the stream.</returns>
-    /// <exception cref="IOException">The connection is broken or disposed. Between actors it is a <see cref="StreamEndedException"/>.</exception>
+    /// <exception cref="IOException">The connection is broken or disposed. Within a process it is a <see cref="StreamEndedException"/>.</exception>
     public abstract ValueTask<int> ReceiveAsync(Memory<byte> buffer);
 
     /// <summary>Returns when the bytes are no longer needed.</summary>

@@ -1,8 +1,8 @@
+using ActorBroker.Client.Connections;
 using ActorBroker.Kafka;
-using ActorBroker.Protocol.Actors;
 using Akka.Actor;
 
-namespace ActorBroker.Remote;
+namespace ActorBroker.InProcess;
 
 /// <summary>Connects clients in the broker's process.</summary>
 internal sealed class InProcessGateway : ReceiveActor
@@ -14,14 +14,15 @@ internal sealed class InProcessGateway : ReceiveActor
         Akka.Actor.Props.Create(() => new InProcessGateway(connections, host, port));
 
     public InProcessGateway(ClientConnections connections, string host, int port) =>
-        Receive<Session.OpenInProcess>(open =>
+        Receive<InProcessConnector.Open>(open =>
         {
             var (client, clientHost) = (open.Address ?? Client, open.Address ?? ClientHost);
-            if (connections.LimitFor(client, clientHost) is { } limit) Sender.Tell(ClientGateway.TooMany(0, limit));
+            if (connections.LimitFor(client, clientHost) is { } limit)
+                Sender.Tell(new InProcessConnector.Refused($"The broker has too many connections ({limit})."));
             else
             {
-                connections.Serve(new SessionSocket(open.Stream, open.User), client, clientHost, host);
-                Sender.Tell(new Session.OpenedInProcess(host, port));
+                connections.Serve(new InProcessSocket(open.Stream, open.User), client, clientHost, host);
+                Sender.Tell(new InProcessConnector.Opened(host, port));
             }
         });
 }

@@ -1,12 +1,11 @@
 using System.Threading.Tasks.Sources;
 
-namespace ActorBroker.Protocol.Actors;
+namespace ActorBroker.Protocol.Connections;
 
 /// <summary>Received bytes until a reader takes them. Thread-safe, for one reader at a time.</summary>
 /// <param name="read">Called with the number of bytes that the reader has taken, before it gets them.</param>
 /// <param name="continuesOnPool">Where a waiting reader continues: on the thread pool, or within <see cref="Add"/>.</param>
-/// <param name="copies">The bytes are only valid during <see cref="Add"/>. Otherwise they must not change until they are read.</param>
-internal sealed class Inbox(Action<int> read, bool continuesOnPool = false, bool copies = false) : IValueTaskSource<int>
+internal sealed class Inbox(Action<int> read, bool continuesOnPool) : IValueTaskSource<int>
 {
     private readonly Lock _gate = new();
     private readonly Queue<ReadOnlyMemory<byte>> _chunks = new();
@@ -37,6 +36,7 @@ internal sealed class Inbox(Action<int> read, bool continuesOnPool = false, bool
         return new(count);
     }
 
+    /// <param name="chunk">It must not change until it is read.</param>
     public void Add(ReadOnlyMemory<byte> chunk)
     {
         if (chunk.IsEmpty) return;
@@ -88,7 +88,6 @@ internal sealed class Inbox(Action<int> read, bool continuesOnPool = false, bool
 
     private void Keep(ReadOnlyMemory<byte> chunk)
     {
-        if (copies) chunk = chunk.ToArray();
         if (_first.IsEmpty) _first = chunk;
         else _chunks.Enqueue(chunk);
     }

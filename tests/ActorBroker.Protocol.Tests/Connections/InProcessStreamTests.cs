@@ -1,6 +1,6 @@
-using ActorBroker.Protocol.Actors;
+using ActorBroker.Protocol.Connections;
 
-namespace ActorBroker.Protocol.Tests.Actors;
+namespace ActorBroker.Protocol.Tests.Connections;
 
 public sealed class InProcessStreamTests
 {

@@ -2,22 +2,22 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 
-namespace ActorBroker.Remote;
+namespace ActorBroker.InProcess;
 
-/// <summary>Announces other leaders, topics and brokers to clients, so that they request metadata at once. Kafka's protocol has no such message:
-/// its clients see a new leader only by an error of the old one.</summary>
+/// <summary>Announces other leaders, topics and brokers to clients in this process, so that they request metadata at once. Kafka's
+/// protocol has no such message: its clients see a new leader only by an error of the old one.</summary>
 internal sealed class MetadataAnnouncer : IDisposable
 {
     /// <summary>Changes within this time are announced together.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(10);
 
     private readonly MetadataCache _metadata;
-    private readonly IReadOnlyCollection<ClientConnections> _clients;
+    private readonly ClientConnections _clients;
     private readonly ITimer _timer;
     private MetadataImage _announced;
     private int _isPlanned;
 
-    public MetadataAnnouncer(MetadataCache metadata, IReadOnlyCollection<ClientConnections> clients, TimeProvider time)
+    public MetadataAnnouncer(MetadataCache metadata, ClientConnections clients, TimeProvider time)
     {
         (_metadata, _clients, _announced) = (metadata, clients, metadata.Shown);
         _timer = time.CreateTimer(_ => Announce(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -40,6 +40,6 @@ internal sealed class MetadataAnnouncer : IDisposable
         Interlocked.Exchange(ref _isPlanned, 0);
         var shown = _metadata.Shown;
         if (Interlocked.Exchange(ref _announced, shown).LeadsClientsLike(shown)) return;
-        foreach (var clients in _clients) clients.AnnounceMetadata();
+        _clients.AnnounceMetadata();
     }
 }

@@ -1,6 +1,6 @@
 using System.Threading.Tasks.Sources;
 
-namespace ActorBroker.Protocol.Actors;
+namespace ActorBroker.Protocol.Connections;
 
 /// <summary>A connection between a client and a broker in the same process. The reader copies the bytes from the writer's buffer, and nothing is
 /// serialized.</summary>

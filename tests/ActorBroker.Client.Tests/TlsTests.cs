@@ -3,8 +3,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client.Tests;
 
-/// <summary>Programs that connect over Akka.Remote, through TLS.</summary>
-public sealed class AkkaTlsTests : IDisposable
+/// <summary>Programs that connect through TLS.</summary>
+public sealed class TlsTests : IDisposable
 {
     private readonly Certificates _certificates = new();
     private readonly int _port = Ports.Free();
@@ -15,7 +15,7 @@ public sealed class AkkaTlsTests : IDisposable
     public async Task The_rights_of_a_program_are_those_of_its_certificate()
     {
         await using var broker = await StartAsync(
-            "AKKA_SSL", ("ssl.client.auth", "required"), ("ssl.truststore.location", _certificates.Issuer),
+            "SSL", ("ssl.client.auth", "required"), ("ssl.truststore.location", _certificates.Issuer),
             ("ssl.principal.mapping.rules", "RULE:^CN=([^,]+).*$/$1/"), ("authorizer.class.name", "acls"), ("super.users", "User:alice"));
         await using var alice = ClientOf("localhost", ("ssl.keystore.location", _certificates.Issue("alice.pem", "CN=alice")));
         await using var bob = ClientOf("localhost", ("ssl.keystore.location", _certificates.Issue("bob.pem", "CN=bob")));
@@ -34,11 +34,11 @@ public sealed class AkkaTlsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("AKKA_SSL", "SSL", "127.0.0.2", null, "RemoteCertificateNameMismatch")]
-    [InlineData("AKKA_SSL", "SSL", "localhost", "other", "certificate chain")]
-    [InlineData("AKKA_SSL", "PLAINTEXT", "localhost", null, "Does it use TLS")]
-    [InlineData("AKKA", "SSL", "localhost", null, "Does this listener use TLS")]
-    [InlineData("AKKA_SSL", "SSL", "localhost", "required", "need a certificate")]
+    [InlineData("SSL", "SSL", "127.0.0.2", null, "RemoteCertificateNameMismatch")]
+    [InlineData("SSL", "SSL", "localhost", "other", "certificate chain")]
+    [InlineData("SSL", "PLAINTEXT", "localhost", null, "Does it use TLS")]
+    [InlineData("PLAINTEXT", "SSL", "localhost", null, "Does this listener use TLS")]
+    [InlineData("SSL", "SSL", "localhost", "required", "need a certificate")]
     public async Task A_connection_that_can_not_be_encrypted_fails_at_once_with_the_reason(
         string listener, string client, string host, string? problem, string reason)
     {
@@ -48,7 +48,7 @@ public sealed class AkkaTlsTests : IDisposable
         var options = OptionsOf(host, ("security.protocol", client), ("ssl.truststore.location", (problem == "other" ? others : _certificates).Issuer))
             with
         { ConnectTimeout = TimeSpan.FromMinutes(1) };
-        var failed = await Assert.ThrowsAsync<IOException>(
+        var failed = await Assert.ThrowsAnyAsync<IOException>(
             () => BrokerConnection.ConnectAsync(new(host, _port), options, CancellationToken.None));
         Assert.Contains(reason, failed.Message, StringComparison.Ordinal);
     }
@@ -57,8 +57,8 @@ public sealed class AkkaTlsTests : IDisposable
     {
         Configs = new Dictionary<string, string?>(configs.Select(c => KeyValuePair.Create(c.Key, (string?)c.Value)))
         {
-            ["listeners"] = $"PLAINTEXT://127.0.0.1:0,AKKA://0.0.0.0:{_port}",
-            ["listener.security.protocol.map"] = $"AKKA:{protocol}",
+            ["listeners"] = $"PLAINTEXT://127.0.0.1:0,OTHER://0.0.0.0:{_port}",
+            ["listener.security.protocol.map"] = $"OTHER:{protocol}",
             ["ssl.keystore.location"] = _certificates.Issue("broker.pem"),
         },
     });
@@ -74,6 +74,6 @@ public sealed class AkkaTlsTests : IDisposable
             ["ssl.truststore.location"] = _certificates.Issuer,
         };
         foreach (var (key, value) in configs) settings[key] = value;
-        return ClientOptions.OfProgram(settings);
+        return new(settings);
     }
 }

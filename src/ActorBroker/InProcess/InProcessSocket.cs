@@ -1,17 +1,14 @@
 using ActorBroker.Core.Security;
 using ActorBroker.Kafka.Sockets;
-using ActorBroker.Protocol.Actors;
+using ActorBroker.Protocol.Connections;
 
-namespace ActorBroker.Remote;
+namespace ActorBroker.InProcess;
 
-/// <summary>The connection of a client that uses actors.</summary>
-/// <param name="user">Needs no login, because the client has a certificate or is in the process of the broker. Null: there is no such user.</param>
-/// <param name="loggedIn">Called when the client has logged in.</param>
-internal sealed class SessionSocket(DuplexStream stream, string? user = null, Action? loggedIn = null) : ClientSocket
+/// <summary>The connection of a client in the broker's process.</summary>
+/// <param name="user">The user that the client acts for, without a login. Null: the client is anonymous.</param>
+internal sealed class InProcessSocket(DuplexStream stream, string? user) : ClientSocket
 {
     public override ValueTask<KafkaPrincipal?> OpenAsync() => new(user is null ? null : new KafkaPrincipal(KafkaPrincipal.User, user));
-
-    public override void ConfirmLogin() => loggedIn?.Invoke();
 
     public override ValueTask<int> ReceiveAsync(Memory<byte> buffer) => stream.ReceiveAsync(buffer);
 
