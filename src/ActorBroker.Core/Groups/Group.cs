@@ -146,7 +146,6 @@ public sealed class Group
             case GroupInput.ExpireOffsets: ExpireOffsets(); break;
             case GroupInput.LogCommitted: _offsets.Unstable.Clear(); break;
             case GroupInput.TransactionEnded(var producer, var commits): _offsets.EndTransaction(producer, commits); break;
-            case GroupInput.Resign: Resign(); break;
             case GroupInput.Appended(var id, var error): _context.Appended(id, error); break;
             default: _membership.Step(input); break;
         }
@@ -278,13 +277,6 @@ public sealed class Group
         if (!IsUnknown || _context.IsAppending || _membership.HasMembers || _membership.ExpectsMembers) return;
         _membership.Die();
         _context.Remove();
-    }
-
-    private void Resign()
-    {
-        _membership.Resign();
-        _context.FailAppends(ErrorCode.NotCoordinator);
-        _membership.Die();
     }
 }
 

@@ -115,14 +115,7 @@ internal sealed class GroupContext(string groupId, GroupSettings settings)
 
     public void Appended(long id, ErrorCode error)
     {
-        if (_appends.Remove(id, out var then)) then(error); // Otherwise the group has resigned meanwhile.
-    }
-
-    public void FailAppends(ErrorCode error)
-    {
-        var appends = _appends.OrderBy(append => append.Key).Select(append => append.Value).ToList();
-        _appends.Clear();
-        foreach (var then in appends) then(error);
+        if (_appends.Remove(id, out var then)) then(error);
     }
 
     public ImmutableArray<GroupEffect> TakeEffects()

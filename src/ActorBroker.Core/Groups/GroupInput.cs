@@ -102,9 +102,6 @@ public abstract record GroupInput
     /// <summary>The high watermark has passed all records from which the group was restored.</summary>
     public sealed record LogCommitted : GroupInput;
 
-    /// <summary>This broker no longer coordinates the group. All callers get an error.</summary>
-    public sealed record Resign : GroupInput;
-
     /// <summary>A timer of <see cref="GroupEffect.ArmTimer"/> has ended.</summary>
     public sealed record TimerFired(GroupTimer Timer) : GroupInput;
 

@@ -51,9 +51,6 @@ internal abstract class Membership(GroupContext context)
     /// <summary>May the caller commit offsets?</summary>
     public abstract ErrorCode CheckCommit(GroupInput.CommitOffsets commit);
 
-    /// <summary>Answers all members with an error: another broker coordinates the group, or this one stops.</summary>
-    public abstract void Resign();
-
     /// <summary>From now on the group refuses all requests.</summary>
     public virtual void Die() => Enter(GroupState.Dead);
 

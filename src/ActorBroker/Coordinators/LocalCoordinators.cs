@@ -8,8 +8,7 @@ using static ActorBroker.Retention.ConsumedMessages;
 
 namespace ActorBroker.Coordinators;
 
-/// <summary>The coordinators of this broker by their partition of an internal topic, for all threads. A coordinator runs as long as the broker;
-/// while another broker leads its partition, it refuses requests.</summary>
+/// <summary>The coordinators of this broker by their partition of an internal topic, for all threads.</summary>
 internal sealed class LocalCoordinators(string topic)
 {
     private readonly ConcurrentDictionary<int, IActorRef> _byPartition = new();
@@ -23,6 +22,21 @@ internal sealed class LocalCoordinators(string topic)
         _byPartition.TryGetValue(partition, out coordinator);
 
     public void Add(int partition, IActorRef coordinator) => _byPartition[partition] = coordinator;
+
+    public void Remove(IActorRef coordinator) => _byPartition.TryRemove(_byPartition.First(each => each.Value.Equals(coordinator)));
+
+    /// <summary>Sends a query for each partition that this broker leads, or refuses it if the partition has no coordinator yet.</summary>
+    public List<T> SendToAll<T>(Func<T> newQuery, BrokerId self, MetadataCache metadata) where T : ICoordinatorRequest
+    {
+        List<T> queries = [];
+        foreach (var partition in metadata.Current.Topic(topic)?.Partitions.Where(each => each.Leader == self) ?? [])
+        {
+            queries.Add(newQuery());
+            if (TryFind(partition.Index, out var coordinator)) coordinator.Tell(queries[^1], ActorRefs.NoSender);
+            else queries[^1].Refuse(ErrorCode.CoordinatorLoadInProgress, ActorRefs.Nobody);
+        }
+        return queries;
+    }
 
     /// <summary>Sends the question to the coordinator, unless another broker may have replaced it. Call it in an actor.</summary>
     public void Forward(FindConsumed find, MetadataCache metadata)

@@ -7,17 +7,16 @@ using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using Akka.Actor;
+using Akka.Persistence;
 
 namespace ActorBroker.Groups;
 
-/// <summary>Runs one <see cref="Group"/>: has its callers and timers, and appends its records. If it fails, the coordinator loads all
-/// groups of the partition again.</summary>
-internal sealed class GroupActor : ReceiveActor, IWithTimers
+/// <summary>Runs one <see cref="Group"/>: has its callers and timers, and persists its records. Its parent recovers all groups of the
+/// partition in one pass, so this actor replays nothing. If it stops or fails, the parent does too.</summary>
+/// <param name="start">The effects of <see cref="Group.Restore"/>.</param>
+internal sealed class GroupActor(Group group, ImmutableArray<GroupEffect> start, Leadership leadership, GroupsEnvironment environment)
+    : PersistentCoordinator(new(leadership, environment.Appender, environment.CommitTimeout, environment.Log, Replay: null))
 {
-    private readonly Group _group;
-    private readonly ImmutableArray<GroupEffect> _start;
-    private readonly Leadership _partition;
-    private readonly GroupsEnvironment _environment;
     private readonly Dictionary<Ticket, GroupCall> _callers = [];
     private long _lastTicket;
     private GroupListing? _listing;
@@ -31,38 +30,37 @@ internal sealed class GroupActor : ReceiveActor, IWithTimers
     /// <summary>To the parent: the group has offsets in the open transaction of a producer.</summary>
     public sealed record JoinedTransaction(long ProducerId, string Group);
 
-    public static Props Props(Group group, ImmutableArray<GroupEffect> start, Leadership partition, GroupsEnvironment environment) =>
-        Akka.Actor.Props.Create(() => new GroupActor(group, start, partition, environment));
+    public override string PersistenceId { get; } = $"{leadership.Log.Partition}/{group.Id}";
 
-    /// <param name="start">The effects of <see cref="Group.Restore"/>.</param>
-    public GroupActor(Group group, ImmutableArray<GroupEffect> start, Leadership partition, GroupsEnvironment environment)
-    {
-        (_group, _start, _partition, _environment) = (group, start, partition, environment);
-        Receive<GroupCall>(call =>
-        {
-            var ticket = new Ticket(++_lastTicket);
-            _callers.Add(ticket, call);
-            Step(call.InputFor(ticket));
-        });
-        Receive<GroupQuery>(query => query.Read(_group.State is GroupState.Dead ? null : _group));
-        Receive<GroupInput>(Step);
-    }
-
-    public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
-
-    protected override void PreStart()
-    {
-        Run(_start);
-        if (!_group.IsUnknown) Step(new GroupInput.CheckAssignment());
-    }
+    public static Props Props(Group group, ImmutableArray<GroupEffect> start, Leadership leadership, GroupsEnvironment environment) =>
+        Dispatched(Akka.Actor.Props.Create(() => new GroupActor(group, start, leadership, environment)));
 
     protected override void PostStop()
     {
         foreach (var caller in _callers.Values) caller.Refuse(ErrorCode.NotCoordinator);
-        _callers.Clear();
     }
 
-    private void Step(GroupInput input) => Run(_group.Step(input, _environment.Time.GetUtcNow(), _environment.Metadata.Current));
+    protected override void OnRecover(object message)
+    {
+        if (message is not RecoveryCompleted) return;
+        Run(start);
+        if (!group.IsUnknown) Step(new GroupInput.CheckAssignment());
+    }
+
+    protected override void OnCommand(object message)
+    {
+        switch (message)
+        {
+            case GroupCall call:
+                _callers.Add(new Ticket(++_lastTicket), call);
+                Step(call.InputFor(new Ticket(_lastTicket)));
+                break;
+            case GroupQuery query: query.Read(group.State is GroupState.Dead ? null : group); break;
+            case GroupInput input: Step(input); break;
+        }
+    }
+
+    private void Step(GroupInput input) => Run(group.Step(input, environment.Time.GetUtcNow(), environment.Metadata.Current));
 
     private void Run(ImmutableArray<GroupEffect> effects)
     {
@@ -76,7 +74,7 @@ internal sealed class GroupActor : ReceiveActor, IWithTimers
                 case GroupEffect.Append append:
                     Append(append);
                     break;
-                case GroupEffect.JoinedTransaction(var producerId): Context.Parent.Tell(new JoinedTransaction(producerId, _group.Id)); break;
+                case GroupEffect.JoinedTransaction(var producerId): Context.Parent.Tell(new JoinedTransaction(producerId, group.Id)); break;
                 case GroupEffect.ArmTimer(var timer, var delay):
                     Timers.StartSingleTimer(timer, new GroupInput.TimerFired(timer), delay);
                     break;
@@ -84,10 +82,10 @@ internal sealed class GroupActor : ReceiveActor, IWithTimers
                     Timers.Cancel(timer);
                     break;
                 case GroupEffect.ReportUnusableSubscription(var clientId):
-                    Log.UnusableSubscription(_environment.Log, _group.Id, clientId);
+                    Groups.Log.UnusableSubscription(environment.Log, group.Id, clientId);
                     break;
                 case GroupEffect.Removed:
-                    Context.Parent.Tell(new Removed(_group.Id));
+                    Context.Parent.Tell(new Removed(group.Id));
                     break;
             }
         }
@@ -101,31 +99,23 @@ internal sealed class GroupActor : ReceiveActor, IWithTimers
             effect.Transaction is { Producer: var producer }
                 ? new() { ProducerId = producer.Id, ProducerEpoch = producer.Epoch, IsTransactional = true }
                 : null);
-        var (self, nowMs) = (Self, _environment.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var nowMs = environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var record in effect.Records)
         {
             var (key, value) = OffsetsRecordCodec.Write(record);
             builder.Append(nowMs, key, value);
         }
-        if (builder.UncompressedBytes > _partition.Log.Rules.MaxBatchBytes)
+        if (builder.UncompressedBytes > Leadership.Log.Rules.MaxBatchBytes)
             builder.Options = builder.Options with { Codec = CompressionCodec.Zstd };
-        _environment.Appender.Append(
-            new CoordinatorAppend(
-                _partition, builder.Build(), _environment.CommitTimeout,
-                error => self.Tell(new GroupInput.Appended(effect.Id, error), ActorRefs.NoSender))
-            {
-                TransactionalId = effect.Transaction?.TransactionalId,
-                AddsPartition = effect.Transaction is { AddsPartition: true },
-            },
-            _partition.Log);
+        Persist(builder, error => Step(new GroupInput.Appended(effect.Id, error)), effect.Transaction);
     }
 
     private void ReportChange()
     {
-        var listing = _group.List();
-        if (listing == _listing || listing.State is GroupState.Dead || _group.IsUnknown) return;
+        var listing = group.List();
+        if (listing == _listing || listing.State is GroupState.Dead || group.IsUnknown) return;
         if (_listing is not null && listing.State != _listing.State)
-            Log.StateChanged(_environment.Log, _group.Id, listing.State, _group.Generation);
+            Groups.Log.StateChanged(environment.Log, group.Id, listing.State, group.Generation);
         _listing = listing;
         Context.Parent.Tell(new Changed(listing));
     }

@@ -5,6 +5,7 @@ using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Leading;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
@@ -43,7 +44,7 @@ internal sealed class GroupCoordinators : CoordinatorRunner
         base.PreStart();
     }
 
-    protected override Props CoordinatorOf(int partition) => OffsetsCoordinator.Props(partition, _environment);
+    protected override Props CoordinatorOf(Leadership leadership) => OffsetsCoordinator.Props(leadership, _environment);
 
     protected override void Updated(MetadataImage before)
     {

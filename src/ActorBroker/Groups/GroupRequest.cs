@@ -1,18 +1,22 @@
+using ActorBroker.Coordinators;
 using ActorBroker.Core;
 using ActorBroker.Core.Groups;
 using ActorBroker.Protocol;
 using ActorBroker.Threads;
+using Akka.Actor;
 
 namespace ActorBroker.Groups;
 
 /// <summary>A request to one group. The group's actor completes its task, so the caller needs neither a thread nor an actor while a join
 /// waits.</summary>
-internal abstract class GroupRequest(string group)
+internal abstract class GroupRequest(string group) : ICoordinatorRequest
 {
     public string Group { get; } = group;
 
     /// <summary>Answers with an error: the coordinator loads its groups, or another broker coordinates them.</summary>
     public abstract void Refuse(ErrorCode error);
+
+    void ICoordinatorRequest.Refuse(ErrorCode error, IActorRef sender) => Refuse(error);
 }
 
 /// <summary>A request that may change the group.</summary>
@@ -49,7 +53,7 @@ internal sealed class GroupQuery<T>(string group, Func<Group?, T> read, WorkPool
 }
 
 /// <summary>Asks a coordinator for all its groups.</summary>
-internal sealed class ListGroupsQuery(WorkPool? pool = null)
+internal sealed class ListGroupsQuery(WorkPool? pool = null) : ICoordinatorRequest
 {
     private readonly Promise<(ErrorCode, GroupListing[])> _answer = new(pool);
 
@@ -57,5 +61,5 @@ internal sealed class ListGroupsQuery(WorkPool? pool = null)
 
     public void Complete(IEnumerable<GroupListing> groups) => _answer.Set((ErrorCode.None, [.. groups]));
 
-    public void Refuse(ErrorCode error) => _answer.Set((error, []));
+    public void Refuse(ErrorCode error, IActorRef sender) => _answer.Set((error, []));
 }

@@ -8,9 +8,6 @@ internal static partial class Log
     [LoggerMessage(3001, LogLevel.Information, "Group {Group} is {State} in generation {Generation}")]
     public static partial void StateChanged(ILogger log, string group, GroupState state, int generation);
 
-    [LoggerMessage(3002, LogLevel.Debug, "Loaded {Groups} groups from {Records} records of __consumer_offsets-{Partition}")]
-    public static partial void Loaded(ILogger log, int groups, long records, int partition);
-
     [LoggerMessage(3005, LogLevel.Information,
         "A client assigns the partitions of group {Group}, because the broker can't use the subscription of client {ClientId}")]
     public static partial void UnusableSubscription(ILogger log, string group, string clientId);

@@ -2,142 +2,97 @@ using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Groups;
+using ActorBroker.Core.Groups.Records;
+using ActorBroker.Leading;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Retention;
 using Akka.Actor;
+using Akka.Persistence;
 using static ActorBroker.Retention.ConsumedMessages;
 
 namespace ActorBroker.Groups;
 
 /// <summary>
-/// Coordinates the groups of one partition of <c>__consumer_offsets</c> while this broker leads it: loads the groups from the log, and starts
-/// a <see cref="GroupActor"/> for each. Requests wait for a short load; otherwise they are refused until the groups are loaded.
+/// Coordinates the groups of one partition of <c>__consumer_offsets</c> while this broker leads it: recovers the groups from the log, and
+/// starts a <see cref="GroupActor"/> for each.
 /// </summary>
-internal sealed class OffsetsCoordinator(int partition, GroupsEnvironment environment)
-    : PartitionCoordinator(partition, environment.LoadBufferBytes, environment.Log)
+internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironment environment) : PersistentCoordinator(new(
+    leadership, environment.Appender, environment.CommitTimeout, environment.Log,
+    new(Decode, environment.LoadBufferBytes, ServesUncommitted: true)))
 {
-    /// <summary>Most loads take milliseconds, while librdkafka waits for up to three seconds before it repeats a refused
-    /// JoinGroup.</summary>
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
-
     private readonly Dictionary<string, IActorRef> _groups = [];
     private readonly Dictionary<string, GroupListing> _listings = [];
 
     /// <summary>Groups whose members are stored above the high watermark, so that another leader may know other members.</summary>
     private readonly Dictionary<string, StoredGroup> _unstable = [];
 
-    /// <summary>Groups that are stopping, and may still append records.</summary>
-    private readonly HashSet<IActorRef> _stopping = [];
-    private readonly List<GroupRequest> _waiting = [];
-
     /// <summary>The groups with offsets in the open transaction of each producer.</summary>
     private readonly Dictionary<long, HashSet<string>> _transactions = [];
-
-    /// <summary>Ends of transactions during the load. The loader may have read the log before their markers.</summary>
-    private readonly List<GroupInput.TransactionEnded> _ended = [];
+    private StoredGroups _recovered = new();
     private long _lastGroup;
 
-    private sealed record LoadIsLong
-    {
-        public static readonly LoadIsLong Instance = new();
-    }
+    /// <summary>The event of a record.</summary>
+    /// <param name="ProducerId">The record belongs to the transaction of this producer; null: to none.</param>
+    private sealed record RecordStored(OffsetsRecord Record, long? ProducerId, bool IsCommitted);
 
-    public static Props Props(int partition, GroupsEnvironment environment) =>
-        Akka.Actor.Props.Create(() => new OffsetsCoordinator(partition, environment));
+    public static Props Props(Leadership leadership, GroupsEnvironment environment) =>
+        Dispatched(Akka.Actor.Props.Create(() => new OffsetsCoordinator(leadership, environment)));
 
-    protected override void PostStop() => RefuseWaiting(ErrorCode.NotCoordinator);
-
-    /// <summary>A group fails when it breaks an invariant. Then the coordinator restarts and loads all groups again, because only the
-    /// log has their true state.</summary>
+    /// <summary>A group fails when it breaks an invariant. Then only the log has its true state.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
-    /// <summary>The loader must read all records that groups append while they stop.</summary>
-    protected override bool CanLoad => _stopping.Count == 0;
-
-    protected override ILoadedState NewState() => new LoadedOffsets();
-
-    protected override void Stopped(IActorRef actor)
+    protected override void OnRecover(object message)
     {
-        _stopping.Remove(actor);
-        Load();
+        switch (message)
+        {
+            case RecordStored(OffsetsRecord.OffsetCommitted offset, { } producer, _): _recovered.ApplyPending(offset, producer); break;
+            case RecordStored(var record, _, var isCommitted): _recovered.Apply(record, isCommitted); break;
+            case JournalReplay.TransactionEnded ended: _recovered.EndTransaction(ended.ProducerId, ended.Commits, ended.IsCommitted); break;
+            case GroupInput.LogCommitted: _recovered.MarkCommitted(); break;
+            case RecoveryCompleted:
+                foreach (var (producer, groups) in _recovered.Transactions) _transactions.Add(producer, groups);
+                foreach (var stored in _recovered.Groups)
+                {
+                    if (stored.IsMetadataUnstable) _unstable.Add(stored.Group, stored);
+                    else RestoreGroup(stored);
+                }
+                _recovered = new();
+                break;
+        }
     }
 
-    protected override void Refuse(ErrorCode why)
+    protected override void OnCommand(object message)
     {
-        var isLoading = Leadership is not null;
-        Receive<GroupRequest>(Wait, _ => isLoading);
-        Receive<GroupRequest>(request => request.Refuse(why));
-        Receive<LoadIsLong>(_ => RefuseWaiting(why));
-        Receive<GroupInput.TransactionEnded>(_ended.Add, _ => isLoading);
-        Receive<ListGroupsQuery>(query => query.Complete([]), _ => why is ErrorCode.NotCoordinator);
-        Receive<ListGroupsQuery>(query => query.Refuse(why));
-    }
-
-    protected override void Serve()
-    {
-        Receive<GroupRequest>(Route);
-        Receive<LogLoader.Committed>(
-            _ =>
-            {
+        switch (message)
+        {
+            case GroupRequest request: Route(request); break;
+            case GroupInput.TransactionEnded ended: EndTransaction(ended); break;
+            case GroupInput.LogCommitted committed:
                 foreach (var stored in _unstable.Values) RestoreGroup(stored);
                 _unstable.Clear();
-                TellAll(new GroupInput.LogCommitted());
-            },
-            _ => Sender.Equals(Loader));
-        Receive<GroupInput.TransactionEnded>(EndTransaction);
-        Receive<GroupInput>(TellAll);
-        Receive<GroupActor.JoinedTransaction>(joined =>
-        {
-            if (!_transactions.TryGetValue(joined.ProducerId, out var groups)) _transactions.Add(joined.ProducerId, groups = []);
-            groups.Add(joined.Group);
-        });
-        Receive<ListGroupsQuery>(query => query.Complete(_listings.Values));
-        Receive<FindConsumed>(find => ConsumedQuery.Send(find, Sender, environment.Metadata.Current, _groups), _ => _unstable.Count == 0);
-        Receive<GroupActor.Changed>(
-            changed => _listings[changed.Listing.Group] = changed.Listing,
-            changed => IsCurrent(changed.Listing.Group));
-        Receive<GroupActor.Removed>(
-            removed =>
-            {
-                _groups.Remove(removed.Group);
-                _listings.Remove(removed.Group);
-                Sender.Tell(PoisonPill.Instance);
-            },
-            removed => IsCurrent(removed.Group));
+                TellAll(committed);
+                break;
+            case GroupInput input: TellAll(input); break;
+            case GroupActor.JoinedTransaction(var producer, var group):
+                if (!_transactions.TryAdd(producer, [group])) _transactions[producer].Add(group);
+                break;
+            case ListGroupsQuery query: query.Complete(_listings.Values); break;
+            case FindConsumed find when _unstable.Count == 0: ConsumedQuery.Send(find, Sender, environment.Metadata.Current, _groups); break;
+            case GroupActor.Changed(var listing) when IsCurrent(listing.Group): _listings[listing.Group] = listing; break;
+            case GroupActor.Removed(var group) when IsCurrent(group):
+                _groups.Remove(group);
+                _listings.Remove(group);
+                Context.Unwatch(Sender).Tell(PoisonPill.Instance);
+                break;
+            case Terminated: Context.Stop(Self); break; // A group does not know whether the log has its last write.
+        }
     }
 
-    protected override void Loaded(ILoadedState state, long records)
-    {
-        var loaded = (LoadedOffsets)state;
-        foreach (var (producer, groups) in loaded.Groups.Transactions) _transactions.Add(producer, groups);
-        foreach (var stored in loaded.Groups.Groups)
-        {
-            if (stored.IsMetadataUnstable) _unstable.Add(stored.Group, stored);
-            else RestoreGroup(stored);
-        }
-        if (records > 0) Log.Loaded(environment.Log, _groups.Count, records, Partition);
-        Timers.Cancel(LoadIsLong.Instance);
-        foreach (var ended in _ended) EndTransaction(ended);
-        _ended.Clear();
-        foreach (var request in _waiting) Route(request); // Later requests may be in the mailbox already, so these must not go there.
-        _waiting.Clear();
-    }
-
-    protected override void Clear()
-    {
-        foreach (var group in _groups.Values)
-        {
-            _stopping.Add(Context.Watch(group));
-            group.Tell(new GroupInput.Resign());
-            group.Tell(PoisonPill.Instance);
-        }
-        _groups.Clear();
-        _listings.Clear();
-        _unstable.Clear();
-        _transactions.Clear();
-        _ended.Clear();
-        RefuseWaiting(ErrorCode.NotCoordinator);
-    }
+    private static RecordStored? Decode(in RecordView record, in RecordBatchHeader batch, bool isCommitted) =>
+        OffsetsRecordCodec.Read(record.Key, record.Value, record.HasValue) is { } known
+            ? new(known, batch.Attributes.IsTransactional ? batch.ProducerId : null, isCommitted)
+            : null;
 
     /// <summary>The marker is in the log, and the groups have received the answers to all appends before it.</summary>
     private void EndTransaction(GroupInput.TransactionEnded ended)
@@ -162,18 +117,6 @@ internal sealed class OffsetsCoordinator(int partition, GroupsEnvironment enviro
         foreach (var group in _groups.Values) group.Tell(input);
     }
 
-    private void Wait(GroupRequest request)
-    {
-        if (_waiting.Count == 0) Timers.StartSingleTimer(LoadIsLong.Instance, LoadIsLong.Instance, LongestWait);
-        _waiting.Add(request);
-    }
-
-    private void RefuseWaiting(ErrorCode error)
-    {
-        foreach (var request in _waiting) request.Refuse(error);
-        _waiting.Clear();
-    }
-
     private IActorRef GroupOf(string id) =>
         _groups.TryGetValue(id, out var group) ? group : StartGroup(new Group(id, environment.Settings), []);
 
@@ -181,6 +124,7 @@ internal sealed class OffsetsCoordinator(int partition, GroupsEnvironment enviro
     {
         var (group, start) = Group.Restore(
             stored, environment.Settings, environment.Time.GetUtcNow(), environment.Metadata.Current);
+        if (!group.IsUnknown) _listings[group.Id] = group.List(); // Its actor starts later.
         StartGroup(group, start);
     }
 
@@ -188,7 +132,7 @@ internal sealed class OffsetsCoordinator(int partition, GroupsEnvironment enviro
     {
         // Numbered, because the last actor of this group may still be stopping.
         var name = string.Create(CultureInfo.InvariantCulture, $"{Uri.EscapeDataString(group.Id)}-{++_lastGroup}");
-        var actor = Context.ActorOf(GroupActor.Props(group, start, Leadership!, environment), name);
+        var actor = Context.Watch(Context.ActorOf(GroupActor.Props(group, start, Leadership, environment), name));
         _groups.Add(group.Id, actor);
         return actor;
     }

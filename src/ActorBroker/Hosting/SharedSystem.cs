@@ -1,4 +1,5 @@
 using ActorBroker.Controller.Quorum;
+using ActorBroker.Coordinators;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Replicas;
 using Akka;
@@ -98,11 +99,12 @@ internal sealed class SharedSystem : BrokerSystem
     /// <summary>If the system was terminated without its coordinated shutdown, its actors no longer answer.</summary>
     private Task UnlessTerminated(Task task) => Task.WhenAny(task, ActorSystem.WhenTerminated);
 
-    /// <summary>The broker's dispatchers and serializers. Its other Akka settings would change the program's actors.</summary>
+    /// <summary>The broker's dispatchers, journal plugin and serializers. Its other Akka settings would change the program's actors.</summary>
     private static Config PartFor(Config config) =>
         ProgramsJson.WithFallback(config.GetValue(ReplicaDispatchers.Partition).AtKey(ReplicaDispatchers.Partition))
             .WithFallback(config.GetValue(ReplicaDispatchers.Log).AtKey(ReplicaDispatchers.Log))
             .WithFallback(config.GetValue(QuorumVoterActor.Dispatcher).AtKey(QuorumVoterActor.Dispatcher))
+            .WithFallback(config.GetValue(CoordinatorJournal.Id).AtKey(CoordinatorJournal.Id))
             .WithFallback(OfActors(config, "serializers"))
             .WithFallback(OfActors(config, "serialization-bindings"));
 

@@ -79,8 +79,8 @@ internal static class ReplicaDispatchers
 
     public const string Log = "log-dispatcher";
 
-    /// <summary>The settings of both, for an actor system without a whole broker.</summary>
-    public static Config Config { get; } = Of(Partition).WithFallback(Of(Log));
+    /// <summary>The settings of both and of the coordinators' journal, for an actor system without a whole broker.</summary>
+    public static Config Config { get; } = Of(Partition).WithFallback(Of(Log)).WithFallback(Of(Coordinators.CoordinatorJournal.Id));
 
     /// <summary>Settings that depend on the number of data directories.</summary>
     public static Config ConfigOf(LogOptions logs) =>

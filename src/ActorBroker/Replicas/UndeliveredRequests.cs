@@ -1,17 +1,16 @@
-using ActorBroker.Groups;
+using ActorBroker.Coordinators;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Shares;
-using ActorBroker.Transactions;
 using Akka.Actor;
 using Akka.Event;
 
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// Answers requests that were sent to a replica that has stopped meanwhile. The client then looks for the leader again; without
-/// an answer its connection would wait forever.
+/// Answers requests that were sent to a replica or coordinator that has stopped meanwhile. The client then looks for the leader
+/// again; without an answer its connection would wait forever.
 /// </summary>
 internal sealed class UndeliveredRequests : ReceiveActor
 {
@@ -37,9 +36,8 @@ internal sealed class UndeliveredRequests : ReceiveActor
             case ReadRequest { IsAnswered: false } read: read.Refuse(error); break;
             case ReadRequest.DelayFetch delay: delay.Request.Progress(long.MaxValue); break;
             case FetchedPartition fetched: fetched.Refuse(); break;
-            case GroupRequest request: request.Refuse(ErrorCode.NotCoordinator); break; // Its group or coordinator failed.
+            case ICoordinatorRequest request: request.Refuse(ErrorCode.NotCoordinator, sender); break;
             case ShareRequest request: request.Refuse(error); break;
-            case TransactionRequest request: request.Refuse(ErrorCode.NotCoordinator); break;
             case Replica.DescribeProducers: sender.Tell(new Replica.ProducersDescribed(error, []), ActorRefs.NoSender); break;
             case Replica.FindOffset: sender.Tell(Replica.OffsetFound.Refused(error), ActorRefs.NoSender); break;
             case Replica.FindEpochEnd: sender.Tell(new Replica.EpochEndFound(error, EpochEnd.Unknown), ActorRefs.NoSender); break;

@@ -5,9 +5,6 @@ namespace ActorBroker.Shares;
 
 internal static partial class Log
 {
-    [LoggerMessage(3201, LogLevel.Debug, "Loaded {Count} share partitions from {Records} records of __share_group_state-{Partition}")]
-    public static partial void Loaded(ILogger log, int count, long records, int partition);
-
     [LoggerMessage(3202, LogLevel.Debug, "Share group {Group} reads {Partition} from offset {Offset} on")]
     public static partial void Started(ILogger log, string group, TopicPartition partition, Offset offset);
 

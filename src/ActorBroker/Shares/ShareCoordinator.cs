@@ -2,9 +2,11 @@ using System.Collections.Immutable;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Shares;
+using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using Akka.Actor;
+using Akka.Persistence;
 using static ActorBroker.Retention.ConsumedMessages;
 using static ActorBroker.Shares.ShareMessages;
 
@@ -12,74 +14,78 @@ namespace ActorBroker.Shares;
 
 /// <summary>Stores the deliveries of the share groups of one partition of <c>__share_group_state</c> while this broker leads it. The leaders of
 /// the topics' partitions read and write them.</summary>
-internal sealed class ShareCoordinator(int partition, SharesEnvironment environment)
-    : PartitionCoordinator(partition, environment.LoadBufferBytes, environment.Log)
+internal sealed class ShareCoordinator(Leadership leadership, SharesEnvironment environment) : PersistentCoordinator(
+    new(leadership, environment.Appender, environment.WriteTimeout, environment.Log, new(Decode, environment.LoadBufferBytes)))
 {
     /// <summary>The batch must not exceed the topic's <c>max.message.bytes</c>.</summary>
     private const int TombstonesInBatch = 1000;
 
-    private Dictionary<ShareKey, StoredShare> _states = [];
+    private readonly Dictionary<ShareKey, StoredShare> _states = [];
+
+    /// <summary>The changes that wait for the log, oldest first. The next change must be checked against them.</summary>
+    private readonly Dictionary<ShareKey, List<StateStored>> _unstored = [];
+
+    /// <summary>The requests that wait for the log.</summary>
+    private readonly Dictionary<long, (IForGroup Request, IActorRef Asker)> _askers = [];
+    private long _lastBatch;
 
     private long NowMs => environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>From the parent.</summary>
     public sealed record TopicsDeleted(ImmutableArray<TopicId> Topics);
 
-    /// <summary>From itself: the log has refused what an administrator has changed.</summary>
-    private sealed record NotReplaced
+    /// <summary>The event of a record. A tombstone has no state.</summary>
+    private sealed record StateStored(ShareKey Key, StoredShare? State);
+
+    public static Props Props(Leadership leadership, SharesEnvironment environment) =>
+        Dispatched(Akka.Actor.Props.Create(() => new ShareCoordinator(leadership, environment)));
+
+    protected override void PostStop()
     {
-        public static readonly NotReplaced Instance = new();
+        foreach (var (request, asker) in _askers.Values) request.Refuse(ErrorCode.NotCoordinator, asker);
     }
 
-    public static Props Props(int partition, SharesEnvironment environment) =>
-        Akka.Actor.Props.Create(() => new ShareCoordinator(partition, environment));
-
-    /// <summary>The answer to a request that the coordinator can't serve.</summary>
-    public static object Refusal(IForGroup request, ErrorCode error) => request switch
+    protected override void OnRecover(object message)
     {
-        ReadState => new StateRead(error, null),
-        ListStates => new StatesListed(error, []),
-        WriteState write => new StateWritten(error, write.Id),
-        _ => new StateWritten(error),
-    };
-
-    protected override ILoadedState NewState() => new LoadedShares();
-
-    protected override void Loaded(ILoadedState state, long records)
-    {
-        _states = ((LoadedShares)state).States;
-        if (records > 0) Log.Loaded(environment.Log, _states.Count, records, Partition);
+        if (message is StateStored stored) Apply(stored);
         // The last coordinator knew no newer topics than this broker, which became the leader after it.
-        DeleteWhere(key => environment.Metadata.Current.Topic(key.Topic) is null);
+        else if (message is RecoveryCompleted) DeleteWhere(key => environment.Metadata.Current.Topic(key.Topic) is null);
     }
 
-    protected override void Clear() => _states = [];
-
-    protected override void Refuse(ErrorCode why) => Receive<IForGroup>(request => Sender.Tell(Refusal(request, why)));
-
-    protected override void Serve()
+    protected override void OnCommand(object message)
     {
-        Receive<ReadState>(Read);
-        Receive<WriteState>(Write);
-        Receive<ListStates>(list => Sender.Tell(new StatesListed(ErrorCode.None,
-        [
-            .. _states.Where(each => each.Key.Group == list.Group)
-                .Select(each => new ListedState(each.Key.Topic, each.Key.Partition, each.Value.State.Start, each.Value.LeaderEpoch)),
-        ])));
-        Receive<ReplaceStates>(replace =>
+        switch (message)
         {
-            var self = Self;
-            if (replace.Starts.IsEmpty) Sender.Tell(new StateWritten(ErrorCode.None));
-            else Append([.. replace.Starts.Select(start => Replaced(replace.Group, start))], Sender, error =>
-            {
-                if (error is not ErrorCode.None) self.Tell(NotReplaced.Instance, ActorRefs.NoSender);
-                return new StateWritten(error);
-            });
-        });
-        Receive<NotReplaced>(_ => LoadAgain()); // Then the administrator's next attempt finds the states that the log still has.
-        Receive<TopicsDeleted>(deleted => DeleteWhere(key => deleted.Topics.Contains(key.Topic)));
-        Receive<FindConsumed>(find => Sender.Tell(new ConsumedFound(find.Check, ConsumedIn(find.Topics))));
+            case ReadState read: Read(read); break;
+            case WriteState write: Write(write); break;
+            case ListStates list:
+                Sender.Tell(new StatesListed(ErrorCode.None,
+                [
+                    .. _states.Where(each => each.Key.Group == list.Group).Select(each =>
+                        new ListedState(each.Key.Topic, each.Key.Partition, each.Value.State.Start, each.Value.LeaderEpoch)),
+                ]));
+                break;
+            case ReplaceStates { Starts.IsEmpty: true }: Sender.Tell(new StateWritten(ErrorCode.None)); break;
+            case ReplaceStates replace:
+                Store([.. replace.Starts.Select(start => Replaced(replace.Group, start))], replace, new StateWritten(ErrorCode.None));
+                break;
+            case TopicsDeleted(var topics): DeleteWhere(key => topics.Contains(key.Topic)); break;
+            case FindConsumed find: Sender.Tell(new ConsumedFound(find.Check, ConsumedIn(find.Topics))); break;
+        }
     }
+
+    private static StateStored? Decode(in RecordView record, in RecordBatchHeader batch, bool isCommitted) =>
+        ShareStateCodec.ReadKey(record.Key) is { } key
+            ? new(key, record.HasValue ? ShareStateCodec.ReadValue(record.Value) with { StoredMs = record.TimestampMs } : null)
+            : null;
+
+    private void Apply(StateStored stored)
+    {
+        if (stored.State is null) _states.Remove(stored.Key);
+        else _states[stored.Key] = stored.State;
+    }
+
+    private StoredShare? Newest(ShareKey key) => _unstored.TryGetValue(key, out var changes) ? changes[^1].State : _states.GetValueOrDefault(key);
 
     private ImmutableArray<ConsumedTopic> ConsumedIn(ImmutableArray<TopicId> topics)
     {
@@ -96,61 +102,68 @@ internal sealed class ShareCoordinator(int partition, SharesEnvironment environm
     /// <summary>The leader's epoch is stored before the answer, so that the next coordinator refuses earlier leaders too.</summary>
     private void Read(ReadState read)
     {
-        var stored = _states.GetValueOrDefault(read.Key);
+        var stored = Newest(read.Key);
         if (stored is null) Sender.Tell(new StateRead(ErrorCode.None, null));
         else if (stored.LeaderEpoch > read.LeaderEpoch) Sender.Tell(new StateRead(ErrorCode.FencedLeaderEpoch, null));
         else
         {
             stored = stored.At(NowMs);
-            Append([(read.Key, stored with { LeaderEpoch = read.LeaderEpoch })], Sender,
-                error => new StateRead(error, error is ErrorCode.None ? stored : null));
+            Store([new(read.Key, stored with { LeaderEpoch = read.LeaderEpoch })], read, new StateRead(ErrorCode.None, stored));
         }
     }
 
     private void Write(WriteState write)
     {
-        var (stored, next) = (_states.GetValueOrDefault(write.Key), write.State);
+        var (stored, next) = (Newest(write.Key), write.State);
         var error = stored is null
             ? write.IsNew ? ErrorCode.None : ErrorCode.FencedStateEpoch
             : next.LeaderEpoch < stored.LeaderEpoch ? ErrorCode.FencedLeaderEpoch
             // Another leader was new at the same time, and has written first.
             : next.Epoch != stored.Epoch || (write.IsNew && next.LeaderEpoch != stored.LeaderEpoch) ? ErrorCode.FencedStateEpoch
             : ErrorCode.None;
-        if (error is ErrorCode.None) Append([(write.Key, next)], Sender, written => new StateWritten(written, write.Id));
+        if (error is ErrorCode.None) Store([new(write.Key, next)], write, new StateWritten(ErrorCode.None, write.Id));
         else Sender.Tell(new StateWritten(error, write.Id));
     }
 
-    private (ShareKey, StoredShare?) Replaced(string group, NewStart start)
+    private StateStored Replaced(string group, NewStart start)
     {
         var key = new ShareKey(group, start.Topic, start.Partition);
-        var stored = _states.GetValueOrDefault(key);
-        return (key, start.Start.IsNone
+        var stored = Newest(key);
+        return new(key, start.Start.IsNone
             ? null
             : new((stored?.Epoch ?? 0) + 1, stored?.LeaderEpoch ?? Epoch.None, new ShareState(start.Start, [])));
     }
 
     private void DeleteWhere(Predicate<ShareKey> isDeleted)
     {
-        foreach (var keys in _states.Keys.Where(key => isDeleted(key)).ToList().Chunk(TombstonesInBatch))
-            Append([.. keys.Select(key => (key, (StoredShare?)null))], ActorRefs.Nobody, static error => new StateWritten(error));
+        foreach (var keys in _states.Keys.Union(_unstored.Keys).Where(key => isDeleted(key)).ToList().Chunk(TombstonesInBatch))
+            Store([.. keys.Select(key => new StateStored(key, null))]);
     }
 
-    /// <summary>Changes the states at once, so that they have the same order as the log. If the log refuses the change, the next one of this
-    /// state includes it.</summary>
-    /// <param name="answer">The answer to the asker when the log has the change, or has refused it.</param>
-    private void Append(ImmutableArray<(ShareKey Key, StoredShare? State)> states, IActorRef asker, Func<ErrorCode, object> answer)
+    /// <param name="answer">The sender of the request gets it when the log has the changes.</param>
+    private void Store(StateStored[] changes, IForGroup? request = null, object? answer = null)
     {
         using var builder = new RecordBatchBuilder();
-        var nowMs = NowMs;
-        foreach (var (key, state) in states)
+        var (nowMs, batch) = (NowMs, ++_lastBatch);
+        foreach (ref var change in changes.AsSpan())
         {
-            if (state is null) _states.Remove(key);
-            else _states[key] = state with { StoredMs = nowMs };
+            var (key, state) = change;
+            if (state is not null) change = new(key, state with { StoredMs = nowMs });
+            if (!_unstored.TryAdd(key, [change])) _unstored[key].Add(change);
             builder.Append(nowMs, ShareStateCodec.WriteKey(key), state is null ? OptionalBytes.Null : ShareStateCodec.WriteValue(state));
         }
-        environment.Appender.Append(
-            new CoordinatorAppend(Leadership!, builder.Build(), environment.WriteTimeout, error =>
-                asker.Tell(answer(error is ErrorCode.None ? ErrorCode.None : ErrorCode.CoordinatorNotAvailable), ActorRefs.NoSender)),
-            Leadership!.Log);
+        if (request is not null) _askers.Add(batch, (request, Sender));
+        Persist(builder, error =>
+        {
+            foreach (var change in changes)
+            {
+                if (_unstored[change.Key].Count == 1) _unstored.Remove(change.Key);
+                else _unstored[change.Key].RemoveAll(each => ReferenceEquals(each, change));
+                if (error is ErrorCode.None) Apply(change);
+            }
+            if (!_askers.Remove(batch, out var waiting)) return;
+            if (error is ErrorCode.None) waiting.Asker.Tell(answer);
+            else waiting.Request.Refuse(ErrorCode.CoordinatorNotAvailable, waiting.Asker);
+        });
     }
 }

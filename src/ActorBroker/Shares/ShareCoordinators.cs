@@ -3,6 +3,7 @@ using ActorBroker.Appending;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Leading;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
@@ -28,7 +29,7 @@ internal sealed class ShareCoordinators : CoordinatorRunner
         Receive<FindConsumed>(find => Coordinators.Forward(find, environment.Metadata));
     }
 
-    protected override Props CoordinatorOf(int partition) => ShareCoordinator.Props(partition, _environment);
+    protected override Props CoordinatorOf(Leadership leadership) => ShareCoordinator.Props(leadership, _environment);
 
     protected override void Updated(MetadataImage before)
     {
@@ -39,7 +40,7 @@ internal sealed class ShareCoordinators : CoordinatorRunner
     private void Send(ShareMessages.IForGroup message)
     {
         var error = Coordinators.Send(message.Group, message, Sender, _environment.Self, _environment.Metadata, _environment.BrokerAt);
-        if (error is not ErrorCode.None) Sender.Tell(ShareCoordinator.Refusal(message, error));
+        if (error is not ErrorCode.None) message.Refuse(error, Sender);
     }
 }
 

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using ActorBroker.Coordinators;
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
+using Akka.Actor;
 
 namespace ActorBroker.Shares;
 
@@ -9,9 +11,17 @@ namespace ActorBroker.Shares;
 internal static class ShareMessages
 {
     /// <summary>A message to the coordinator of a group.</summary>
-    public interface IForGroup
+    public interface IForGroup : ICoordinatorRequest
     {
         string Group { get; }
+
+        void ICoordinatorRequest.Refuse(ErrorCode error, IActorRef sender) => sender.Tell(this switch
+        {
+            ReadState => new StateRead(error, null),
+            ListStates => new StatesListed(error, []),
+            WriteState write => new StateWritten(error, write.Id),
+            _ => new StateWritten(error),
+        });
     }
 
     /// <summary>A leader starts. From now on, no earlier leader can write. Answered by <see cref="StateRead"/>.</summary>

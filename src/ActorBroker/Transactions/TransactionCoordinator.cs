@@ -7,6 +7,7 @@ using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using Akka.Actor;
+using Akka.Persistence;
 using static ActorBroker.Transactions.TransactionMessages;
 
 namespace ActorBroker.Transactions;
@@ -15,14 +16,15 @@ namespace ActorBroker.Transactions;
 /// Coordinates the transactions of one partition of <c>__transaction_state</c> while this broker leads it. It runs a
 /// <see cref="TransactionalProducer"/> for each transactional id, stores their states, and has the partitions' leaders write the markers.
 /// </summary>
-internal sealed class TransactionCoordinator(int partition, TransactionsEnvironment environment)
-    : PartitionCoordinator(partition, environment.LoadBufferBytes, environment.Log)
+internal sealed class TransactionCoordinator(Leadership leadership, TransactionsEnvironment environment) : PersistentCoordinator(
+    new(leadership, environment.Appender, environment.AppendTimeout, environment.Log, new(Decode, environment.LoadBufferBytes)))
 {
     /// <summary>How long a request waits for the end of another one or of a transaction, which mostly takes milliseconds.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<string, TransactionalProducer> _producers = [];
     private readonly Dictionary<Ticket, Action<TransactionReply>> _callers = [];
+    private readonly Dictionary<string, TransactionState> _recovered = [];
     private long _lastTicket;
 
     /// <summary>From the parent: look for transactions that are open for too long.</summary>
@@ -40,73 +42,62 @@ internal sealed class TransactionCoordinator(int partition, TransactionsEnvironm
     /// <inheritdoc cref="RetryMarkers"/>
     private sealed record StopWaiting(string TransactionalId);
 
-    /// <summary>To the actor itself: the log has stored or refused a state.</summary>
-    private sealed record Stored(string TransactionalId, Leadership By, ErrorCode Error);
+    /// <summary>The event of a record. A tombstone has no state.</summary>
+    private sealed record StateStored(string TransactionalId, TransactionState? State);
 
-    public static Props Props(int partition, TransactionsEnvironment environment) =>
-        Akka.Actor.Props.Create(() => new TransactionCoordinator(partition, environment));
+    public static Props Props(Leadership leadership, TransactionsEnvironment environment) =>
+        Dispatched(Akka.Actor.Props.Create(() => new TransactionCoordinator(leadership, environment)));
 
-    protected override void PostStop() => RefuseCallers();
-
-    protected override ILoadedState NewState() => new LoadedTransactions();
-
-    protected override void Loaded(ILoadedState state, long records)
-    {
-        foreach (var (id, stored) in ((LoadedTransactions)state).States)
-        {
-            var (producer, effects) = TransactionalProducer.Restore(stored, environment.Settings, Now);
-            _producers.Add(id, producer);
-            Run(id, effects);
-        }
-        if (records > 0) Log.Loaded(environment.Log, _producers.Count, records, Partition);
-    }
-
-    protected override void Clear()
-    {
-        _producers.Clear();
-        RefuseCallers();
-    }
-
-    protected override void Refuse(ErrorCode why)
-    {
-        Receive<TransactionRequest>(request => request.Refuse(why));
-        Receive<VerifyPartition>(_ => Sender.Tell(new PartitionVerified(why)));
-    }
-
-    protected override void Serve()
-    {
-        Receive<TransactionCall>(call => Step(call.TransactionalId, call.InputFor(NewTicket(call.Complete))));
-        Receive<TransactionsQuery>(query => query.Read(_producers));
-        Receive<VerifyPartition>(Verify);
-        Receive<Stored>(
-            stored => Step(stored.TransactionalId, new TransactionInput.Appended(stored.Error)),
-            stored => ReferenceEquals(stored.By, Leadership));
-        Receive<MarkersWritten>(
-            written => Step(
-                written.Request.TransactionalId, new TransactionInput.MarkersWritten(
-                    written.Request.Attempt, written.Partitions, written.HasRefused)),
-            written => written.Request.CoordinatorEpoch == Leadership!.Epoch);
-        Receive<MetadataChanged>(RetryAtNewLeaders);
-        Receive<RetryMarkers>(retry => Step(retry.TransactionalId, new TransactionInput.Retry()));
-        Receive<StopWaiting>(stop => Step(stop.TransactionalId, new TransactionInput.StopWaiting()));
-        Receive<CheckTimeouts>(_ =>
-        {
-            foreach (var id in _producers.Keys.ToList()) Step(id, new TransactionInput.CheckTimeouts());
-        });
-    }
-
-    private void RefuseCallers()
+    protected override void PostStop()
     {
         foreach (var reply in _callers.Values) reply(new(ErrorCode.NotCoordinator, ProducerIdentity.None));
-        _callers.Clear();
     }
+
+    protected override void OnRecover(object message)
+    {
+        switch (message)
+        {
+            case StateStored(var id, { } state): _recovered[id] = state; break;
+            case StateStored(var id, null): _recovered.Remove(id); break;
+            case RecoveryCompleted:
+                foreach (var (id, stored) in _recovered)
+                {
+                    (_producers[id], var effects) = TransactionalProducer.Restore(stored, environment.Settings, Now);
+                    Run(id, effects);
+                }
+                _recovered.Clear();
+                break;
+        }
+    }
+
+    protected override void OnCommand(object message)
+    {
+        switch (message)
+        {
+            case TransactionCall call: Step(call.TransactionalId, call.InputFor(NewTicket(call.Complete))); break;
+            case TransactionsQuery query: query.Read(_producers); break;
+            case VerifyPartition verify: Verify(verify); break;
+            case MarkersWritten(var request, var partitions, var hasRefused):
+                Step(request.TransactionalId, new TransactionInput.MarkersWritten(request.Attempt, partitions, hasRefused));
+                break;
+            case MetadataChanged change: RetryAtNewLeaders(change); break;
+            case RetryMarkers(var id): Step(id, new TransactionInput.Retry()); break;
+            case StopWaiting(var id): Step(id, new TransactionInput.StopWaiting()); break;
+            case CheckTimeouts:
+                foreach (var id in _producers.Keys.ToList()) Step(id, new TransactionInput.CheckTimeouts());
+                break;
+        }
+    }
+
+    private static StateStored? Decode(in RecordView record, in RecordBatchHeader batch, bool isCommitted) =>
+        TransactionCodec.ReadKey(record.Key) is { } id ? new(id, record.HasValue ? TransactionCodec.ReadValue(record.Value) : null) : null;
 
     private void Verify(VerifyPartition verify)
     {
         if (verify.Adds && environment.Metadata.Current.Partition(verify.Partition) is null)
         {
             // The topic is new, and its leader knows it before this broker. Its marker would be omitted, as for a deleted topic.
-            Sender.Tell(new PartitionVerified(ErrorCode.CoordinatorNotAvailable));
+            verify.Refuse(ErrorCode.CoordinatorNotAvailable, Sender);
             return;
         }
         var leader = Sender;
@@ -170,18 +161,13 @@ internal sealed class TransactionCoordinator(int partition, TransactionsEnvironm
         builder.Append(
             Now.ToUnixTimeMilliseconds(), TransactionCodec.WriteKey(id),
             state is null ? OptionalBytes.Null : TransactionCodec.WriteValue(state));
-        var (self, leadership) = (Self, Leadership!);
-        environment.Appender.Append(
-            new CoordinatorAppend(
-                leadership, builder.Build(), environment.AppendTimeout,
-                error => self.Tell(new Stored(id, leadership, error), ActorRefs.NoSender)),
-            leadership.Log);
+        Persist(builder, error => Step(id, new TransactionInput.Appended(error)));
     }
 
     /// <summary>Sends each leader its partitions. A partition without a leader gets its marker when it has one.</summary>
     private void Write(string id, TransactionEffect.WriteMarkers markers)
     {
-        var (request, metadata) = (new MarkerRequest(id, Leadership!.Epoch, markers.Attempt), environment.Metadata.Current);
+        var (request, metadata) = (new MarkerRequest(id, Leadership.Epoch, markers.Attempt), environment.Metadata.Current);
         var partitions = markers.Partitions.Select(partition => (Partition: partition, Image: metadata.Partition(partition))).ToList();
         ImmutableArray<TopicPartition> deleted = [.. partitions.Where(each => each.Image is null).Select(each => each.Partition)];
         if (!deleted.IsEmpty) Self.Tell(new MarkersWritten(request, deleted, HasRefused: false));

@@ -3,6 +3,7 @@ using ActorBroker.Appending;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
+using ActorBroker.Leading;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
@@ -40,7 +41,7 @@ internal sealed class TransactionCoordinators : CoordinatorRunner
         base.PreStart();
     }
 
-    protected override Props CoordinatorOf(int partition) => TransactionCoordinator.Props(partition, _environment);
+    protected override Props CoordinatorOf(Leadership leadership) => TransactionCoordinator.Props(leadership, _environment);
 
     protected override void Updated(MetadataImage before) => TellAll(new TransactionCoordinator.MetadataChanged(before, Image));
 
@@ -48,7 +49,7 @@ internal sealed class TransactionCoordinators : CoordinatorRunner
     {
         var error = Coordinators.Send(
             verify.TransactionalId, verify, Sender, _environment.Self, _environment.Metadata, _environment.BrokerAt);
-        if (error is not ErrorCode.None) Sender.Tell(new PartitionVerified(error));
+        if (error is not ErrorCode.None) verify.Refuse(error, Sender);
     }
 
     private async Task<MarkersWritten> WriteAsync(WriteMarkers write)

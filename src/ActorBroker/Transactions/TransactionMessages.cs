@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using ActorBroker.Coordinators;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Protocol;
+using Akka.Actor;
 
 namespace ActorBroker.Transactions;
 
@@ -11,7 +13,11 @@ internal static class TransactionMessages
     /// <summary>From a leader: does the partition belong to the producer's open transaction? Answered by
     /// <see cref="PartitionVerified"/>.</summary>
     /// <param name="Adds">Add the partition if it does not.</param>
-    public sealed record VerifyPartition(string TransactionalId, ProducerIdentity Producer, TopicPartition Partition, bool Adds);
+    public sealed record VerifyPartition(string TransactionalId, ProducerIdentity Producer, TopicPartition Partition, bool Adds)
+        : ICoordinatorRequest
+    {
+        public void Refuse(ErrorCode error, IActorRef sender) => sender.Tell(new PartitionVerified(error));
+    }
 
     public sealed record PartitionVerified(ErrorCode Error);
 

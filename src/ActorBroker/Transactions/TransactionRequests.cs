@@ -1,15 +1,19 @@
+using ActorBroker.Coordinators;
 using ActorBroker.Core;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Protocol;
 using ActorBroker.Threads;
+using Akka.Actor;
 
 namespace ActorBroker.Transactions;
 
 /// <summary>A client's request to a coordinator, which completes its task.</summary>
-internal abstract class TransactionRequest
+internal abstract class TransactionRequest : ICoordinatorRequest
 {
     /// <summary>Answers with an error: the coordinator loads its partition, or another broker leads it.</summary>
     public abstract void Refuse(ErrorCode error);
+
+    void ICoordinatorRequest.Refuse(ErrorCode error, IActorRef sender) => Refuse(error);
 }
 
 /// <summary>A request that may change the state of one transactional id.</summary>

@@ -22,8 +22,8 @@ internal sealed class FakeReplica : ReceiveActor
     /// <summary>Write appends, but do not answer them until <see cref="Release"/>.</summary>
     public sealed record Hold;
 
-    /// <summary>Answer all appends.</summary>
-    public sealed record Release;
+    /// <summary>Answer all appends, maybe with an error although the log has them.</summary>
+    public sealed record Release(ErrorCode Error = ErrorCode.None);
 
     /// <summary>Refuse appends.</summary>
     public sealed record Refuse(ErrorCode Error);
@@ -51,10 +51,14 @@ internal sealed class FakeReplica : ReceiveActor
         });
         Receive<ReadRequest>(Read);
         Receive<Hold>(_ => _holds = true);
-        Receive<Release>(_ =>
+        Receive<Release>(release =>
         {
             _holds = false;
-            foreach (var (append, at) in _held) append.Appended(at, Offset.Zero);
+            foreach (var (append, at) in _held)
+            {
+                if (release.Error is ErrorCode.None) append.Appended(at, Offset.Zero);
+                else append.Refused(release.Error);
+            }
             _held.Clear();
         });
         Receive<CountReads>(_ => Sender.Tell(_reads));

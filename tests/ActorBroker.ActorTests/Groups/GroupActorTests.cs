@@ -1,5 +1,4 @@
 using ActorBroker.ActorTests.Appending;
-using ActorBroker.Coordinators;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Groups;
@@ -11,6 +10,7 @@ using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Persistence;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -62,22 +62,20 @@ public class GroupActorTests() : TestKit(
         var append = await ExpectMsgAsync<AppendRequest>(Patience);
         Assert.Equal(new Epoch(7), append.KnownEpoch);
         append.Refused(ErrorCode.FencedLeaderEpoch);
-        Assert.Equal(
-            [ErrorCode.NotCoordinator], Assert.IsType<GroupReply.Committed>(await commit.Reply.WaitAsync(Patience)).Results.ToArray());
+        Assert.Equal(ErrorCode.NotCoordinator, (await commit.Reply.WaitAsync(Patience)).Error);
     }
 
     /// <summary>The later request is in the coordinator's mailbox when the load ends.</summary>
     [Fact]
     public async Task Requests_that_waited_for_the_load_come_before_later_ones()
     {
-        var coordinator = (ActorRefWithCell)CreateTestProbe().ChildActorOf(OffsetsCoordinator.Props(0, Environment));
-        coordinator.Tell(new Leadership(Epoch.Zero, Replica));
+        var coordinator = (ActorRefWithCell)CreateTestProbe().ChildActorOf(OffsetsCoordinator.Props(new(Epoch.Zero, Replica), Environment));
         await ExpectMsgAsync<ReadRequest>(Patience);
         var served = 0;
         GroupQuery<int> early = new("g", _ => ++served), late = new("g", _ => ++served);
         coordinator.Suspend();
         coordinator.Tell(early);
-        coordinator.Tell(new LogLoader.Loaded(new LoadedOffsets(), Records: 0), coordinator.Children.Single());
+        coordinator.Tell(new RecoverySuccess(0));
         coordinator.Tell(late);
         coordinator.Resume();
         Assert.Equal((1, 2), ((await early.Answer.WaitAsync(Patience)).Value, (await late.Answer.WaitAsync(Patience)).Value));
@@ -147,6 +145,7 @@ public class GroupActorTests() : TestKit(
         var group = NewGroup(CreateTestProbe());
         var join = Join();
         group.Tell(join);
+        await Describe(group);
         group.Tell(PoisonPill.Instance);
         Assert.Equal(ErrorCode.NotCoordinator, (await join.Reply.WaitAsync(Patience)).Error);
     }

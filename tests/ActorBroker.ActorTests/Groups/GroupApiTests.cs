@@ -376,6 +376,20 @@ public class GroupApiTests : GroupsTestKit
     }
 
     [Fact]
+    public async Task After_a_commit_with_an_unknown_outcome_the_groups_have_what_the_log_has()
+    {
+        var member = await StableMember("g");
+        ReplicaOf("g").Tell(new FakeReplica.Hold());
+        var end = LogEndOf("g");
+        var unknown = Ask(Commit("g", 42, generation: 1, memberId: member.MemberId), 8);
+        await UntilAsync(() => Task.FromResult(LogEndOf("g") > end));
+        ReplicaOf("g").Tell(new FakeReplica.Release(ErrorCode.RequestTimedOut));
+        Assert.Equal(ErrorCode.NotCoordinator, (await unknown).Topics[0].Partitions[0].ErrorCode);
+        Assert.Equal(42, await Offset("g"));
+        Assert.Equal(ErrorCode.None, (await Ask(new HeartbeatRequest("g", 1, member.MemberId), 4)).ErrorCode);
+    }
+
+    [Fact]
     public async Task When_the_replicas_actor_stops_its_appends_fail_and_the_groups_are_loaded_again()
     {
         await Ready("g");

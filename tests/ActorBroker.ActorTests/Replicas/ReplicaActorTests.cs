@@ -483,7 +483,7 @@ public sealed class ReplicaActorTests : ReplicaTest
         Logs.MayOpen.Set();
     }
 
-    /// <summary>For example an LogLoader, whose replica answers with a message.</summary>
+    /// <summary>For example a JournalReplay, whose replica answers with a message.</summary>
     [Fact]
     public async Task Records_that_no_longer_reach_their_reader_are_released()
     {

@@ -1,6 +1,5 @@
 using ActorBroker.ActorTests.Appending;
 using ActorBroker.ActorTests.Groups;
-using ActorBroker.Coordinators;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Shares;
 using ActorBroker.Hosting.Options;
@@ -82,9 +81,35 @@ public sealed class ShareCoordinatorTests() : TestKit(ReplicaDispatchers.Config)
         replica.Tell(new FakeReplica.Refuse(ErrorCode.NotEnoughReplicas));
         coordinator.Tell(new ReplaceStates("g", [new(Key.Topic, 0, Offset.None)]), TestActor);
         Assert.Equal(ErrorCode.CoordinatorNotAvailable, ExpectMsg<StateWritten>(Patience).Error);
-        Assert.Equal(ErrorCode.NotCoordinator, List(coordinator).Error);
-        Lead(coordinator, replica);
-        Eventually(() => List(coordinator) is { Error: ErrorCode.None, States.Length: 1 });
+        Assert.Single(List(coordinator).States);
+        replica.Tell(new FakeReplica.Refuse(ErrorCode.None));
+        Assert.Equal(ErrorCode.None, Write(coordinator));
+        coordinator.Tell(new ReplaceStates("g", [new(Key.Topic, 0, Offset.None)]), TestActor);
+        Assert.Equal(ErrorCode.None, ExpectMsg<StateWritten>(Patience).Error);
+        Assert.Empty(List(coordinator).States);
+    }
+
+    [Fact]
+    public void A_write_is_checked_against_the_waiting_one_also_after_a_later_one_was_rejected()
+    {
+        var (coordinator, replica) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        replica.Tell(new FakeReplica.Hold());
+        coordinator.Tell(new ReplaceStates("g", [new(Key.Topic, 0, new(3))]), TestActor);
+        Eventually(() => _log.LogEndOffset == new Offset(2));
+        replica.Tell(new FakeReplica.Refuse(ErrorCode.NotEnoughReplicas));
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, Read(coordinator, leaderEpoch: 0).Error);
+        Assert.Equal(ErrorCode.FencedStateEpoch, Write(coordinator));
+        Assert.Equal(new(7), Assert.Single(List(coordinator).States).Start); // Only what the log has committed.
+    }
+
+    [Fact]
+    public void A_write_with_an_unknown_outcome_is_refused_when_the_coordinator_stops()
+    {
+        var (coordinator, replica) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        replica.Tell(new FakeReplica.Refuse(ErrorCode.RequestTimedOut));
+        Assert.Equal(ErrorCode.NotCoordinator, Write(coordinator));
     }
 
     [Fact]
@@ -138,13 +163,9 @@ public sealed class ShareCoordinatorTests() : TestKit(ReplicaDispatchers.Config)
     {
         var log = _log;
         var replica = Sys.ActorOf(Props.Create(() => new FakeReplica(log)));
-        var coordinator = CreateTestProbe().ChildActorOf(ShareCoordinator.Props(0, environment ?? Environment));
-        Lead(coordinator, replica);
-        return (coordinator, replica);
+        var leadership = new Leadership(Epoch.Zero, new LocalReplica(log.Partition, new TopicId(7), replica, TopicRecordRules.Default));
+        return (CreateTestProbe().ChildActorOf(ShareCoordinator.Props(leadership, environment ?? Environment)), replica);
     }
-
-    private void Lead(IActorRef coordinator, IActorRef replica) => coordinator.Tell(
-        new Leadership(Epoch.Zero, new LocalReplica(_log.Partition, new TopicId(7), replica, TopicRecordRules.Default)));
 
     private StatesListed List(IActorRef coordinator)
     {

@@ -1,6 +1,5 @@
 using ActorBroker.ActorTests.Appending;
 using ActorBroker.ActorTests.Groups;
-using ActorBroker.Coordinators;
 using ActorBroker.Core;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
@@ -32,11 +31,11 @@ public sealed class TransactionCoordinatorTests : TestKit
     {
         var (log, minute, broker) = (_log, TimeSpan.FromMinutes(1), TestActor);
         _replica = Sys.ActorOf(Props.Create(() => new FakeReplica(log)));
-        _coordinator = CreateTestProbe().ChildActorOf(TransactionCoordinator.Props(0, new TransactionsEnvironment(
-            new BrokerId(1), new TransactionSettings(minute, minute), AppendTimeout: minute, LoadBufferBytes: 1000, TimeoutCheckInterval: minute,
-            _metadata, TestAppender.Of(), _ => broker, TimeProvider.System, NullLogger.Instance)));
-        _coordinator.Tell(new Leadership(
-            Epoch.Zero, new LocalReplica(_log.Partition, new TopicId(7), _replica, TopicRecordRules.Default)));
+        _coordinator = CreateTestProbe().ChildActorOf(TransactionCoordinator.Props(
+            new Leadership(Epoch.Zero, new LocalReplica(_log.Partition, new TopicId(7), _replica, TopicRecordRules.Default)),
+            new TransactionsEnvironment(
+                new BrokerId(1), new TransactionSettings(minute, minute), AppendTimeout: minute, LoadBufferBytes: 1000,
+                TimeoutCheckInterval: minute, _metadata, TestAppender.Of(), _ => broker, TimeProvider.System, NullLogger.Instance)));
         AwaitCondition(() => Init().Result.Error == ErrorCode.None, Patience);
     }
 
@@ -46,7 +45,7 @@ public sealed class TransactionCoordinatorTests : TestKit
         _replica.Tell(new FakeReplica.Hold());
         var waiting = Init();
         AwaitCondition(() => _log.LogEndOffset == new Offset(2), Patience);
-        _coordinator.Tell(new CoordinatorRunner.Resign());
+        Sys.Stop(_coordinator);
         Assert.Equal(ErrorCode.NotCoordinator, (await waiting).Error);
     }
 

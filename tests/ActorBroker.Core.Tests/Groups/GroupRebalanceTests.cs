@@ -247,21 +247,6 @@ public class GroupRebalanceTests
     }
 
     [Fact]
-    public void When_the_coordinator_resigns_all_requests_are_answered()
-    {
-        var ids = _bench.Stable(2);
-        _bench.AckAtOnce = false;
-        var commit = _bench.Commit(ids[0], 1);
-        var join = _bench.Join(ids[0]);
-        _bench.Send(new GroupInput.Resign());
-        Assert.Equal(ErrorCode.NotCoordinator, _bench.Joined(join).Error);
-        Assert.Equal(ErrorCode.NotCoordinator, _bench.Committed(commit));
-        Assert.Empty(_bench.Timers);
-        Assert.Equal(ErrorCode.CoordinatorNotAvailable, _bench.Heartbeat(ids[0], 1));
-        _bench.Ack(); // Too late, and ignored.
-    }
-
-    [Fact]
     public void A_request_for_an_unknown_group_leaves_no_group_behind()
     {
         Assert.Equal(ErrorCode.UnknownMemberId, _bench.Heartbeat("unknown", 3));

@@ -152,16 +152,6 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
         else if (State is GroupState.PreparingRebalance) CompleteJoinIfAllJoined();
     }
 
-    /// <summary>Answers all members with an error: another broker coordinates the group, or this one stops.</summary>
-    public override void Resign()
-    {
-        foreach (var member in _members)
-        {
-            AnswerWaiting(member, ErrorCode.NotCoordinator);
-            Context.Cancel(member.Timer);
-        }
-    }
-
     /// <summary>From now on the group refuses all requests.</summary>
     public override void Die()
     {

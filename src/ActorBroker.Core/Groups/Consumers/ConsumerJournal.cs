@@ -65,7 +65,7 @@ internal sealed class ConsumerJournal(GroupContext context, IReadOnlyDictionary<
     }
 
     /// <summary>Answers all callers. An error means that the log may not have the changes.</summary>
-    public void Answer(ErrorCode error)
+    private void Answer(ErrorCode error)
     {
         foreach (var (to, reply, failed) in _replies) context.Reply(to, error is ErrorCode.None ? reply : failed(error));
         _replies.Clear();

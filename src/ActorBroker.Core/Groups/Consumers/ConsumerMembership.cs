@@ -134,14 +134,6 @@ internal sealed class ConsumerMembership : Membership
         : member.Epoch != epoch ? ErrorCode.StaleMemberEpoch
         : ErrorCode.None;
 
-    public override void Resign()
-    {
-        foreach (var member in Members) Members.CancelTimers(member);
-        Context.Cancel(new GroupTimer.Assignment());
-        Context.Cancel(new GroupTimer.Retry());
-        Members.Journal.Answer(ErrorCode.NotCoordinator);
-    }
-
     private void TimerFired(GroupTimer timer)
     {
         switch (timer)

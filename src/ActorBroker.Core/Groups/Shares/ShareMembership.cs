@@ -99,11 +99,6 @@ internal sealed class ShareMembership(GroupContext context) : Membership(context
     /// <summary>A share group has no committed offsets.</summary>
     public override ErrorCode CheckCommit(GroupInput.CommitOffsets commit) => ErrorCode.GroupIdNotFound;
 
-    public override void Resign()
-    {
-        foreach (var id in _members.Keys) Context.Cancel(new GroupTimer.Member(id));
-    }
-
     private void Answer(GroupInput.ShareHeartbeat heartbeat)
     {
         var id = heartbeat.MemberId;

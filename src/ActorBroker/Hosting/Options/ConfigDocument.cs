@@ -14,7 +14,8 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
     public const string Root = "actorbroker";
 
     /// <summary>The roots of the actor system's settings.</summary>
-    private static readonly string[] AkkaRoots = ["akka", "partition-dispatcher", "log-dispatcher", "voter-dispatcher"];
+    private static readonly string[] AkkaRoots =
+        ["akka", "partition-dispatcher", "log-dispatcher", "voter-dispatcher", "coordinator-journal"];
 
     /// <summary>Reads HOCON or a server.properties.</summary>
     /// <exception cref="BrokerConfigException">The file can't be read, or its syntax is invalid.</exception>

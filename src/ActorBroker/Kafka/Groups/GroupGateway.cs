@@ -40,14 +40,9 @@ internal sealed class GroupGateway(BrokerId self, MetadataCache metadata, LocalC
     /// <returns>All groups that this broker coordinates, and an error if some are not loaded yet.</returns>
     public async Task<(ErrorCode Error, GroupListing[] Groups)> ListAsync(CancellationToken closed)
     {
-        var queries = coordinators.All.Select(coordinator =>
-        {
-            var query = new ListGroupsQuery(pool);
-            coordinator.Tell(query, ActorRefs.NoSender);
-            return query.Answer;
-        }).ToList();
-        var answers = await Task.WhenAll(queries).WaitAsync(closed).ConfigureAwait(false);
-        var error = answers.Select(each => each.Error).FirstOrDefault(each => each is not ErrorCode.None);
+        var queries = coordinators.SendToAll(() => new ListGroupsQuery(pool), self, metadata);
+        var answers = await Task.WhenAll(queries.Select(query => query.Answer)).WaitAsync(closed).ConfigureAwait(false);
+        var error = answers.All(each => each.Error is ErrorCode.None) ? ErrorCode.None : ErrorCode.CoordinatorLoadInProgress;
         return (error, [.. answers.SelectMany(each => each.Groups)]);
     }
 

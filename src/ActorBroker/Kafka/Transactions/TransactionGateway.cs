@@ -35,16 +35,12 @@ internal sealed class TransactionGateway(BrokerId self, MetadataCache metadata, 
     public async Task<(ErrorCode Error, IEnumerable<T> Values)> ReadAllAsync<T>(
         Func<string, TransactionState, T> read, CancellationToken closed)
     {
-        var queries = coordinators.All.Select(coordinator =>
-        {
-            var query = new TransactionsQuery<List<T>>(
-                producers => [.. producers.Where(each => each.Value.State is not null).Select(each => read(each.Key, each.Value.State!))], pool);
-            coordinator.Tell(query, ActorRefs.NoSender);
-            return query.Answer;
-        }).ToList();
-        var answers = await Task.WhenAll(queries).WaitAsync(closed).ConfigureAwait(false);
-        // Other brokers list the transactions of the partitions that they lead.
-        var error = answers.Select(each => each.Error).FirstOrDefault(each => each is not (ErrorCode.None or ErrorCode.NotCoordinator));
+        var queries = coordinators.SendToAll(
+            () => new TransactionsQuery<List<T>>(
+                all => [.. all.Where(each => each.Value.State is not null).Select(each => read(each.Key, each.Value.State!))], pool),
+            self, metadata);
+        var answers = await Task.WhenAll(queries.Select(query => query.Answer)).WaitAsync(closed).ConfigureAwait(false);
+        var error = answers.All(each => each.Error is ErrorCode.None) ? ErrorCode.None : ErrorCode.CoordinatorLoadInProgress;
         return (error, answers.SelectMany(each => each.Value ?? []));
     }
 

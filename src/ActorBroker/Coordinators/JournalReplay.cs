@@ -1,0 +1,133 @@
+using System.Runtime.CompilerServices;
+using ActorBroker.Core.Groups;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Reading;
+using ActorBroker.Replicas;
+using Akka.Actor;
+using Akka.Persistence;
+
+namespace ActorBroker.Coordinators;
+
+/// <summary>Returns the event of a record, or null if coordinators ignore such records.</summary>
+/// <param name="isCommitted">The record is below the high watermark.</param>
+/// <exception cref="WireException">The record is malformed.</exception>
+internal delegate object? RecordDecoder(in RecordView record, in RecordBatchHeader batch, bool isCommitted);
+
+/// <param name="BufferBytes">Bytes that are read at a time.</param>
+/// <param name="ServesUncommitted">The recovery ends before the records are committed, if the ISR is too small to commit them.</param>
+internal sealed record ReplayRules(RecordDecoder Decode, int BufferBytes, bool ServesUncommitted = false);
+
+/// <summary>Replays a coordinator's partition to its end. Reading blocks, so it runs on <c>log-dispatcher</c>.</summary>
+/// <remarks>A new leader does not know its high watermark yet, so the replay includes the records above it. It ends with
+/// <see cref="GroupInput.LogCommitted"/> when the high watermark has passed them: otherwise clients could see a state that another leader
+/// does not have. With <see cref="ReplayRules.ServesUncommitted"/>, that event may follow the recovery as a message.</remarks>
+internal sealed class JournalReplay(ReplayMessages replay, JournalPartition partition, StrongBox<int> unanswered)
+    : UntypedActor, IWithTimers
+{
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>Longer, because the coordinator serves already, or because each attempt logs an error.</summary>
+    private static readonly TimeSpan CommitRetryDelay = TimeSpan.FromMilliseconds(200), FailureDelay = TimeSpan.FromSeconds(1);
+
+    private readonly LogReader _reader =
+        new(partition.Leadership, Context.Self, partition.Log) { MaxBytes = partition.Replay!.BufferBytes, ToLogEnd = true };
+    private long _events;
+    private bool _isRecovered;
+
+    /// <summary>The coordinator sends it back when it has applied the events of a read, so they can't pile up in its mailbox.</summary>
+    public sealed record ReadNext
+    {
+        public static readonly ReadNext Instance = new();
+    }
+
+    /// <summary>The event of a marker: a transaction with records in this partition has ended.</summary>
+    public sealed record TransactionEnded(long ProducerId, bool Commits, bool IsCommitted);
+
+    public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
+
+    /// <param name="unanswered">Appends of the last coordinator that may still enter the log. The replay waits for them.</param>
+    public static Props Props(ReplayMessages replay, JournalPartition partition, StrongBox<int> unanswered) =>
+        Akka.Actor.Props.Create(() => new JournalReplay(replay, partition, unanswered)).WithDispatcher(ReplicaDispatchers.Log);
+
+    protected override void PreStart()
+    {
+        Context.WatchWith(replay.PersistentActor, PoisonPill.Instance);
+        OnReceive(ReadNext.Instance);
+    }
+
+    protected override void PostStop() => _reader.Dispose();
+
+    protected override void OnReceive(object message)
+    {
+        try
+        {
+            if (message is ReplayMessagesFailure) replay.PersistentActor.Tell(message);
+            else if (message is LogReader.Request request && _reader.IsReady(request)) Continue(_reader.Answer);
+            else if (message is ReadNext && !_isRecovered && Volatile.Read(ref unanswered.Value) > 0) ReadLater();
+            else if (message is ReadNext) _reader.Read(_reader.Position);
+        }
+        catch (Exception e) // The disk and the records cause exceptions of many types. The next coordinator tries again.
+        {
+            Log.LoadFailed(partition.Log, e, partition.Leadership.Log.Partition);
+            Timers.StartSingleTimer(nameof(ReplayMessagesFailure), new ReplayMessagesFailure(e), FailureDelay);
+        }
+    }
+
+    private void Continue(ReadRequest read)
+    {
+        var isCommitted = read.Error is ErrorCode.None && read.HighWatermark >= _reader.Position;
+        if (_isRecovered)
+        {
+            read.Release(); // The coordinator has appended these records itself.
+            if (isCommitted) replay.PersistentActor.Tell(new GroupInput.LogCommitted());
+        }
+        else if (read.Range is not null)
+        {
+            foreach (var batch in _reader.Batches) Replay(batch);
+            replay.PersistentActor.Tell(ReadNext.Instance);
+            return;
+        }
+        else if (read.Error is not ErrorCode.None) throw new JournalException(read.Error);
+        else if (isCommitted || (!read.CanCommit && partition.Replay!.ServesUncommitted))
+        {
+            if (_events > 0) Log.Loaded(partition.Log, _events, partition.Leadership.Log.Partition);
+            if (isCommitted) Send(new GroupInput.LogCommitted());
+            replay.PersistentActor.Tell(new RecoverySuccess(_events));
+            _isRecovered = true;
+        }
+        if (isCommitted) Context.Stop(Self);
+        else ReadLater();
+    }
+
+    private void ReadLater() => Timers.StartSingleTimer(ReadNext.Instance, ReadNext.Instance, _isRecovered ? CommitRetryDelay : RetryDelay);
+
+    private void Replay(RecordBatchSlice batch)
+    {
+        var isCommitted = batch.Header.LastOffset < _reader.Answer.HighWatermark;
+        if (batch.Header.Attributes.IsControl)
+        {
+            if (ControlRecord.Of(batch.Bytes) is { } marker)
+                Send(new TransactionEnded(batch.Header.ProducerId, marker.Type is ControlRecordType.Commit, isCommitted));
+            return;
+        }
+        using var records = RecordBatchReader.Open(batch.Bytes, maxDecompressedBytes: int.MaxValue);
+        foreach (var record in records)
+        {
+            try
+            {
+                if (partition.Replay!.Decode(record, batch.Header, record.Offset < _reader.Answer.HighWatermark) is { } known) Send(known);
+            }
+            catch (WireException e)
+            {
+                // The batch has the right checksum, so the record was written like this. The others can still be served.
+                Log.UnreadableRecord(partition.Log, e, partition.Leadership.Log.Partition, record.Offset);
+            }
+        }
+    }
+
+    /// <summary>Kafka's records have no sequence numbers, and need none: the leader epoch admits only one writer.</summary>
+    private void Send(object replayed) =>
+        replay.PersistentActor.Tell(new ReplayedMessage(new Persistent(replayed, ++_events, replay.PersistenceId)));
+}
