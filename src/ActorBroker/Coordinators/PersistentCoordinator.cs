@@ -25,12 +25,14 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
     private readonly JournalPartition _partition;
-    private bool _hasWaiting;
+    private ICancelable? _wait;
 
     protected PersistentCoordinator(JournalPartition partition) =>
         (_partition, JournalPluginId, SnapshotPluginId) = (partition, CoordinatorJournal.Id, CoordinatorJournal.Id);
 
     private sealed record WaitIsOver;
+
+    private sealed record SendWrites;
 
     public override string PersistenceId => Leadership.Log.Partition.ToString();
 
@@ -53,7 +55,7 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
         // Akka sends the writes of a command at once, but those of this method only with the next message.
-        Self.Tell(new WaitIsOver());
+        Self.Tell(new SendWrites());
         ((CoordinatorJournal.Batch)@event).Then(((JournalException)cause).Error);
     }
 
@@ -69,7 +71,11 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
         if (message is not null) Coordinators.Log.LoadFailed(_partition.Log, reason, Leadership.Log.Partition);
     }
 
-    protected override void OnReplaySuccess() => Stash.UnstashAll();
+    protected override void OnReplaySuccess()
+    {
+        _wait?.Cancel();
+        Stash.UnstashAll();
+    }
 
     /// <summary>Akka would stash all messages for as long as the recovery takes. Inputs of groups keep their place between them.</summary>
     protected override bool AroundReceive(Receive receive, object message)
@@ -79,15 +85,15 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
         {
             case JournalReplay.ReadNext: Sender.Tell(message); break;
             case ICoordinatorRequest or GroupInput:
-                if (!_hasWaiting) Context.System.Scheduler.ScheduleTellOnce(LongestWait, Self, new WaitIsOver(), Self);
-                _hasWaiting = true;
+                // Akka would stash the message of one of the actor's own timers.
+                _wait ??= Context.System.Scheduler.ScheduleTellOnceCancelable(LongestWait, Self, new WaitIsOver(), Self);
                 Stash.Stash();
                 break;
             case WaitIsOver:
                 var waiting = Stash.ClearStash().ToList();
                 foreach (var each in waiting) (each.Message as ICoordinatorRequest)?.Refuse(ErrorCode.CoordinatorLoadInProgress, each.Sender);
                 Stash.Prepend(waiting.Where(each => each.Message is not ICoordinatorRequest));
-                _hasWaiting = false;
+                _wait = null;
                 break;
             case RecoveryTick: break; // Akka's timeout would end a recovery that only waits for the followers, or for a test's clock.
             // The broker's other messages are dropped: they are repeated, or the recovery finds the same in the metadata.
