@@ -122,7 +122,7 @@ public sealed class LocalStore : IAsyncDisposable
         client.Store as LocalStore ?? throw new InvalidOperationException("Set store.dir to the folder for the records");
 
     /// <summary>A producer that stores values of one type here. It needs no disposal.</summary>
-    public StoreAndForwardProducer<T> CreateProducer<T>(ISerializer<T>? serializer = null) =>
+    public StoreAndForwardProducer<T> CreateProducer<T>(IAsyncSerializer<T>? serializer = null) =>
         new(this, serializer ?? Serializers.Default<T>());
 
     /// <summary>Returns when the brokers have all records that were stored before.</summary>

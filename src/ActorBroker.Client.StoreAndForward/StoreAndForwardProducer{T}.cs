@@ -7,9 +7,9 @@ namespace ActorBroker.Client;
 public sealed class StoreAndForwardProducer<T>
 {
     private readonly LocalStore _store;
-    private readonly ISerializer<T> _serializer;
+    private readonly IAsyncSerializer<T> _serializer;
 
-    internal StoreAndForwardProducer(LocalStore store, ISerializer<T> serializer) => (_store, _serializer) = (store, serializer);
+    internal StoreAndForwardProducer(LocalStore store, IAsyncSerializer<T> serializer) => (_store, _serializer) = (store, serializer);
 
     /// <summary>Stores a record, and returns when the local disk has it. This needs no broker.</summary>
     /// <remarks>The records of callers that await each call keep their order. Records that are stored at the same time share one flush of the
@@ -22,14 +22,21 @@ public sealed class StoreAndForwardProducer<T>
     public Task SendAsync(Record<T> record, CancellationToken cancellation = default)
     {
         if (_store.Interceptors.OnSend(record) is not { } stored) return Task.CompletedTask;
+        if (_serializer is not ISerializer<T> plain) return SerializeAndStoreAsync(stored, cancellation);
         var buffer = Scratch.Take();
         try
         {
-            return _store.StoreAsync(ProducerRecord.Of(stored, _serializer, buffer, activity: null), cancellation);
+            return _store.StoreAsync(ProducerRecord.Of(stored, plain, buffer, activity: null), cancellation);
         }
         finally
         {
             Scratch.Return(buffer);
         }
+    }
+
+    private async Task SerializeAndStoreAsync(Record<T> record, CancellationToken cancellation)
+    {
+        var serialized = await ProducerRecord.OfAsync(record, _serializer, activity: null, cancellation).ConfigureAwait(false);
+        await _store.StoreAsync(serialized, cancellation).ConfigureAwait(false);
     }
 }

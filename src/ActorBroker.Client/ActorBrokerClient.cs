@@ -2,6 +2,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Hosting;
 using ActorBroker.Client.Producing;
+using ActorBroker.Client.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
@@ -31,7 +32,11 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         _producing = new ProducerOptions(options.Settings);
         if (options.Settings["store.dir"] is not null) Store = StorePackage.Open(_client);
         _producer = new RecordProducer(_client, _producing);
+        Admin = new(_client);
     }
+
+    /// <summary>Creates, describes and changes topics, configs, groups, exchanges and ACLs.</summary>
+    public AdminClient Admin { get; }
 
     /// <summary>The <c>LocalStore</c> of the package for store and forward; null: <c>store.dir</c> is not set.</summary>
     internal IAsyncDisposable? Store { get; }
@@ -65,7 +70,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     public static ActorBrokerClient Get(ActorSystem system) => system.WithExtension<SystemClient, SystemClient.Provider>().Client;
 
     /// <summary>A producer for values of one type. It needs no disposal, because all producers share the client's buffer.</summary>
-    public Producer<T> CreateProducer<T>(ISerializer<T>? serializer = null) => new(_producer, serializer ?? Serializers.Default<T>());
+    public Producer<T> CreateProducer<T>(IAsyncSerializer<T>? serializer = null) => new(_producer, serializer ?? Serializers.Default<T>());
 
     /// <summary>A producer for transactions. Dispose it before the client.</summary>
     /// <param name="transactionalId">The same after each start of this instance, and another one for each other instance; null: that of the client's
@@ -78,22 +83,32 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     /// <param name="group">Its name; null: that of the client's settings.</param>
     /// <param name="configure">Changes the client's settings for this consumer.</param>
     public Consumer<T> CreateConsumer<T>(
-        string? group, Func<ConsumerOptions, ConsumerOptions>? configure = null, ISerializer<T>? serializer = null)
+        string? group, Func<ConsumerOptions, ConsumerOptions>? configure = null, IAsyncSerializer<T>? serializer = null)
     {
         var options = _consumers with { GroupId = group ?? _consumers.GroupId };
         return CreateConsumer(configure?.Invoke(options) ?? options, serializer);
     }
 
     /// <summary>A new consumer for values of one type, without the client's settings.</summary>
-    public Consumer<T> CreateConsumer<T>(ConsumerOptions options, ISerializer<T>? serializer = null) =>
+    public Consumer<T> CreateConsumer<T>(ConsumerOptions options, IAsyncSerializer<T>? serializer = null) =>
         new(new KafkaClient(_client.Options), options, serializer ?? Serializers.Default<T>());
 
     /// <summary>Creates a member of a share group, which gets single records instead of partitions. Dispose it before the client.</summary>
-    /// <param name="group">The configs of the group decide where it starts and how often it delivers a record.</param>
+    /// <param name="group">The configs of the group decide how often it delivers a record.</param>
     /// <param name="topics">They may be created later.</param>
     /// <param name="serializer">Null stands for <see cref="Serializers.Default"/>.</param>
-    public ShareConsumer<T> CreateShareConsumer<T>(string group, IReadOnlyCollection<string> topics, ISerializer<T>? serializer = null) =>
+    public ShareConsumer<T> CreateShareConsumer<T>(
+        string group, IReadOnlyCollection<string> topics, IAsyncSerializer<T>? serializer = null) =>
         new(new KafkaClient(_client.Options), _consumers with { GroupId = group }, topics, serializer ?? Serializers.Default<T>());
+
+    /// <summary>Creates a member of a share group for workers or a stream.</summary>
+    /// <param name="maxOpenTime">Null: <c>max.poll.interval.ms</c>.</param>
+    internal ShareFlow CreateShareFlow(
+        string group, string topic, int maxOpen, TimeSpan? maxOpenTime, Func<ConsumerOptions, ConsumerOptions>? configure)
+    {
+        var options = (configure?.Invoke(_consumers) ?? _consumers) with { GroupId = group };
+        return new(new KafkaClient(_client.Options), options, topic, maxOpen, maxOpenTime ?? options.MaxPollInterval);
+    }
 
     /// <summary>Reads a topic as a member of a group, and commits what the handler sends together with the offsets of the records (KIP-447). So each
     /// record has its results exactly once for consumers with <c>read_committed</c>, whatever fails.</summary>
@@ -110,7 +125,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     /// <exception cref="KafkaException">For example, another instance with the same transactional id has taken over.</exception>
     public async Task TransformAsync<T>(
         string topic, string? group, Func<Record<T>, Transaction, Task> handler, string? transactionalId = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null, ISerializer<T>? serializer = null, CancellationToken cancellation = default)
+        Func<ConsumerOptions, ConsumerOptions>? configure = null, IAsyncSerializer<T>? serializer = null, CancellationToken cancellation = default)
     {
         var producer = CreateTransactionalProducer(transactionalId);
         await using var closing = producer.ConfigureAwait(false);

@@ -23,13 +23,19 @@ public sealed class Consumer<T> : IAsyncDisposable
 {
     private readonly KafkaClient _client;
     private readonly RecordConsumer _consumer;
-    private readonly ISerializer<T> _serializer;
+    private readonly IAsyncSerializer<T> _serializer;
+
+    /// <summary>The same serializer if it is synchronous. Then it reads a value from the response without a copy.</summary>
+    private readonly ISerializer<T>? _plain;
     private readonly ConsumerOptions _options;
     private int _isReading;
 
     /// <param name="client">Disposed with the consumer, which has connections of its own because its requests wait for records.</param>
-    internal Consumer(KafkaClient client, ConsumerOptions options, ISerializer<T> serializer) =>
-        (_client, _consumer, _serializer, _options) = (client, new(client, options), serializer, options);
+    internal Consumer(KafkaClient client, ConsumerOptions options, IAsyncSerializer<T> serializer)
+    {
+        (_client, _consumer, _options) = (client, new(client, options), options);
+        (_serializer, _plain) = (serializer, serializer as ISerializer<T>);
+    }
 
     internal RecordConsumer Records => _consumer;
 
@@ -153,7 +159,7 @@ public sealed class Consumer<T> : IAsyncDisposable
             var records = await _consumer.NextAsync(cancellation);
             while (records.MoveNext())
             {
-                yield return Receive(records);
+                yield return _plain is null ? await ReceiveAsync(records, cancellation) : Receive(records, _plain);
                 records.Finish();
             }
         }
@@ -170,7 +176,7 @@ public sealed class Consumer<T> : IAsyncDisposable
         while (true)
         {
             var records = await _consumer.NextAsync(cancellation);
-            if (Receive(records, maxRecords) is { Count: > 0 } batch) yield return batch;
+            if (await ReceiveAsync(records, maxRecords, cancellation) is { Count: > 0 } batch) yield return batch;
         }
     }
 
@@ -223,7 +229,7 @@ public sealed class Consumer<T> : IAsyncDisposable
             var records = await _consumer.NextAsync(cancellation);
             while (records.MoveNext())
             {
-                var record = Receive(records);
+                var record = _plain is null ? await ReceiveAsync(records, cancellation) : Receive(records, _plain);
                 _consumer.Partitions.Track(records, new(record.Offset));
                 yield return record;
             }
@@ -250,27 +256,43 @@ public sealed class Consumer<T> : IAsyncDisposable
     private Reading BeginReading() =>
         Interlocked.Exchange(ref _isReading, 1) == 0 ? new(this) : throw new InvalidOperationException("Another loop reads this consumer's records");
 
-    private List<Record<T>> Receive(FetchedRecords from, int maxRecords)
+    private async ValueTask<List<Record<T>>> ReceiveAsync(FetchedRecords from, int maxRecords, CancellationToken cancellation)
     {
         var batch = new List<Record<T>>();
         try
         {
-            while (batch.Count < maxRecords && from.MoveNext()) batch.Add(Receive(from));
+            while (batch.Count < maxRecords && from.MoveNext())
+                batch.Add(_plain is null ? await ReceiveAsync(from, cancellation) : Receive(from, _plain));
         }
-        catch (Exception e) when (batch.Count > 0 && e is DeserializationException or CorruptRecordException)
+        catch (Exception e) when (batch.Count > 0 && e is DeserializationException or CorruptRecordException or OperationCanceledException)
         {
             // The consumer stays at the record, and throws again after the loop has finished those before it.
         }
         return batch;
     }
 
-    private Record<T> Receive(FetchedRecords from)
+    private async ValueTask<Record<T>> ReceiveAsync(FetchedRecords from, CancellationToken cancellation)
+    {
+        var bytes = ConsumedRecord.Copy(from);
+        try
+        {
+            var record = await Serializers.ReadAsync(bytes.ToRecord(), _serializer, cancellation);
+            from.Accept(bytes.Offset);
+            return record;
+        }
+        catch (Exception e) when (e is not OperationCanceledException || !cancellation.IsCancellationRequested)
+        {
+            throw new DeserializationException(from.Partition, bytes.Offset.Value, bytes.Key, bytes.Value ?? [], e);
+        }
+    }
+
+    private static Record<T> Receive(FetchedRecords from, ISerializer<T> serializer)
     {
         var record = from.Current;
         T? value;
         try
         {
-            value = record.HasValue ? _serializer.Deserialize(record.Value) : Serializers.Tombstone<T>();
+            value = record.HasValue ? serializer.Deserialize(record.Value) : Serializers.Tombstone<T>();
         }
         catch (Exception e)
         {

@@ -9,9 +9,9 @@ namespace ActorBroker.Client;
 public sealed class Producer<T>
 {
     private readonly RecordProducer _producer;
-    private readonly ISerializer<T> _serializer;
+    private readonly IAsyncSerializer<T> _serializer;
 
-    internal Producer(RecordProducer producer, ISerializer<T> serializer) => (_producer, _serializer) = (producer, serializer);
+    internal Producer(RecordProducer producer, IAsyncSerializer<T> serializer) => (_producer, _serializer) = (producer, serializer);
 
     /// <summary>Sends a record, and returns when the broker has it as <c>acks</c> demands.</summary>
     /// <param name="cancellation">Ends the wait. The record may be delivered nevertheless.</param>
@@ -34,7 +34,7 @@ public sealed class Producer<T>
         EnqueueAsync(_producer, _serializer, record, cancellation);
 
     internal static ValueTask<Delivery> EnqueueAsync(
-        RecordProducer producer, ISerializer<T> serializer, Record<T> record, CancellationToken cancellation)
+        RecordProducer producer, IAsyncSerializer<T> serializer, Record<T> record, CancellationToken cancellation)
     {
         if (producer.Interceptors.OnSend(record) is not { } sent) return default;
         return ProducerTraces.Start(sent) is { } activity
@@ -49,7 +49,7 @@ public sealed class Producer<T>
     internal Task<Exception?> ProblemOfAsync(Task result) => _producer.ProblemOfAsync(result);
 
     private static async ValueTask<Delivery> TracedAsync(
-        RecordProducer producer, ISerializer<T> serializer, Record<T> record, Activity activity, CancellationToken cancellation)
+        RecordProducer producer, IAsyncSerializer<T> serializer, Record<T> record, Activity activity, CancellationToken cancellation)
     {
         try
         {
@@ -66,12 +66,14 @@ public sealed class Producer<T>
 
     /// <summary>Serializes outside of the producer's lock, because a serializer may be slow or block. The producer copies the bytes.</summary>
     private static ValueTask<Delivery> SendAsync(
-        RecordProducer producer, ISerializer<T> serializer, Record<T> record, Activity? activity, CancellationToken cancellation)
+        RecordProducer producer, IAsyncSerializer<T> serializer, Record<T> record, Activity? activity, CancellationToken cancellation)
     {
+        if (serializer is not ISerializer<T> plain || record.Timing is { IsDelayed: true })
+            return producer.Prepared.SendAsync(record, serializer, activity, cancellation);
         var buffer = Scratch.Take();
         try
         {
-            return producer.SendAsync(ProducerRecord.Of(record, serializer, buffer, activity), cancellation);
+            return producer.SendAsync(ProducerRecord.Of(record, plain, buffer, activity), cancellation);
         }
         finally
         {

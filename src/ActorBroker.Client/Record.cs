@@ -1,3 +1,4 @@
+using ActorBroker.Client.Producing;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
@@ -20,6 +21,23 @@ public sealed record Record<T>(string Topic, RecordKey? Key, T? Value)
 
     /// <summary>Named values beside the record's own (KIP-82).</summary>
     public IReadOnlyList<RecordHeader> Headers { get; init; } = [];
+
+    /// <summary>In a record to send: consumers get it so long after the broker has received it, at most 366 days. Sending fails if the
+    /// topic lacks the config <c>delivery.delay.ms</c>.</summary>
+    public TimeSpan? Delay { get => Timing?.Delay; init => Timing = (Timed with { Delay = value }).OrNull; }
+
+    /// <summary>As <see cref="Delay"/>, but a time by the broker's clock.</summary>
+    public DateTimeOffset? DeliverAt { get => Timing?.DeliverAt; init => Timing = (Timed with { DeliverAt = value }).OrNull; }
+
+    /// <summary>In a record to send: it is not delivered, but removes the delayed records with its key that still wait.</summary>
+    public bool CancelsDelayed { get => Timed.CancelsDelayed; init => Timing = (Timed with { CancelsDelayed = value }).OrNull; }
+
+    /// <summary>In a record to send: share groups give it up so long after its timestamp. Consumer groups get it nevertheless.</summary>
+    public TimeSpan? TimeToLive { get => Timing?.TimeToLive; init => Timing = (Timed with { TimeToLive = value }).OrNull; }
+
+    internal RecordTiming? Timing { get; private init; }
+
+    private RecordTiming Timed => Timing ?? RecordTiming.None;
 
     /// <summary>The next record of a flow: another topic, key and value, the same headers.</summary>
     public Record<TOut> To<TOut>(string topic, RecordKey? key, TOut? value) => new(topic, key, value) { Headers = Headers };

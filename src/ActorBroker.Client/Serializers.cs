@@ -5,15 +5,6 @@ using System.Text.Json;
 
 namespace ActorBroker.Client;
 
-/// <summary>Converts the values or the keys of a topic to bytes and back. Called by many threads at once.</summary>
-/// <typeparam name="T">The type of the values.</typeparam>
-public interface ISerializer<T>
-{
-    void Serialize(T value, IBufferWriter<byte> output);
-
-    T Deserialize(ReadOnlySpan<byte> bytes);
-}
-
 /// <summary>The serializers that need no choice: text as UTF-8, bytes as they are, any other type as JSON.</summary>
 public static class Serializers
 {
@@ -42,6 +33,22 @@ public static class Serializers
         ? default
         : throw new InvalidDataException(
             $"It is a tombstone, which a {typeof(T).Name} can't express. Read values of the type {typeof(T).Name}?");
+
+    /// <summary>Deserializes the value of a received record. The task has any exception of the serializer.</summary>
+    internal static async ValueTask<Record<T>> ReadAsync<T>(
+        Record<byte[]> record, IAsyncSerializer<T> serializer, CancellationToken cancellation)
+    {
+        var value = record.Value is null
+            ? Tombstone<T>()
+            : await serializer.DeserializeAsync(record.Value, record.Topic, record.Headers, cancellation).ConfigureAwait(false);
+        return new(record.Topic, record.Key, value)
+        {
+            Partition = record.Partition,
+            Offset = record.Offset,
+            Timestamp = record.Timestamp,
+            Headers = record.Headers,
+        };
+    }
 
     private sealed class BigEndianSerializer<T> : ISerializer<T>
         where T : IBinaryInteger<T>

@@ -10,10 +10,10 @@ public sealed class ShareConsumer<T> : IAsyncDisposable
 {
     private readonly KafkaClient _client;
     private readonly ShareReader _reader;
-    private readonly ISerializer<T> _serializer;
+    private readonly IAsyncSerializer<T> _serializer;
 
     /// <param name="client">The consumer disposes it. It has connections of its own, because its requests wait for records.</param>
-    internal ShareConsumer(KafkaClient client, ConsumerOptions options, IReadOnlyCollection<string> topics, ISerializer<T> serializer) =>
+    internal ShareConsumer(KafkaClient client, ConsumerOptions options, IReadOnlyCollection<string> topics, IAsyncSerializer<T> serializer) =>
         (_client, _reader, _serializer) = (client, new(client, options, topics), serializer);
 
     /// <summary>Sends the answers for the last records, and waits for at least one further record. If a broker refuses an answer, the
@@ -25,8 +25,13 @@ public sealed class ShareConsumer<T> : IAsyncDisposable
     public async Task<IReadOnlyList<SharedRecord<T>>> ReceiveAsync(int maxRecords = 100, CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxRecords);
-        var records = await _reader.ReceiveAsync(maxRecords, cancellation).ConfigureAwait(false);
-        return records.ConvertAll(record => new SharedRecord<T>(record, _serializer));
+        var acquired = await _reader.ReceiveAsync(maxRecords, cancellation).ConfigureAwait(false);
+        var records = new List<SharedRecord<T>>(acquired.Count);
+        foreach (var range in acquired)
+            records.Add(await SharedRecord<T>.OfAsync(range, flow: null, _serializer, cancellation).ConfigureAwait(false));
+        if (_serializer is ISerializer<T> || !cancellation.IsCancellationRequested) return records;
+        foreach (var record in records) record.Release(); // The cancellation may have failed their serializer, which is not their fault.
+        throw new OperationCanceledException(cancellation);
     }
 
     /// <summary>Sends the answers that were given so far, and returns when the broker has stored them.</summary>

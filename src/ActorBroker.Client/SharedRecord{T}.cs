@@ -1,22 +1,26 @@
 using ActorBroker.Client.Shares;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
 
-/// <summary>A record of a <see cref="ShareConsumer{T}"/>, which the program must accept, release or reject. The consumer sends the answer
-/// when it commits, receives or ends.</summary>
+/// <summary>A record of a share group, which the program must accept, release or reject. A <see cref="ShareConsumer{T}"/> sends the answer
+/// when it commits, receives or ends. <see cref="Topics.ShareSource"/> sends it with its next request.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class SharedRecord<T>
 {
     private readonly AcquiredRange _acquired;
-    private readonly ISerializer<T> _serializer;
+    private readonly ShareFlow? _flow;
+    private readonly Record<T>? _record;
+    private readonly Exception? _unreadable;
 
-    internal SharedRecord(AcquiredRange acquired, ISerializer<T> serializer) => (_acquired, _serializer) = (acquired, serializer);
+    private SharedRecord(AcquiredRange acquired, ShareFlow? flow, Record<T>? record, Exception? unreadable) =>
+        (_acquired, _flow, _record, _unreadable) = (acquired, flow, record, unreadable);
 
-    /// <summary>The record is deserialized at the first access, so that a wrong value fails only its own record.</summary>
+    /// <summary>A wrong value fails only its own record, at this access.</summary>
     /// <exception cref="InvalidDataException">The serializer refuses the value. The program can still reject the record.</exception>
-    public Record<T> Record => field ??= Deserialize();
+    public Record<T> Record => _record ?? throw new InvalidDataException(
+        $"The record of {_acquired.Record!.Partition} at offset {_acquired.First} can't be deserialized: {_unreadable!.Message}",
+        _unreadable);
 
     /// <summary>The number of deliveries of the record to the group, including this one.</summary>
     public int DeliveryCount => _acquired.DeliveryCount;
@@ -30,32 +34,29 @@ public sealed class SharedRecord<T>
     /// <summary>States that no member can process the record. It goes to the group's dead-letter topic, if there is one.</summary>
     public void Reject() => Answer(AcknowledgeType.Reject);
 
-    /// <summary>Lets the next commit restart the record's lock (KIP-1222). The record still needs an answer.</summary>
+    /// <summary>Lets the next commit restart the record's lock (KIP-1222). The record still needs an answer. A stream renews locks
+    /// itself.</summary>
     public void Renew() => Answer(AcknowledgeType.Renew);
 
-    private void Answer(AcknowledgeType answer) =>
-        _acquired.Answer = _acquired.IsSettled
-            ? throw new InvalidOperationException("The consumer has sent the answer for this record")
-            : answer;
-
-    private Record<T> Deserialize()
+    /// <param name="flow">Gets the answer; null: the reader of the record finds it there.</param>
+    internal static async ValueTask<SharedRecord<T>> OfAsync(
+        AcquiredRange acquired, ShareFlow? flow, IAsyncSerializer<T> serializer, CancellationToken cancellation)
     {
-        var record = _acquired.Record!;
         try
         {
-            return new(
-                record.Partition.Topic, record.Key, record.Value is { } bytes ? _serializer.Deserialize(bytes) : Serializers.Tombstone<T>())
-            {
-                Partition = record.Partition.Partition,
-                Offset = record.Offset.Value,
-                Timestamp = RecordView.TimeOf(record.TimestampMs),
-                Headers = record.Headers,
-            };
+            var record = await Serializers.ReadAsync(acquired.Record!.ToRecord(), serializer, cancellation).ConfigureAwait(false);
+            return new(acquired, flow, record, null);
         }
         catch (Exception e) // The program's serializer may throw any type, and its exception does not name the record.
         {
-            throw new InvalidDataException(
-                $"The record of {record.Partition} at offset {record.Offset} can't be deserialized: {e.Message}", e);
+            return new(acquired, flow, null, e);
         }
+    }
+
+    private void Answer(AcknowledgeType answer)
+    {
+        if (_flow is not null) _flow.Answer(_acquired, answer);
+        else if (_acquired.IsSettled) throw new InvalidOperationException("The consumer has sent the answer for this record");
+        else _acquired.Answer = answer;
     }
 }

@@ -29,7 +29,7 @@ public sealed class Transaction : IAsyncDisposable
     /// <exception cref="KafkaException">The record is too large, or an earlier one was not delivered, so that the transaction can't be
     /// committed.</exception>
     /// <exception cref="ObjectDisposedException">The transaction has ended.</exception>
-    public async ValueTask SendAsync<T>(Record<T> record, ISerializer<T>? serializer = null, CancellationToken cancellation = default)
+    public async ValueTask SendAsync<T>(Record<T> record, IAsyncSerializer<T>? serializer = null, CancellationToken cancellation = default)
     {
         ObjectDisposedException.ThrowIf(_isEnded != 0, this);
         ThrowIfFailed();
@@ -121,6 +121,6 @@ public sealed class Transaction : IAsyncDisposable
     /// <summary>The default serializer, created once for each type.</summary>
     private static class SharedSerializer<T>
     {
-        public static readonly ISerializer<T> Value = Serializers.Default<T>();
+        public static readonly IAsyncSerializer<T> Value = Serializers.Default<T>();
     }
 }

@@ -31,6 +31,7 @@ public class ArchitectureTests
             ["ActorBroker.Journal"] = ["ActorBroker.Protocol"],
             ["ActorBroker"] = ["ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol", "Hocon"],
             ["ActorBroker.Client"] = ["ActorBroker.Protocol"],
+            ["ActorBroker.Client.Sharding"] = ["ActorBroker.Client"],
             ["ActorBroker.Client.StoreAndForward"] = ["ActorBroker.Client", "ActorBroker.Journal"],
             ["ActorBroker.Hosting"] = ["ActorBroker"],
             ["ActorBroker.Server"] =

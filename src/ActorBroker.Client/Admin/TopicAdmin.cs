@@ -57,6 +57,3 @@ internal sealed class TopicAdmin(KafkaClient client)
         Func<BrokerConnection, CancellationToken, Task<T>> act, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, async token => await act(await client.ControllerAsync(token), token), cancellation);
 }
-
-/// <summary>There is no topic of this name.</summary>
-internal sealed class TopicNotFoundException(string topic) : Exception($"Topic {topic} does not exist");

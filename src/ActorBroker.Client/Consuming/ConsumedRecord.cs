@@ -17,6 +17,15 @@ internal sealed record ConsumedRecord(
     /// empty.</summary>
     public ProducerRecord To(string topic) => new(topic, Optional(Key), Optional(Value), Headers: Headers) { Codec = Codec };
 
+    /// <summary>Returns the record as a program gets it, with the same bytes.</summary>
+    public Record<byte[]> ToRecord() => new(Partition.Topic, Key, Value)
+    {
+        Partition = Partition.Partition,
+        Offset = Offset.Value,
+        Timestamp = RecordView.TimeOf(TimestampMs),
+        Headers = Headers,
+    };
+
     /// <summary>Copies the current record.</summary>
     public static ConsumedRecord Copy(FetchedRecords from)
     {

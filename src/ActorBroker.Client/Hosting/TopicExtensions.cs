@@ -14,7 +14,7 @@ public static class TopicExtensions
     /// <param name="serializer">Null: <see cref="Serializers.Default{T}"/>.</param>
     /// <returns>The same builder.</returns>
     public static AkkaConfigurationBuilder WithTopic<T>(
-        this AkkaConfigurationBuilder builder, string topic, Func<T, RecordKey?>? key = null, ISerializer<T>? serializer = null) =>
+        this AkkaConfigurationBuilder builder, string topic, Func<T, RecordKey?>? key = null, IAsyncSerializer<T>? serializer = null) =>
         builder.WithActors((system, registry) =>
         {
             var producer = ActorBrokerClient.Get(system).CreateProducer(serializer);

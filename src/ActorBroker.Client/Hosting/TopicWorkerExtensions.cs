@@ -1,3 +1,4 @@
+using ActorBroker.Client.Shares;
 using ActorBroker.Client.Workers;
 using Akka;
 using Akka.Actor;
@@ -16,7 +17,8 @@ public static class TopicWorkerExtensions
     /// <para>The worker of a key gets one record at a time as <see cref="Akka.Delivery.ConsumerController.Delivery{T}"/>, whose producer id is the
     /// partition (<c>orders-3</c>) and whose number is the offset. It answers <see cref="Akka.Delivery.ConsumerController.Confirmed"/> to
     /// <c>ConfirmTo</c>, or <see cref="Status.Failure"/>. If it fails or throws, a new worker gets the record again after a time, see
-    /// <see cref="WorkerOptions"/>.</para>
+    /// <see cref="WorkerOptions"/>. With <see cref="DeliveryOptions.DeliversRecords"/> the worker also sees key, headers and
+    /// timestamp.</para>
     /// <para>Keys are processed in parallel, also those of one partition. Records without a key are processed one after the other in each
     /// partition, by workers with an empty key. A key that is not UTF-8 has its own worker, which gets the key as in
     /// <c>0x000000C8</c>.</para>
@@ -33,43 +35,82 @@ public static class TopicWorkerExtensions
     /// <returns>The same builder.</returns>
     public static AkkaConfigurationBuilder WithTopicWorkers<T>(
         this AkkaConfigurationBuilder builder, string topic, string group, Func<string, Props> worker, WorkerOptions? options = null,
-        ISerializer<T>? serializer = null) =>
+        IAsyncSerializer<T>? serializer = null) =>
         builder.WithTopicWorkers(topic, group, (key, _) => worker(key), options, serializer);
 
     /// <param name="worker">Creates the worker of a key, whose constructor can have services of the host: <c>(key, services) =>
     /// services.Props&lt;MailWorker&gt;(key)</c>.</param>
-    /// <inheritdoc cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, ISerializer{T}?)"/>
+    /// <inheritdoc cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, IAsyncSerializer{T}?)"/>
     public static AkkaConfigurationBuilder WithTopicWorkers<T>(
         this AkkaConfigurationBuilder builder, string topic, string group, Func<string, IDependencyResolver, Props> worker,
-        WorkerOptions? options = null, ISerializer<T>? serializer = null) =>
+        WorkerOptions? options = null, IAsyncSerializer<T>? serializer = null) =>
         Add(builder, topic, group, (key, services) => worker(key?.ToString() ?? "", services), options, serializer);
 
     /// <summary>Processes the records of a topic whose keys are not text by actors, one for each key.</summary>
     /// <param name="keys">Deserializes the keys. A record fails if its key is refused.</param>
     /// <param name="worker">Creates the worker of a key. For records without a key it gets the default of the type.</param>
-    /// <inheritdoc cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, ISerializer{T}?)"/>
+    /// <inheritdoc cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, IAsyncSerializer{T}?)"/>
     public static AkkaConfigurationBuilder WithTopicWorkers<TKey, T>(
         this AkkaConfigurationBuilder builder, string topic, string group, ISerializer<TKey> keys,
-        Func<TKey?, IDependencyResolver, Props> worker, WorkerOptions? options = null, ISerializer<T>? serializer = null) =>
+        Func<TKey?, IDependencyResolver, Props> worker, WorkerOptions? options = null, IAsyncSerializer<T>? serializer = null) =>
         Add(builder, topic, group, (key, services) => worker(key is null ? default : key.As(keys), services), options, serializer);
+
+    /// <summary>Processes a topic as a queue: each record goes to one worker of one program, in no order. So there may be more workers than
+    /// partitions, and a slow record holds up no others.</summary>
+    /// <remarks>
+    /// <para>A worker gets one <see cref="Akka.Delivery.ConsumerController.Delivery{T}"/> at a time. It answers
+    /// <see cref="Akka.Delivery.ConsumerController.Confirmed"/> to <c>ConfirmTo</c>, or <see cref="Rejected"/>, or
+    /// <see cref="Status.Failure"/>. The lock of its record is renewed meanwhile.</para>
+    /// <para>If it fails or throws, the group delivers the record again. After <c>share.delivery.count.limit</c> deliveries the group gives
+    /// the record up, and keeps it only if it has <c>errors.deadletterqueue.topic.name</c>.</para>
+    /// </remarks>
+    /// <param name="builder">The builder of the program's actor system.</param>
+    /// <param name="topic">It may be created later.</param>
+    /// <param name="group">The share group.</param>
+    /// <param name="worker">Creates a worker: <c>services => services.Props&lt;JobWorker&gt;()</c>.</param>
+    /// <param name="options">Null: the defaults.</param>
+    /// <param name="serializer">Null: <see cref="Serializers.Default{T}"/>.</param>
+    /// <returns>The same builder.</returns>
+    public static AkkaConfigurationBuilder WithShareWorkers<T>(
+        this AkkaConfigurationBuilder builder, string topic, string group, Func<IDependencyResolver, Props> worker,
+        ShareWorkerOptions? options = null, IAsyncSerializer<T>? serializer = null) =>
+        builder.WithActors((system, _, services) =>
+        {
+            var (client, given) = (ActorBrokerClient.Get(system), options ?? new());
+            // The workers have a limit of their own for a record, so the member needs none.
+            Func<ShareFlow> join = () => client.CreateShareFlow(
+                group, topic, given.Workers, TimeSpan.MaxValue, all => all with { OffsetReset = given.OffsetReset ?? all.OffsetReset });
+            Start(system, topic, group, Props.Create(
+                () => new ShareWorkers<T>(join, serializer ?? Serializers.Default<T>(), () => worker(services), given)));
+        });
+
+    /// <summary>Starts the workers of a consumer group.</summary>
+    internal static void Start<T>(
+        ActorSystem system, string topic, string group, Func<RecordKey?, Props> worker, WorkerOptions options,
+        IAsyncSerializer<T>? serializer)
+    {
+        var client = ActorBrokerClient.Get(system);
+        var deadLetters = client.CreateProducer<byte[]>();
+        Start(system, topic, group, Props.Create(() => new TopicWorkers<T>(
+            report => new ConsumedTopic(client, topic, group, options, report), serializer ?? Serializers.Default<T>(), worker, options,
+            record => deadLetters.SendAsync(record))));
+    }
 
     private static AkkaConfigurationBuilder Add<T>(
         AkkaConfigurationBuilder builder, string topic, string group, Func<RecordKey?, IDependencyResolver, Props> worker,
-        WorkerOptions? options, ISerializer<T>? serializer) =>
-        builder.WithActors((system, _, services) =>
+        WorkerOptions? options, IAsyncSerializer<T>? serializer) =>
+        builder.WithActors(
+            (system, _, services) => Start(system, topic, group, key => worker(key, services), options ?? Defaults, serializer));
+
+    private static void Start(ActorSystem system, string topic, string group, Props props)
+    {
+        var workers = system.ActorOf(props, $"workers-{topic}-{Uri.EscapeDataString(group)}");
+        var shutdown = CoordinatedShutdown.Get(system);
+        shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, $"stop-{workers.Path.Name}", async () =>
         {
-            var client = ActorBrokerClient.Get(system);
-            var deadLetters = client.CreateProducer<byte[]>();
-            var props = Props.Create(() => new TopicWorkers<T>(
-                report => new ConsumedTopic(client, topic, group, options ?? Defaults, report), serializer ?? Serializers.Default<T>(),
-                key => worker(key, services), options ?? Defaults, record => deadLetters.SendAsync(record)));
-            var workers = system.ActorOf(props, $"workers-{topic}-{Uri.EscapeDataString(group)}");
-            var shutdown = CoordinatedShutdown.Get(system);
-            shutdown.AddTask(CoordinatedShutdown.PhaseServiceUnbind, $"stop-{workers.Path.Name}", async () =>
-            {
-                var limit = shutdown.Timeout(CoordinatedShutdown.PhaseServiceUnbind);
-                await workers.GracefulStop(limit, new StopGracefully(limit / 2));
-                return Done.Instance;
-            });
+            var limit = shutdown.Timeout(CoordinatedShutdown.PhaseServiceUnbind);
+            await workers.GracefulStop(limit, new StopGracefully(limit / 2));
+            return Done.Instance;
         });
+    }
 }

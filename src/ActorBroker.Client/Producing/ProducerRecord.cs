@@ -30,13 +30,30 @@ internal readonly record struct ProducerRecord(
     public static ProducerRecord Of<T>(Record<T> record, ISerializer<T> serializer, ArrayBufferWriter<byte> buffer, Activity? activity)
     {
         if (record.Value is not null) serializer.Serialize(record.Value, buffer);
+        return Of(record, buffer, record.Headers, activity);
+    }
+
+    /// <summary>Serializes a record into bytes of its own.</summary>
+    /// <inheritdoc cref="Of{T}(Record{T}, ISerializer{T}, ArrayBufferWriter{byte}, Activity?)" path="/param"/>
+    public static async Task<ProducerRecord> OfAsync<T>(
+        Record<T> record, IAsyncSerializer<T> serializer, Activity? activity, CancellationToken cancellation)
+    {
+        var (buffer, headers) = (new ArrayBufferWriter<byte>(), record.Headers.ToList());
+        if (record.Value is not null)
+            await serializer.SerializeAsync(record.Value, buffer, record.Topic, headers, cancellation).ConfigureAwait(false);
+        return Of(record, buffer, headers, activity);
+    }
+
+    private static ProducerRecord Of<T>(
+        Record<T> record, ArrayBufferWriter<byte> value, IReadOnlyList<RecordHeader> headers, Activity? activity)
+    {
         ReadOnlyMemory<byte>? none = null; // The literal null would become empty bytes.
         return new(
             record.Topic,
             record.Key?.Bytes,
-            record.Value is null ? none : buffer.WrittenMemory,
+            record.Value is null ? none : value.WrittenMemory,
             record.Partition,
-            ProducerTraces.Headers(record.Headers, activity),
+            ProducerTraces.Headers(record.Timing?.AddTo(headers) ?? headers, activity),
             record.Timestamp?.ToUnixTimeMilliseconds());
     }
 

@@ -47,12 +47,15 @@ internal sealed partial class RecordProducer : IAsyncDisposable
         _accumulator = new(_options, new Random());
         _metrics = new(client.Options.ClientId, _options.BufferBytes);
         Interceptors = new(_options.Interceptors, _log);
+        Prepared = new(client, this, _options.MaxBlock);
         client.MetadataChanged += OnMetadataChanged;
         using (ExecutionContext.SuppressFlow())
             _timer = _time.CreateTimer(static producer => ((RecordProducer)producer!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     public Interceptors Interceptors { get; }
+
+    public PreparedSends Prepared { get; }
 
     /// <summary>Read it after <see cref="FlushAsync"/>.</summary>
     public long FailedRecords
@@ -105,6 +108,7 @@ internal sealed partial class RecordProducer : IAsyncDisposable
     /// <summary>Sends all batches, and waits until each record that was sent before has a result.</summary>
     public async Task FlushAsync(CancellationToken cancellation)
     {
+        await Prepared.FlushAsync().WaitAsync(cancellation).ConfigureAwait(false);
         Task[] waiting;
         lock (_lock) waiting = [.. _waiting.Values.SelectMany(records => records).Select(record => record.Task)];
         await Task.WhenAll(waiting).WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

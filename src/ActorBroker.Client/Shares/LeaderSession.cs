@@ -20,6 +20,9 @@ internal sealed class LeaderSession(KafkaClient client, BrokerId leader, Consume
     /// <summary>The fetch whose response the reader has not taken yet; null if there is none.</summary>
     public Task<ShareFetchResponse>? Fetch { get; set; }
 
+    /// <summary>The offsets that the member has acquired in this session and not settled. A second delivery replaces the first.</summary>
+    public Dictionary<(TopicIdPartition Partition, Offset First), AcquiredRange> Held { get; } = [];
+
     /// <summary>The last fetch has failed, so the next one waits for new metadata.</summary>
     public bool HasFailed { get; set; }
 
@@ -28,6 +31,7 @@ internal sealed class LeaderSession(KafkaClient client, BrokerId leader, Consume
         var epoch = TakeEpoch();
         var forgotten = epoch == 0 ? [] : _partitions.Except(partitions).ToList();
         _partitions = partitions;
+        if (epoch == 0) Held.Clear(); // The broker would refuse their answers, and with them those of other records.
         var request = new ShareFetchRequest
         {
             GroupId = options.GroupId,
@@ -38,6 +42,7 @@ internal sealed class LeaderSession(KafkaClient client, BrokerId leader, Consume
             MaxBytes = options.FetchMaxBytes,
             MaxRecords = maxRecords,
             BatchSize = maxRecords,
+            StartsAtOldest = options.OffsetReset == OffsetReset.Earliest,
             ShareAcquireMode = ShareAcquireMode.RecordLimit,
             Topics = [.. partitions.GroupBy(p => p.Topic).Select(topic => new ShareAcknowledgeRequest.Topic(
                 topic.Key, [.. topic.Select(p => new ShareAcknowledgeRequest.Partition(p.Partition, []))]))],
@@ -50,8 +55,28 @@ internal sealed class LeaderSession(KafkaClient client, BrokerId leader, Consume
         return response;
     }
 
+    /// <summary>Sends the answers that were given since the last call. No fetch may be running.</summary>
     /// <exception cref="KafkaException">The broker has refused an answer, so it may deliver the record again.</exception>
-    public async Task AcknowledgeAsync(List<AcquiredRange> answered, CancellationToken cancellation)
+    public async Task AcknowledgeAsync(CancellationToken cancellation)
+    {
+        var answered = Held.Values.Where(range => range.Answer is not null).OrderBy(range => range.First.Value).ToList();
+        if (answered.Count == 0) return;
+        foreach (var range in answered)
+        {
+            range.IsSettled = range.Answer != AcknowledgeType.Renew;
+            if (range.IsSettled) Held.Remove((range.Partition, range.First));
+        }
+        try
+        {
+            await SendAsync(answered, cancellation);
+        }
+        finally
+        {
+            foreach (var range in answered.Where(range => range.Answer == AcknowledgeType.Renew)) range.Answer = null;
+        }
+    }
+
+    private async Task SendAsync(List<AcquiredRange> answered, CancellationToken cancellation)
     {
         var epoch = TakeEpoch();
         if (epoch == 0)

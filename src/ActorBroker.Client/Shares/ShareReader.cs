@@ -19,8 +19,6 @@ internal sealed class ShareReader : IAsyncDisposable
     private readonly Dictionary<BrokerId, LeaderSession> _sessions = [];
     private readonly Signal _changed = new();
     private readonly CancellationTokenSource _stop = new();
-    private List<AcquiredRange> _held = [];
-    private LeaderSession? _holder;
     private Task? _refreshing;
     private TimeSpan _pause = TimeSpan.Zero; // The next request for metadata waits this long, and each failure doubles the time.
     private bool _isStale = true;
@@ -37,55 +35,61 @@ internal sealed class ShareReader : IAsyncDisposable
     /// <summary>The reader has had an answer to a fetch, so an empty result means that the group has no records.</summary>
     public bool HasFetched { get; private set; }
 
+    /// <summary>For how long the member has a record, as the last response has said.</summary>
+    public TimeSpan LockDuration { get; private set; }
+
+    /// <summary>The records that the member has acquired and not settled.</summary>
+    public IEnumerable<AcquiredRange> Held => _sessions.Values.SelectMany(session => session.Held.Values);
+
     /// <summary>Sends the answers for the last records, and waits for the next records. A cancellation loses none.</summary>
     /// <exception cref="InvalidOperationException">One of the last records has no answer.</exception>
     /// <exception cref="KafkaException">A broker returned an error that can't be retried.</exception>
     public async Task<List<AcquiredRange>> ReceiveAsync(int maxRecords, CancellationToken cancellation)
     {
         ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, this);
-        if (_held.Find(range => range.Answer is null or AcknowledgeType.Renew) is { Record: { } open })
+        if (Held.FirstOrDefault(range => range.Answer is null or AcknowledgeType.Renew) is { Record: { } open })
             throw new InvalidOperationException($"Accept, release or reject the record of {open.Partition} at offset {open.Offset} first");
         while (true)
-        {
-            await TryAcknowledgeAsync(_stop.Token);
-            if (_membership.Running.IsCompleted) await _membership.Running;
-            if (_sessions.Values.FirstOrDefault(session => session.Fetch is { IsCompleted: true }) is { } answered)
-            {
-                (_holder, _held) = (answered, await TakeAsync(answered));
-                if (_held.FindAll(range => range.Record is not null) is { Count: > 0 } records) return records;
-                continue;
-            }
-            await StartFetchesAsync(maxRecords);
-            await _changed.WaitAsync(cancellation);
-        }
+            if (await PollAsync(maxRecords, cancellation) is { Count: > 0 } records) return records;
     }
+
+    /// <summary>Sends the answers so far, and takes the records of one response. If there is none, it waits until something changes. Unlike
+    /// <see cref="ReceiveAsync"/>, it leaves records open, whose answers then wait for the running fetch of their leader.</summary>
+    /// <param name="maxRecords">For each leader. With 0 it starts no fetch.</param>
+    /// <returns>The records, often none.</returns>
+    /// <exception cref="KafkaException">A broker returned an error that can't be retried.</exception>
+    public async Task<List<AcquiredRange>> PollAsync(int maxRecords, CancellationToken cancellation)
+    {
+        foreach (var session in _sessions.Values)
+            if (session.Fetch is null) await TryAcknowledgeAsync(session, _stop.Token);
+        if (_membership.Running.IsCompleted) await _membership.Running;
+        if (_sessions.Values.FirstOrDefault(session => session.Fetch is { IsCompleted: true }) is { } answered)
+        {
+            var ranges = await TakeAsync(answered);
+            foreach (var range in ranges) answered.Held[(range.Partition, range.First)] = range;
+            return ranges.FindAll(range => range.Record is not null);
+        }
+        if (maxRecords > 0) await StartFetchesAsync(maxRecords);
+        await _changed.WaitAsync(cancellation);
+        return [];
+    }
+
+    /// <summary>Ends the wait of <see cref="PollAsync"/>. Any thread may call it.</summary>
+    public void Wake() => _changed.Set();
 
     /// <summary>Sends the answers that were given since the last call, and returns when the broker has stored them.</summary>
     /// <exception cref="KafkaException">The broker has refused an answer, so it may deliver the record again.</exception>
     public async Task AcknowledgeAsync(CancellationToken cancellation)
     {
-        var answered = _held.FindAll(range => range.Answer is not null);
-        if (answered.Count == 0) return;
-        foreach (var range in answered) range.IsSettled = range.Answer != AcknowledgeType.Renew;
-        _held.RemoveAll(range => range.IsSettled);
-        try
-        {
-            await _holder!.AcknowledgeAsync(answered, cancellation);
-        }
-        finally
-        {
-            foreach (var range in answered.Where(range => range.Answer == AcknowledgeType.Renew)) range.Answer = null;
-        }
+        foreach (var session in _sessions.Values)
+            if (session.Fetch is null) await session.AcknowledgeAsync(cancellation);
     }
 
     public async ValueTask DisposeAsync()
     {
         if (_stop.IsCancellationRequested) return;
         using (var limit = new CancellationTokenSource(_client.Options.ConnectTimeout, _client.Options.Time))
-        {
-            await TryAcknowledgeAsync(limit.Token);
             await Task.WhenAll(_sessions.Values.Select(session => CloseAsync(session, limit.Token)));
-        }
         await _stop.CancelAsync();
         await _membership.DisposeAsync();
     }
@@ -95,11 +99,11 @@ internal sealed class ShareReader : IAsyncDisposable
         Code: ErrorCode.ShareSessionNotFound or ErrorCode.InvalidShareSessionEpoch or ErrorCode.ShareSessionLimitReached,
     };
 
-    private async Task TryAcknowledgeAsync(CancellationToken cancellation)
+    private async Task TryAcknowledgeAsync(LeaderSession session, CancellationToken cancellation)
     {
         try
         {
-            await AcknowledgeAsync(cancellation);
+            await session.AcknowledgeAsync(cancellation);
         }
         catch (Exception e) when (e is KafkaException or OperationCanceledException || Retry.IsRetriable(e))
         {
@@ -112,6 +116,7 @@ internal sealed class ShareReader : IAsyncDisposable
         try
         {
             if (session.Fetch is { } fetch) await fetch.WaitAsync(cancellation);
+            await TryAcknowledgeAsync(session, cancellation);
             await session.CloseAsync(cancellation);
         }
         catch (Exception e) // The broker ends the session when its connection closes.
@@ -162,7 +167,7 @@ internal sealed class ShareReader : IAsyncDisposable
         try
         {
             var response = await fetch;
-            HasFetched = true;
+            (HasFetched, LockDuration) = (true, TimeSpan.FromMilliseconds(response.AcquisitionLockTimeoutMs));
             foreach (var topic in response.Responses)
                 foreach (var answer in topic.Partitions)
                     if (_client.Metadata.NameOf(topic.TopicId) is { } name) // Otherwise the topic was deleted meanwhile.

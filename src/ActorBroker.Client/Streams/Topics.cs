@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
+using ActorBroker.Client.Shares;
 using ActorBroker.Client.Streams;
 using Akka;
 using Akka.Actor;
@@ -16,9 +18,12 @@ public static class Topics
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>After the end of a share group's source, the rest of the stream has this time to answer its records.</summary>
+    private static readonly TimeSpan LastAnswers = TimeSpan.FromSeconds(5);
+
     /// <summary>The records of a topic, for a stream that needs them all after each start, such as one that fills a cache. The source
-    /// commits nothing, because it can't know when the stream has processed a record. It starts at the group's offsets, or at the oldest
-    /// record.</summary>
+    /// commits nothing, because it can't know when the stream has processed a record. It starts at the group's offsets, or as
+    /// <c>auto.offset.reset</c> says.</summary>
     /// <remarks><see cref="CommittableSource"/> continues where the last run has ended.</remarks>
     /// <param name="system">The program's actor system.</param>
     /// <param name="topic">It may be created later.</param>
@@ -27,7 +32,7 @@ public static class Topics
     /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
     public static Source<Record<T>, NotUsed> Source<T>(
         ActorSystem system, string topic, string group, Func<ConsumerOptions, ConsumerOptions>? configure = null,
-        ISerializer<T>? serializer = null) =>
+        IAsyncSerializer<T>? serializer = null) =>
         SourceLoop<Record<T>>.ToSource(closing => ReadAsync(
             ActorBrokerClient.Get(system).CreateConsumer(group, options => WithoutCommits(options, configure), serializer),
             topic, closing));
@@ -39,17 +44,34 @@ public static class Topics
     /// <inheritdoc cref="Source"/>
     public static Source<CommittableRecord<T>, NotUsed> CommittableSource<T>(
         ActorSystem system, string topic, string group, Func<ConsumerOptions, ConsumerOptions>? configure = null,
-        ISerializer<T>? serializer = null) =>
+        IAsyncSerializer<T>? serializer = null) =>
         SourceLoop<CommittableRecord<T>>.ToSource(closing => TrackAsync(
             ActorBrokerClient.Get(system).CreateConsumer(
                 group, options => (configure?.Invoke(options) ?? options) with { AutoCommit = true, CommitsOnReceipt = false }, serializer),
             topic, closing)).Via(new SourceEnd<T>());
 
+    /// <summary>The records of a topic, as a member of a share group. The stream must accept, release or reject each one, in any order.
+    /// Until then the source renews the record's lock.</summary>
+    /// <remarks>The stream fails if a record has no answer after <c>max.poll.interval.ms</c>, so answer a record before you drop
+    /// it.</remarks>
+    /// <param name="group">Each record goes to one member of the group.</param>
+    /// <param name="maxOpenRecords">The source fetches no records while this many have no answer.</param>
+    /// <inheritdoc cref="Source"/>
+    public static Source<SharedRecord<T>, NotUsed> ShareSource<T>(
+        ActorSystem system, string topic, string group, int maxOpenRecords = 100, Func<ConsumerOptions, ConsumerOptions>? configure = null,
+        IAsyncSerializer<T>? serializer = null)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxOpenRecords);
+        return SourceLoop<SharedRecord<T>>.ToSource(closing => ShareAsync(
+            () => ActorBrokerClient.Get(system).CreateShareFlow(group, topic, maxOpenRecords, maxOpenTime: null, configure),
+            serializer ?? Serializers.Default<T>(), closing));
+    }
+
     /// <summary>Sends records, each to its topic and in the order of the stream. The task ends with the stream when all are acknowledged, or fails with
     /// the first record that is not.</summary>
     /// <param name="system">The program's actor system.</param>
     /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
-    public static Sink<Record<T>, Task<Done>> Sink<T>(ActorSystem system, ISerializer<T>? serializer = null)
+    public static Sink<Record<T>, Task<Done>> Sink<T>(ActorSystem system, IAsyncSerializer<T>? serializer = null)
     {
         var producer = ActorBrokerClient.Get(system).CreateProducer(serializer);
         return Flow.Create<Record<T>>()
@@ -59,7 +81,7 @@ public static class Topics
 
     /// <summary>As <see cref="Sink"/>, and commits each record of a <see cref="CommittableSource"/> when its results are stored.</summary>
     /// <inheritdoc cref="Sink"/>
-    public static Sink<CommittableRecord<T>, Task<Done>> CommittableSink<T>(ActorSystem system, ISerializer<T>? serializer = null)
+    public static Sink<CommittableRecord<T>, Task<Done>> CommittableSink<T>(ActorSystem system, IAsyncSerializer<T>? serializer = null)
     {
         var producer = ActorBrokerClient.Get(system).CreateProducer(serializer);
         return ForEachRun(() =>
@@ -86,7 +108,7 @@ public static class Topics
     /// <param name="transactionalId">See <see cref="ActorBrokerClient.CreateTransactionalProducer"/>.</param>
     /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
     public static Sink<CommittableRecord<T>, Task<Done>> TransactionalSink<T>(
-        ActorSystem system, string? transactionalId = null, ISerializer<T>? serializer = null) =>
+        ActorSystem system, string? transactionalId = null, IAsyncSerializer<T>? serializer = null) =>
         ForEachRun(() =>
         {
             var writer = new TransactionalWriter<T>(ActorBrokerClient.Get(system).CreateTransactionalProducer(transactionalId), serializer);
@@ -97,11 +119,8 @@ public static class Topics
         });
 
     /// <summary>A program that wants each record at most once can still set <see cref="ConsumerOptions.CommitsOnReceipt"/>.</summary>
-    private static ConsumerOptions WithoutCommits(ConsumerOptions options, Func<ConsumerOptions, ConsumerOptions>? configure)
-    {
-        options = options with { OffsetReset = OffsetReset.Earliest };
-        return (configure?.Invoke(options) ?? options) with { AutoCommit = false };
-    }
+    private static ConsumerOptions WithoutCommits(ConsumerOptions options, Func<ConsumerOptions, ConsumerOptions>? configure) =>
+        (configure?.Invoke(options) ?? options) with { AutoCommit = false };
 
     private static Sink<T, Task<Done>> ForEachRun<T, TOut>(Func<Flow<T, TOut, Task<Done>>> create) =>
         Flow.Setup((_, _) => create()).ToMaterialized(Dsl.Sink.Ignore<TOut>(), (run, _) => run.Unwrap());
@@ -112,6 +131,28 @@ public static class Topics
         await using var closing = consumer.ConfigureAwait(false);
         consumer.Subscribe(topic);
         await foreach (var record in consumer.ReadAsync(cancellation).ConfigureAwait(false)) yield return record;
+    }
+
+    /// <param name="join">The member joins when the stream asks for the first record, so that it acquires none in vain.</param>
+    private static async IAsyncEnumerable<SharedRecord<T>> ShareAsync<T>(
+        Func<ShareFlow> join, IAsyncSerializer<T> serializer, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var flow = join();
+        try
+        {
+            while (await flow.ReadAsync(cancellation).ConfigureAwait(false) is { } range)
+            {
+                var record = await SharedRecord<T>.OfAsync(range, flow, serializer, cancellation).ConfigureAwait(false);
+                if (cancellation.IsCancellationRequested) record.Release();
+                else yield return record;
+            }
+            if (await flow.Ended.ConfigureAwait(false) is { } error) ExceptionDispatchInfo.Throw(error);
+        }
+        finally
+        {
+            flow.Close(LastAnswers);
+            await flow.Ended.ConfigureAwait(false);
+        }
     }
 
     private static async IAsyncEnumerable<CommittableRecord<T>> TrackAsync<T>(

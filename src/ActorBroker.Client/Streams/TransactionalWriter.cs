@@ -8,7 +8,7 @@ namespace ActorBroker.Client.Streams;
 
 /// <summary>Commits the results of one run of a stream in transactions. Each transaction has all results of some records, and their
 /// offsets.</summary>
-internal sealed class TransactionalWriter<T>(TransactionalProducer producer, ISerializer<T>? serializer)
+internal sealed class TransactionalWriter<T>(TransactionalProducer producer, IAsyncSerializer<T>? serializer)
 {
     /// <summary>A transaction gets no further record when it has this number of results.</summary>
     private const int FullTransaction = 1000;

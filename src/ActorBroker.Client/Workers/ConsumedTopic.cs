@@ -18,7 +18,7 @@ internal sealed class ConsumedTopic : IWorkSource
         _consumer = client.CreateConsumer<byte[]>(group, settings => settings with
         {
             AutoCommit = true,
-            OffsetReset = options.OffsetReset,
+            OffsetReset = options.OffsetReset ?? settings.OffsetReset,
             // A worker may need all of its time for a record, and the record may then wait for the next attempt.
             MaxPollInterval = TimeSpan.FromMilliseconds(
                 Math.Min(int.MaxValue, 2 * (options.ConfirmTimeout.TotalMilliseconds + options.MaxBackoff.TotalMilliseconds))),

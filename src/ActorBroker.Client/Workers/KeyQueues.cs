@@ -145,9 +145,16 @@ internal sealed class KeyQueues(WorkerOptions options)
         while (_idle.First?.Value is { } idle && _tick - idle.Since > _idleTicks) StopWorker(idle);
         foreach (var queue in _queues.Values)
             if (queue is { State: QueueState.Busy, Worker: WorkerState.Running } && _tick - queue.Since > _confirmTicks)
-                Fail(Current(queue), new TimeoutException($"The worker did not confirm the record within {options.ConfirmTimeout}"));
+                Fail(Current(queue), options.Timeout());
         CompareOffsets();
     }
+
+    /// <summary>Returns a queue whose worker got its record exactly this many seconds ago, or null.</summary>
+    public KeyQueue? BusyFor(int seconds) => _queues.Values.FirstOrDefault(
+        queue => queue is { State: QueueState.Busy, Worker: WorkerState.Running } && _tick - queue.Since == seconds + 1);
+
+    /// <summary>The step has neither finished nor failed.</summary>
+    public static bool IsCurrent(in KeyStep step) => step.Queue is { State: QueueState.Busy } queue && queue.Step == step.Number;
 
     /// <summary>Finds partitions whose first unfinished record is too far behind.</summary>
     private void CompareOffsets()
@@ -259,8 +266,6 @@ internal sealed class KeyQueues(WorkerOptions options)
         TimeSpan.FromTicks((long)Math.Min(options.MaxBackoff.Ticks, options.Backoff.Ticks * Math.Pow(2, failures - 1)));
 
     private static KeyStep Current(KeyQueue queue) => new(StepKind.Process, queue, queue.Step);
-
-    private static bool IsCurrent(in KeyStep step) => step.Queue is { State: QueueState.Busy } queue && queue.Step == step.Number;
 
     private static int Ticks(TimeSpan time) => (int)Math.Min(int.MaxValue / 2, Math.Ceiling(time.TotalSeconds));
 

@@ -19,11 +19,12 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     private static readonly TimeSpan MaxRelease = TimeSpan.FromSeconds(10);
 
     private readonly IWorkSource _source;
-    private readonly ISerializer<T> _serializer;
+    private readonly IAsyncSerializer<T> _serializer;
     private readonly Func<RecordKey?, Props> _worker;
     private readonly WorkerOptions _options;
     private readonly Func<Record<byte[]>, Task<Stored>> _storeDeadLetter;
     private readonly KeyQueues _queues;
+    private readonly Deliveries<T> _deliveries;
     private readonly Dictionary<KeyQueue, IActorRef> _workers = [];
     private readonly Dictionary<IActorRef, KeyQueue> _queueOf = [];
     private readonly Dictionary<IActorRef, Exception> _failures = [];
@@ -31,6 +32,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     private readonly HashSet<int> _revoked = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly CancellationTokenSource _stopReading = new();
+    private readonly CancellationTokenSource _stopped = new();
     private readonly SemaphoreSlim _room = new(MaxReceived);
     private bool _isStopping;
     private bool _isClosed;
@@ -41,11 +43,11 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     /// <param name="options">How the workers are used.</param>
     /// <param name="storeDeadLetter">Stores a record in the topic that it names.</param>
     public TopicWorkers(
-        Func<Action<PartitionChange>, IWorkSource> connect, ISerializer<T> serializer, Func<RecordKey?, Props> worker,
+        Func<Action<PartitionChange>, IWorkSource> connect, IAsyncSerializer<T> serializer, Func<RecordKey?, Props> worker,
         WorkerOptions options, Func<Record<byte[]>, Task<Stored>> storeDeadLetter)
     {
         (_serializer, _worker, _options, _storeDeadLetter) = (serializer, worker, options, storeDeadLetter);
-        _queues = new(options);
+        (_queues, _deliveries) = (new(options), new(options));
         var self = Self;
         _source = connect(change => self.Tell(change));
     }
@@ -55,12 +57,14 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         Timers.StartPeriodicTimer(Signal.Tick, Signal.Tick, Second);
+        Context.System.EventStream.Subscribe(Self, typeof(UnhandledMessage));
         _ = ReadAsync(Self);
     }
 
     protected override void PostStop()
     {
         _stopReading.Cancel();
+        _stopped.Cancel();
         if (!_isClosed) _ = _source.DisposeAsync().AsTask();
     }
 
@@ -85,6 +89,15 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
             case Adapted { About: Attempt attempt, Message: Status.Failure failure }:
                 _queues.Fail(attempt.Step, failure.Cause);
                 break;
+            case Adapted { About: Attempt attempt, Message: Rejected }:
+                _queues.Fail(attempt.Step, new InvalidOperationException("The worker has rejected the record"));
+                break;
+            case Deserialized(var attempt, var record):
+                if (KeyQueues.IsCurrent(attempt.Step)) Deliver(attempt, record);
+                break;
+            case UnhandledMessage ignored:
+                _deliveries.FailIfIgnored(ignored, Self, _log);
+                break;
             case Terminated { ActorRef: var worker }:
                 _queueOf.Remove(worker, out var stopped);
                 _failures.Remove(worker, out var cause);
@@ -99,6 +112,8 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
                 break;
             case Signal.Tick:
                 _queues.Tick();
+                if (_queues.BusyFor(Deliveries<T>.SilentSeconds)?.Records.Peek() is { } silent)
+                    _deliveries.ReportSilence(NameOf(silent), silent.Offset, _log);
                 break;
             case StopGracefully stop:
                 _isStopping = true;
@@ -185,16 +200,24 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
 
     private void Process(in KeyStep step)
     {
-        var record = step.Queue!.Records.Peek();
-        using var trace = Trace(step.Queue, lastFailure: null);
+        using var trace = Trace(step.Queue!, lastFailure: null);
+        var attempt = new Attempt(step, Stopwatch.GetTimestamp());
+        var reading = Serializers.ReadAsync(step.Queue!.Records.Peek(), _serializer, _stopped.Token);
+        if (reading.IsCompletedSuccessfully) Deliver(attempt, reading.Result);
+        else reading.AsTask().PipeTo(
+            Self, success: record => new Deserialized(attempt, record), failure: error => new Adapted(attempt, new Status.Failure(error)));
+    }
+
+    private void Deliver(Attempt attempt, Record<T> record)
+    {
+        var queue = attempt.Step.Queue!;
         try
         {
-            var value = record.Value is null ? Serializers.Tombstone<T>() : _serializer.Deserialize(record.Value);
-            WorkerOf(step.Queue).Tell(new ConsumerController.Delivery<T>(value!, AnswersTo(step), NameOf(record), record.Offset));
+            WorkerOf(queue).Tell(_deliveries.Of(record, NameOf(queue.Records.Peek()), new MessageAdapter(Self, attempt)));
         }
-        catch (Exception e)
+        catch (Exception e) // The program's function for the worker has failed.
         {
-            _queues.Fail(step, e);
+            _queues.Fail(attempt.Step, e);
         }
     }
 
@@ -286,6 +309,8 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     }
 
     private sealed record Attempt(KeyStep Step, long StartedAt);
+
+    private sealed record Deserialized(Attempt Attempt, Record<T> Record);
 
     private sealed record Retry(KeyQueue Queue);
 

@@ -1,9 +1,7 @@
-using System.Runtime.CompilerServices;
-
 namespace ActorBroker.Client;
 
 /// <summary>How the records of a topic are given to workers. Values must be positive.</summary>
-public sealed record WorkerOptions
+public sealed record WorkerOptions : DeliveryOptions
 {
     /// <summary>The number of workers at a time. Further keys wait for their turn. The workers that have been idle longest make room for
     /// them.</summary>
@@ -22,13 +20,6 @@ public sealed record WorkerOptions
     /// ever, and the later records of its key wait.</summary>
     public string? DeadLetterTopic { get; init; }
 
-    /// <summary>Where a new group starts.</summary>
-    public OffsetReset OffsetReset { get; init; } = OffsetReset.Earliest;
-
-    /// <summary>A worker that has not confirmed a record after this time has failed. It is stopped, but a call for which it waits may go
-    /// on.</summary>
-    public TimeSpan ConfirmTimeout { get; init => field = Positive(value); } = TimeSpan.FromMinutes(5);
-
     /// <summary>A worker without records is stopped after this time.</summary>
     public TimeSpan IdleTimeout { get; init => field = Positive(value); } = TimeSpan.FromMinutes(1);
 
@@ -39,11 +30,4 @@ public sealed record WorkerOptions
     /// <summary>How far the offsets of a partition may be ahead of its first unconfirmed record, which is the committed one: so many records can be
     /// processed again after a crash. Then the partition is paused until that record is confirmed.</summary>
     public int MaxOffsetsAhead { get; init => field = Positive(value); } = 1_000_000;
-
-    private static T Positive<T>(T value, [CallerMemberName] string option = "")
-        where T : struct, IComparable<T>
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(value, default, option);
-        return value;
-    }
 }

@@ -36,6 +36,10 @@ public sealed record ShareConfigValues(
             && !image.ConfigsOf(ConfigResource.Group(group)).ContainsKey(OffsetResetKey) ? values with { OffsetReset = "earliest" } : values;
     }
 
+    /// <summary>Whether the group starts at the end only by default, so that its first member may ask for the oldest record.</summary>
+    public bool IsLatestByDefault(string group, MetadataImage image) =>
+        OffsetReset == "latest" && !image.ConfigsOf(ConfigResource.Group(group)).ContainsKey(OffsetResetKey);
+
     /// <summary>Records that are older than this are not delivered; null: the reset is not by duration.</summary>
     public TimeSpan? ResetAge => AgeOf(OffsetReset);
 

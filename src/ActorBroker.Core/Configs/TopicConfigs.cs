@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Scheduling;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 using static ActorBroker.Core.Configs.ConfigRule;
 using static ActorBroker.Protocol.Kafka.ConfigType;
@@ -26,7 +26,7 @@ public sealed record TopicConfigKey(ConfigKey Key, ImmutableArray<Synonym> Synon
 /// <summary>The configs of topics, with Kafka's names.</summary>
 public static class TopicConfigs
 {
-    public const string DeliveryDelay = "delivery.delay.ms";
+    public const string DeliveryDelay = Protocol.Records.DeliveryHeaders.DelayConfig;
 
     private const long Minute = 60_000;
     private const long Hour = 60 * Minute;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Configs;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 
 namespace ActorBroker.Core.Controller;
 

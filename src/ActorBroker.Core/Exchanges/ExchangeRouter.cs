@@ -1,3 +1,4 @@
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Exchanges;

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Exchanges;

@@ -10,13 +10,6 @@ namespace ActorBroker.Core.Scheduling;
 /// <param name="Problem">Null: the headers are valid.</param>
 public readonly record struct DueTime(long DueMs, bool Cancels = false, ErrorCode Error = ErrorCode.None, string? Problem = null)
 {
-    public const string AtHeader = "ab-deliver-at";
-    public const string AfterHeader = "ab-deliver-after";
-    public const string CancelHeader = "ab-deliver-cancel";
-
-    /// <summary>Whether the header decides when a record is delivered.</summary>
-    public static bool IsHeader(string name) => name is AtHeader or AfterHeader or CancelHeader;
-
     /// <summary>A record waits at most 366 days.</summary>
     public const long LongestDelayMs = 366L * 24 * 3600 * 1000;
 
@@ -36,15 +29,15 @@ public readonly record struct DueTime(long DueMs, bool Cancels = false, ErrorCod
             }
             var isAfter = header.Key.SequenceEqual("ab-deliver-after"u8);
             if (!isAfter && !header.Key.SequenceEqual("ab-deliver-at"u8)) continue;
-            if (given is not null) return Invalid($"A record has one of the headers {AtHeader} and {AfterHeader}, once.");
+            if (given is not null) return Invalid($"A record has one of the headers {DeliveryHeaders.At} and {DeliveryHeaders.After}, once.");
             if (!long.TryParse(header.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var ms))
-                return Invalid($"The header {(isAfter ? AfterHeader : AtHeader)} must be a number of milliseconds as text.");
+                return Invalid($"The header {(isAfter ? DeliveryHeaders.After : DeliveryHeaders.At)} must be a number of milliseconds as text.");
             given = isAfter ? Math.Min(ms, long.MaxValue - nowMs) + nowMs : ms;
         }
         if (cancels)
-            return given is not null ? Invalid($"{CancelHeader} can't be combined with a time.")
+            return given is not null ? Invalid($"{DeliveryHeaders.Cancel} can't be combined with a time.")
                 : record.HasKey ? new(0, Cancels: true)
-                : Invalid($"A record with {CancelHeader} needs the key of the records to cancel.");
+                : Invalid($"A record with {DeliveryHeaders.Cancel} needs the key of the records to cancel.");
         var due = given ?? defaultMs;
         return due - nowMs > LongestDelayMs
             ? new(0, Error: ErrorCode.InvalidTimestamp, Problem: "A record can wait for 366 days, not longer.")

@@ -4,12 +4,10 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Shares;
 
-/// <summary>Discards expired records of a <see cref="SharePartition"/>. A record with the header <see cref="Header"/> expires so many milliseconds, as
-/// text, after its timestamp. With another value, or without a timestamp, it never expires.</summary>
+/// <summary>Discards expired records of a <see cref="SharePartition"/>. A record with the header <see cref="DeliveryHeaders.ExpiresAfter"/>
+/// expires so many milliseconds after its timestamp. With another value, or without a timestamp, it never expires.</summary>
 public sealed class TimeToLive(SharePartition partition)
 {
-    public const string Header = "ab-expires-after";
-
     private const int MaxDecompressedBytes = 256 << 20;
 
     /// <summary>No record from here to <see cref="_plainEnd"/> has the header. So a batch that is delivered in parts is searched once.</summary>

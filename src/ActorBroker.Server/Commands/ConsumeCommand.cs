@@ -77,6 +77,8 @@ internal static class ConsumeCommand
             var sharing = parsed.GetValue(shareGroup);
             if ((sharing ?? parsed.GetValue(group)) is { } name) settings["group.id"] = name;
             if (parsed.GetValue(fromBeginning)) settings["auto.offset.reset"] = "earliest";
+            // Kafka's console consumer shows only new records, which is what --from-beginning is for.
+            else if (!settings.Given.Any(given => given.Key == "auto.offset.reset")) settings["auto.offset.reset"] = "latest";
             if (parsed.GetValue(isolation) is { } level) settings["isolation.level"] = level;
             var printed = new LineProperties();
             printed.Add(KeyValues.Parse(property.Name, parsed.GetValue(property)));

@@ -5,7 +5,6 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Scheduling;
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -119,7 +118,7 @@ internal static class DlqRedrive
                 || !HasCopy(record))
                 continue;
             var headers = Array.FindAll(
-                record.Headers, h => !h.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal) && !DueTime.IsHeader(h.Key));
+                record.Headers, h => !h.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal) && !DeliveryHeaders.IsDelay(h.Key));
             await producer.SendAsync((record with { Key = KeyOf(record) }).To(origin) with { Headers = headers }, cancellation);
         }
         await producer.FlushAsync(cancellation);

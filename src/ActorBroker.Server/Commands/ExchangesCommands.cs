@@ -1,9 +1,7 @@
 using System.CommandLine;
+using ActorBroker.Client;
 using ActorBroker.Client.Admin;
-using ActorBroker.Client.Connections;
-using ActorBroker.Core.Configs;
-using ActorBroker.Core.Exchanges;
-using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Exchanges;
 
 namespace ActorBroker.Server.Commands;
 
@@ -32,22 +30,11 @@ internal static class ExchangesCommands
         command.SetAction(async (parsed, cancellation) =>
         {
             var name = exchange.Single(parsed)!;
-            // The records that the exchange has sent on need no second place.
-            var configs = new Dictionary<string, string> { [TopicConfigs.RetentionConsumed] = "true", [Exchange.TypeKey] = parsed.GetValue(type)! };
-            if (parsed.GetValue(alternate) is { } other) configs[Exchange.AlternateKey] = other;
-            foreach (var (key, value) in KeyValues.Parse(config.Name, parsed.GetValue(config))) configs[key] = value;
-            // Otherwise records with old timestamps, as those of a replay, could be deleted before they are sent on.
-            if (configs[TopicConfigs.RetentionConsumed] == "true") configs.TryAdd("retention.ms", "-1");
+            var options = new TopicOptions { Partitions = parsed.GetValue(partitions), ReplicationFactor = parsed.GetValue(factor) };
+            foreach (var (key, value) in KeyValues.Parse(config.Name, parsed.GetValue(config))) options.Configs[key] = value;
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            await new TopicAdmin(client).CreateAsync(
-                new()
-                {
-                    Name = name,
-                    NumPartitions = parsed.GetValue(partitions),
-                    ReplicationFactor = parsed.GetValue(factor),
-                    Configs = [.. configs.Select(c => new CreateTopicsRequest.Config(c.Key, c.Value))],
-                },
-                cancellation);
+            await new ExchangeAdmin(client).CreateAsync(
+                name, (ExchangeType)Exchange.TypeNames.IndexOf(parsed.GetValue(type)!), parsed.GetValue(alternate), options, cancellation);
             cluster.Output(parsed, io).Result(new { exchange = name, created = true }, $"Created exchange {name}.");
             return ExitCode.Ok;
         });
@@ -62,8 +49,7 @@ internal static class ExchangesCommands
         command.SetAction(async (parsed, cancellation) =>
         {
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var topics = await new TopicAdmin(client).ListAsync(null, cancellation);
-            var exchanges = await ReadAsync(client, [.. topics.Response.Topics.Select(t => t.Name).OfType<string>()], cancellation);
+            var exchanges = await new ExchangeAdmin(client).ListAsync(cancellation);
             cluster.Output(parsed, io).Rows(Columns, exchanges.OrderBy(e => e.Key, StringComparer.Ordinal).SelectMany(e => RowsOf(e.Key, e.Value)));
             return ExitCode.Ok;
         });
@@ -71,9 +57,9 @@ internal static class ExchangesCommands
     }
 
     public static Command Bind(CommandIo io) => Change(
-        io, "bind", "Send the records of an exchange that match to a topic, or to another exchange", ConfigOperation.Append);
+        io, "bind", "Send the records of an exchange that match to a topic, or to another exchange", isBound: true);
 
-    public static Command Unbind(CommandIo io) => Change(io, "unbind", "Remove a binding, given as for bind", ConfigOperation.Subtract);
+    public static Command Unbind(CommandIo io) => Change(io, "unbind", "Remove a binding, given as for bind", isBound: false);
 
     public static Command Delete(CommandIo io)
     {
@@ -86,15 +72,14 @@ internal static class ExchangesCommands
         {
             var name = exchange.Single(parsed)!;
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            await OfAsync(client, name, cancellation);
-            await new TopicAdmin(client).DeleteAsync(name, cancellation);
+            await new ExchangeAdmin(client).DeleteAsync(name, cancellation);
             cluster.Output(parsed, io).Result(new { exchange = name, deleted = true }, $"Deleted exchange {name}.");
             return ExitCode.Ok;
         });
         return command;
     }
 
-    private static Command Change(CommandIo io, string verb, string description, ConfigOperation operation)
+    private static Command Change(CommandIo io, string verb, string description, bool isBound)
     {
         var cluster = new ClusterFlags();
         var exchange = new Argument<string>("EXCHANGE") { Description = "Its name" };
@@ -108,7 +93,8 @@ internal static class ExchangesCommands
         {
             var (name, target) = (parsed.GetValue(exchange)!, parsed.GetValue(topic)!);
             await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var found = await OfAsync(client, name, cancellation);
+            var exchanges = new ExchangeAdmin(client);
+            var found = await exchanges.DescribeAsync(name, cancellation);
             var headers = parsed.GetValue(header) ?? [];
             var (hasKey, hasHeaders) = (parsed.GetValue(key) is not null, headers.Length > 0);
             if (found.Type switch { ExchangeType.Headers => hasKey, ExchangeType.Fanout => hasHeaders, _ => hasHeaders || !hasKey })
@@ -116,15 +102,12 @@ internal static class ExchangesCommands
                     + (found.Type switch { ExchangeType.Headers => $"give {header.Name}", ExchangeType.Fanout => "it needs no headers", _ => $"give {key.Name}" }));
             var binding = new Binding(
                 target, parsed.GetValue(key) ?? "",
-                [.. headers.Select(h => h.Split('=', 2)).Select(h => new HeaderCondition(h[0], h.ElementAtOrDefault(1)))], parsed.GetValue(any))
-                .ToText(found.Type);
-            if (operation == ConfigOperation.Subtract && !found.Bindings.Any(b => b.ToText(found.Type) == binding))
+                [.. headers.Select(h => h.Split('=', 2)).Select(h => new HeaderCondition(h[0], h.ElementAtOrDefault(1)))], parsed.GetValue(any));
+            if (!await exchanges.ChangeAsync(name, found, binding, isBound, cancellation))
             {
                 io.Fail($"{name} has no such binding. See: actorbroker exchanges list");
                 return ExitCode.Failed;
             }
-            await new ConfigAdmin(client).AlterAsync(ConfigResourceType.Topic, name, [new(Exchange.BindingsKey, operation, binding)], cancellation);
-            var isBound = operation == ConfigOperation.Append;
             if (isBound && Exchange.IsActor(target))
                 io.Warn($"{target} is an actor of the program in which the broker runs. While it does not exist, {name} sends no records, also not to topics.");
             cluster.Output(parsed, io).Result(
@@ -145,18 +128,5 @@ internal static class ExchangesCommands
             yield return [name, type, binding.Target, records];
         }
         if (exchange.Alternate is not null || exchange.Bindings.IsEmpty) yield return [name, type, exchange.Alternate, exchange.Alternate is null ? null : "others"];
-    }
-
-    /// <exception cref="InvalidDataException">The topic is no exchange.</exception>
-    private static async Task<Exchange> OfAsync(KafkaClient client, string name, CancellationToken cancellation) =>
-        (await ReadAsync(client, [name], cancellation)).GetValueOrDefault(name) ?? throw new InvalidDataException($"There is no exchange {name}");
-
-    private static async Task<Dictionary<string, Exchange>> ReadAsync(KafkaClient client, string[] topics, CancellationToken cancellation)
-    {
-        var exchanges = new Dictionary<string, Exchange>();
-        foreach (var (name, configs) in await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Topic, topics, cancellation))
-            if (Exchange.Read(configs.ToDictionary(c => c.Name, c => c.Value ?? ""), out var exchange) is { } problem) throw new InvalidDataException($"{name}: {problem}");
-            else if (exchange is not null) exchanges[name] = exchange;
-        return exchanges;
     }
 }

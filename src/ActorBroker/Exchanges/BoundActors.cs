@@ -1,5 +1,5 @@
 using ActorBroker.Client;
-using ActorBroker.Core.Exchanges;
+using ActorBroker.Protocol.Exchanges;
 using Akka.Actor;
 
 namespace ActorBroker.Exchanges;

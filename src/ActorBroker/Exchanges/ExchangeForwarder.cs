@@ -1,10 +1,10 @@
 using ActorBroker.Appending;
 using ActorBroker.Client;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Reading;
 using ActorBroker.Replicas;

@@ -1,9 +1,9 @@
 using ActorBroker.Appending;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Replicas;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;

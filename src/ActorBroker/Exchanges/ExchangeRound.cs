@@ -1,8 +1,8 @@
 using ActorBroker.Appending;
 using ActorBroker.Client;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Reading;

@@ -2,6 +2,7 @@ using System.Text;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Exchanges;

@@ -62,6 +62,9 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     private bool _lacksDeadLetterTopic;
     private long _requests;
 
+    /// <summary>A member has asked that a new group starts at the oldest record. Null: no request has arrived yet.</summary>
+    private bool? _asksForOldest;
+
     private sealed record Retry
     {
         public static readonly Retry Instance = new();
@@ -113,7 +116,11 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 
     private void Starting()
     {
-        Receive<ShareRequest>(_early.Add);
+        Receive<ShareRequest>(request =>
+        {
+            _asksForOldest = _asksForOldest is true || request is AcquireRecords { StartsAtOldest: true };
+            _early.Add(request);
+        });
         Receive<Retry>(_ =>
         {
             // The state may be missing for long, but a fetch also waits for other partitions.
@@ -125,6 +132,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
             if (read.Error is ErrorCode.FencedLeaderEpoch) Context.Parent.Tell(new SharePartitions.Outdated(_key));
             else if (read.Error is not ErrorCode.None) RetryLater();
             else if (read.State is { } stored) Serve(stored);
+            else if (_asksForOldest is null) RetryLater();
             else FindStart();
         });
         Receive<Replica.OffsetFound>(found =>
@@ -191,9 +199,10 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         const long latest = -1, earliest = -2;
         var configs = Configs;
+        var isOldest = configs.OffsetReset == "earliest" || (_asksForOldest is true && configs.IsLatestByDefault(_key.Group, _image!));
         _replica.Actor.Tell(new Replica.FindOffset(
             configs.ResetAge is { } age ? (_environment.Time.GetUtcNow() - age).ToUnixTimeMilliseconds()
-                : configs.OffsetReset == "earliest" ? earliest : latest,
+                : isOldest ? earliest : latest,
             Epoch.None, OnlyCommitted: false));
     }
 

@@ -39,6 +39,9 @@ internal sealed class AcquireRecords(ShareKey key, string member, int maxRecords
 {
     private readonly Promise<Acquisition> _answer = new(pool);
 
+    /// <inheritdoc cref="ShareFetchRequest.StartsAtOldest"/>
+    public bool StartsAtOldest { get; init; }
+
     public int MaxRecords => maxRecords;
 
     public int MaxBytes => maxBytes;

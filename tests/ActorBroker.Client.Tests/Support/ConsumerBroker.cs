@@ -21,6 +21,7 @@ public sealed class ConsumerBroker : IAsyncLifetime
             {
                 ["group.consumer.min.heartbeat.interval.ms"] = "50",
                 ["group.consumer.heartbeat.interval.ms"] = "50",
+                ["group.share.min.record.lock.duration.ms"] = "1000",
                 ["group.consumer.assignment.interval.ms"] = "0",
                 ["group.consumer.min.session.timeout.ms"] = "1000",
                 ["group.consumer.session.timeout.ms"] = $"{SessionTimeout.TotalMilliseconds}",

@@ -215,6 +215,29 @@ public sealed class TopicWorkersTests() : TestKit("""akka.scheduler.implementati
         await LaterAsync(() => _source.IsDisposed);
     }
 
+    [Fact]
+    public async Task A_worker_without_a_handler_for_its_deliveries_is_reported_and_fails_at_once()
+    {
+        Start(new() { DeliversRecords = true, MaxAttempts = 1, DeadLetterTopic = "dead" });
+        await EventFilter.Error(contains: "no handler for ConsumerController.Delivery<Record<String>>").ExpectOneAsync(Patience, () =>
+        {
+            _source.Send("a", "a1");
+            return UntilAsync(() => !_deadLetters.IsEmpty);
+        });
+    }
+
+    [Fact]
+    public async Task A_worker_that_does_not_confirm_is_reported_long_before_its_timeout()
+    {
+        Start();
+        var warnings = CreateTestProbe();
+        Sys.EventStream.Subscribe(warnings, typeof(Akka.Event.Warning));
+        _source.Send("a", "a1");
+        await DeliveryAsync("a1");
+        await LaterAsync(() => warnings.HasMessages);
+        Assert.Contains("orders-0 at offset 0 is not confirmed after 30", $"{(await warnings.ExpectMsgAsync<Akka.Event.Warning>()).Message}");
+    }
+
     private IActorRef Start(WorkerOptions? options = null, ISerializer<string>? serializer = null)
     {
         var test = TestActor;

@@ -1,9 +1,9 @@
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Tests.Controller;

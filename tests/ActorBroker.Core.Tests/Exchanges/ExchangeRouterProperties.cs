@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using ActorBroker.Core.Exchanges;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 using FsCheck;
 using FsCheck.Fluent;

@@ -233,6 +233,35 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
     }
 
     [Fact]
+    public async Task A_member_of_a_share_group_gets_again_what_it_has_released_or_not_answered()
+    {
+        const string group = "/api/share-groups/queue", poll = $"{group}/poll?topic=queue&waitMs=30000";
+        await PostAsync("/api/topics/queue/records", $"[{string.Join(',', "abcd".Select(v => $$"""{ "value": "{{v}}", "partition": 0 }"""))}]");
+        Assert.Equal(HttpStatusCode.NotFound, await AcknowledgeAsync("[]"));
+        Assert.Equal(["a", "b", "c", "d"], ValuesOf(await PostAsync(poll, "")));
+        Assert.Equal(HttpStatusCode.Conflict, await AcknowledgeAsync("""[{ "partition": 0, "offset": 3 }, { "partition": 0, "offset": 4 }]"""));
+        foreach (var wrong in new[] { "[null]", "[{}]", "{", """[{ "partition": 0, "offset": 3, "type": "gap" }]""" })
+            Assert.Equal(HttpStatusCode.BadRequest, await AcknowledgeAsync(wrong));
+        Assert.Equal(HttpStatusCode.NoContent, await AcknowledgeAsync("""
+            [{ "partition": 0, "offset": 0 }, { "partition": 0, "offset": 1, "type": "reject" }, { "partition": 0, "offset": 2, "type": "release" }]
+            """));
+        var again = await PostAsync(poll, "");
+        Assert.Equal(["c", "d"], ValuesOf(again));
+        Assert.Equal(2, again.GetProperty("records")[0].GetProperty("deliveryCount").GetInt32());
+        using var left = await web.Http.DeleteAsync($"{group}/members/default");
+        Assert.Equal(["c", "d"], ValuesOf(await PostAsync($"{poll}&member=next", "")));
+
+        using var mistyped = await web.Http.PostAsync($"{group}/poll?topic=qeue&waitMs=0", null);
+        Assert.Equal(HttpStatusCode.NotFound, mistyped.StatusCode);
+
+        async Task<HttpStatusCode> AcknowledgeAsync(string json)
+        {
+            using var response = await web.Http.PostAsync($"{group}/acknowledge", new StringContent(json, Encoding.UTF8, "application/json"));
+            return response.StatusCode;
+        }
+    }
+
+    [Fact]
     public async Task The_API_describes_itself()
     {
         var paths = (await GetAsync("/api/openapi.json")).GetProperty("paths");

@@ -4,6 +4,9 @@ namespace ActorBroker.Protocol.Kafka;
 /// same request.</summary>
 public sealed record ShareFetchRequest : IRequest<ShareFetchRequest, ShareFetchResponse>
 {
+    /// <summary>Kafka counts its tags from 0, and skips unknown tags.</summary>
+    private const uint OldestTag = 10_000;
+
     public static ApiKey Key => ApiKey.ShareFetch;
 
     public string? GroupId { get; init; }
@@ -37,6 +40,10 @@ public sealed record ShareFetchRequest : IRequest<ShareFetchRequest, ShareFetchR
     /// <summary>Partitions that leave the session.</summary>
     public TopicIdPartitions[] ForgottenTopicsData { get; init; } = [];
 
+    /// <summary>A tagged field that only ActorBroker knows: a new group without a <c>share.auto.offset.reset</c> of its own starts at the
+    /// oldest record instead of the end.</summary>
+    public bool StartsAtOldest { get; init; }
+
     public static ShareFetchRequest Read(ref WireReader wire, short version)
     {
         var request = new ShareFetchRequest
@@ -54,7 +61,9 @@ public sealed record ShareFetchRequest : IRequest<ShareFetchRequest, ShareFetchR
             Topics = wire.Array<ShareAcknowledgeRequest.Topic>(flexible: true, version),
             ForgottenTopicsData = wire.Array<TopicIdPartitions>(flexible: true, version),
         };
-        wire.SkipTags();
+        var tags = wire.Tags();
+        while (wire.Next(ref tags))
+            if (tags.Number == OldestTag) request = request with { StartsAtOldest = wire.Boolean() };
         return request;
     }
 
@@ -75,7 +84,11 @@ public sealed record ShareFetchRequest : IRequest<ShareFetchRequest, ShareFetchR
         }
         wire.Array(Topics, flexible: true, version);
         wire.Array(ForgottenTopicsData, flexible: true, version);
-        wire.NoTags();
+        wire.TagCount(StartsAtOldest ? 1 : 0);
+        if (!StartsAtOldest) return;
+        var tag = wire.BeginTag(OldestTag);
+        wire.Boolean(true);
+        wire.EndTag(tag);
     }
 }
 

@@ -20,7 +20,7 @@ internal static class ConsumeEndpoints
     private const int FetchBytes = 1 << 20;
 
     /// <summary>That of a program which is the only reader over HTTP in its group.</summary>
-    private const string DefaultMember = "default";
+    public const string DefaultMember = "default";
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
@@ -76,9 +76,9 @@ internal static class ConsumeEndpoints
         return new([.. records.Select(RecordJson.Of)], ReadPosition.Next(positions));
     }
 
-    private static int CheckMax(int max) => max is > 0 and <= MaxRecords ? max : throw new BadHttpRequestException($"max: 1 to {MaxRecords}");
+    public static int CheckMax(int max) => max is > 0 and <= MaxRecords ? max : throw new BadHttpRequestException($"max: 1 to {MaxRecords}");
 
-    private static TimeSpan Wait(int ms) => ms >= 0 && ms <= MaxWait.TotalMilliseconds
+    public static TimeSpan Wait(int ms) => ms >= 0 && ms <= MaxWait.TotalMilliseconds
         ? TimeSpan.FromMilliseconds(ms)
         : throw new BadHttpRequestException($"waitMs: 0 to {MaxWait.TotalMilliseconds}");
 }

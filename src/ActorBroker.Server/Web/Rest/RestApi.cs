@@ -41,5 +41,6 @@ internal static class RestApi
         api.MapViews();
         api.MapProduce();
         api.MapConsume();
+        api.MapShares();
     }
 }

@@ -9,6 +9,7 @@ namespace ActorBroker.Server.Web.Rest;
 [JsonSerializable(typeof(StoredRecord))]
 [JsonSerializable(typeof(StoredRecord[]))]
 [JsonSerializable(typeof(RecordPage))]
+[JsonSerializable(typeof(Acknowledgement[]))]
 [JsonSerializable(typeof(BrokerView[]))]
 [JsonSerializable(typeof(TopicView))]
 [JsonSerializable(typeof(string[]))]

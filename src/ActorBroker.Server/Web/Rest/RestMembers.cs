@@ -2,13 +2,16 @@ using System.Collections.Concurrent;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Shares;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Server.Web.Rest;
 
 /// <param name="Name">Chosen by the program.</param>
-internal readonly record struct RestMember(string Group, string Name);
+/// <param name="IsShare">The member has a <see cref="ShareReader"/>; otherwise a <see cref="RecordConsumer"/>.</param>
+internal readonly record struct RestMember(string Group, string Name, bool IsShare = false);
 
 /// <summary>The members of groups by which a user reads over HTTP. They stay between the requests, and leave their groups when no more come.</summary>
 internal sealed class RestMembers : IAsyncDisposable
@@ -36,48 +39,67 @@ internal sealed class RestMembers : IAsyncDisposable
     /// <param name="answer">Sends the records to the program.</param>
     /// <exception cref="BadHttpRequestException">There are too many members, or the member reads another topic.</exception>
     /// <exception cref="KafkaException">There is no such topic.</exception>
-    public async Task ReadAsync(
-        RestMember member, string topic, int max, TimeSpan wait, Func<RecordJson[], Task> answer, CancellationToken cancellation)
+    public Task ReadAsync(
+        RestMember member, string topic, int max, TimeSpan wait, Func<RecordJson[], Task> answer, CancellationToken cancellation) =>
+        PollAsync<RecordConsumer>(
+            member, topic,
+            async (session, consumer) =>
+            {
+                var records = await consumer.PollAsync(wait, cancellation, max);
+                if (records.Count == 0) await RequireAsync(topic, cancellation);
+                session.HasLeft = records.Count > 0; // Until the answer is sent, in case that fails.
+                await answer([.. records.Select(RecordJson.Of)]);
+                cancellation.ThrowIfCancellationRequested(); // Writing to a closed connection does not fail.
+                session.HasLeft = false;
+            },
+            cancellation);
+
+    /// <summary>Acquires the next records of a member of a share group. It releases the last records that have no answer, because the
+    /// program may never have received them.</summary>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    public async Task<List<AcquiredRange>> AcquireAsync(
+        RestMember member, string topic, int max, TimeSpan wait, CancellationToken cancellation)
     {
-        if (Volatile.Read(ref _all) >= (_sessions.Count < FewMembers ? 2 * MaxMembers : MaxMembers) && !_sessions.ContainsKey(member))
-            throw new BadHttpRequestException($"{MaxMembers} members read over HTTP already", StatusCodes.Status429TooManyRequests);
-        var session = _sessions.GetOrAdd(member, _ => new(topic, () => CreateConsumer(member.Group, topic), _client.Options.Time));
-        if (session.Topic != topic) throw new BadHttpRequestException($"This member reads {session.Topic}. Use another name of a member for {topic}.");
-        try
-        {
-            await session.UseAsync(
-                async consumer =>
+        List<AcquiredRange> records = [];
+        await PollAsync<ShareReader>(
+            member, topic,
+            async (_, reader) =>
+            {
+                foreach (var open in reader.Held) open.Answer ??= AcknowledgeType.Release;
+                using var over = new CancellationTokenSource(wait, _client.Options.Time);
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(over.Token, cancellation);
+                try
                 {
-                    var records = await consumer.PollAsync(wait, cancellation, max);
-                    if (records.Count == 0) (await _client.RefreshAsync([topic], cancellation)).RequireTopic(topic); // It may be mistyped.
-                    session.HasLeft = records.Count > 0; // Until the answer is sent, in case that fails.
-                    await answer([.. records.Select(RecordJson.Of)]);
-                    cancellation.ThrowIfCancellationRequested(); // Writing to a closed connection does not fail.
-                    session.HasLeft = false;
-                },
-                cancellation);
-        }
-        catch (Exception e) when (session.HasLeft || e is KafkaException
-        {
-            Code: ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed or ErrorCode.UnknownTopicOrPartition,
-        })
-        {
-            // Members that can't read must not keep out others. A later request may have started another session with this name.
-            if (_sessions.TryRemove(KeyValuePair.Create(member, session))) await session.DisposeAsync();
-            throw;
-        }
+                    records = await reader.ReceiveAsync(max, either.Token);
+                }
+                catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+                {
+                    await RequireAsync(topic, cancellation);
+                }
+            },
+            cancellation);
+        return records;
     }
 
     /// <exception cref="BadHttpRequestException">There is no such member; perhaps it was idle.</exception>
-    public Task CommitAsync(RestMember member, CancellationToken cancellation) => _sessions.TryGetValue(member, out var session)
-        ? session.UseAsync(
-            async consumer =>
+    public Task CommitAsync(RestMember member, CancellationToken cancellation) => SessionOf(member).UseAsync<RecordConsumer>(
+        async consumer =>
+        {
+            consumer.FinishRead();
+            await consumer.CommitAsync(cancellation);
+        },
+        cancellation);
+
+    /// <param name="answer">Gives the answers to the records that the reader holds.</param>
+    /// <inheritdoc cref="CommitAsync"/>
+    public Task AcknowledgeAsync(RestMember member, Action<ShareReader> answer, CancellationToken cancellation) =>
+        SessionOf(member).UseAsync<ShareReader>(
+            reader =>
             {
-                consumer.FinishRead();
-                await consumer.CommitAsync(cancellation);
+                answer(reader);
+                return reader.AcknowledgeAsync(CancellationToken.None); // A cancelled request would end the share session.
             },
-            cancellation)
-        : throw new BadHttpRequestException("There is no such member. It leaves its group after a minute without requests.", StatusCodes.Status404NotFound);
+            cancellation);
 
     public async Task RemoveAsync(RestMember member)
     {
@@ -90,12 +112,42 @@ internal sealed class RestMembers : IAsyncDisposable
         await Task.WhenAll(_sessions.Keys.Select(RemoveAsync));
     }
 
-    private RecordConsumer CreateConsumer(string group, string topic)
+    private async Task PollAsync<TReader>(RestMember member, string topic, Func<Session, TReader, Task> poll, CancellationToken cancellation)
     {
-        var consumer = new RecordConsumer(_client, ConsumeEndpoints.Options with { GroupId = group });
-        consumer.Subscribe([topic]);
+        if (Volatile.Read(ref _all) >= (_sessions.Count < FewMembers ? 2 * MaxMembers : MaxMembers) && !_sessions.ContainsKey(member))
+            throw new BadHttpRequestException($"{MaxMembers} members read over HTTP already", StatusCodes.Status429TooManyRequests);
+        var session = _sessions.GetOrAdd(member, _ => new(topic, () => CreateReader(member, topic), _client.Options.Time));
+        if (session.Topic != topic) throw new BadHttpRequestException($"This member reads {session.Topic}. Use another name of a member for {topic}.");
+        try
+        {
+            await session.UseAsync<TReader>(reader => poll(session, reader), cancellation);
+        }
+        catch (Exception e) when (session.HasLeft || e is KafkaException
+        {
+            Code: ErrorCode.GroupAuthorizationFailed or ErrorCode.TopicAuthorizationFailed or ErrorCode.UnknownTopicOrPartition
+                or ErrorCode.GroupIdNotFound or ErrorCode.GroupMaxSizeReached,
+        })
+        {
+            // Members that can't read must not keep out others. A later request may have started another session with this name.
+            if (_sessions.TryRemove(KeyValuePair.Create(member, session))) await session.DisposeAsync();
+            throw;
+        }
+    }
+
+    /// <summary>A poll without records checks the topic, because it may be mistyped.</summary>
+    private async Task RequireAsync(string topic, CancellationToken cancellation) =>
+        (await _client.RefreshAsync([topic], cancellation)).RequireTopic(topic);
+
+    private Session SessionOf(RestMember member) => _sessions.GetValueOrDefault(member) ?? throw new BadHttpRequestException(
+        "There is no such member. It leaves its group after a minute without requests.", StatusCodes.Status404NotFound);
+
+    private IAsyncDisposable CreateReader(RestMember member, string topic)
+    {
+        var options = ConsumeEndpoints.Options with { GroupId = member.Group };
+        IAsyncDisposable reader = member.IsShare ? new ShareReader(_client, options, [topic]) : new RecordConsumer(_client, options);
+        (reader as RecordConsumer)?.Subscribe([topic]);
         Interlocked.Increment(ref _all);
-        return consumer;
+        return reader;
     }
 
     private void RemoveIdle()
@@ -105,10 +157,10 @@ internal sealed class RestMembers : IAsyncDisposable
     }
 
     /// <summary>The consumer of a member. One request at a time uses it.</summary>
-    private sealed class Session(string topic, Func<RecordConsumer> create, TimeProvider time) : IAsyncDisposable
+    private sealed class Session(string topic, Func<IAsyncDisposable> create, TimeProvider time) : IAsyncDisposable
     {
         private readonly SemaphoreSlim _turn = new(1, 1);
-        private readonly Lazy<RecordConsumer> _consumer = new(create);
+        private readonly Lazy<IAsyncDisposable> _consumer = new(create);
         private long _usedAt = time.GetTimestamp(); // The highest value while a request uses it.
 
         public string Topic => topic;
@@ -119,14 +171,14 @@ internal sealed class RestMembers : IAsyncDisposable
         public TimeSpan Idle => Volatile.Read(ref _usedAt) is var usedAt && usedAt == long.MaxValue ? TimeSpan.Zero : time.GetElapsedTime(usedAt);
 
         /// <exception cref="BadHttpRequestException">The member has left while the request waited for its turn.</exception>
-        public async Task UseAsync(Func<RecordConsumer, Task> use, CancellationToken cancellation)
+        public async Task UseAsync<TReader>(Func<TReader, Task> use, CancellationToken cancellation)
         {
             await _turn.WaitAsync(cancellation);
             Volatile.Write(ref _usedAt, long.MaxValue);
             try
             {
                 if (HasLeft) throw new BadHttpRequestException("The member has left its group", StatusCodes.Status409Conflict);
-                await use(_consumer.Value);
+                await use((TReader)_consumer.Value);
             }
             finally
             {

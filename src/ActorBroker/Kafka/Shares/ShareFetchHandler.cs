@@ -66,6 +66,7 @@ internal sealed class ShareFetchHandler(
                 var acquire = new AcquireRecords(session.KeyOf(partition), session.Member, (int)records, left, pool)
                 {
                     Size = size,
+                    StartsAtOldest = request.StartsAtOldest,
                     RangeSize = request.BatchSize > 0 ? request.BatchSize : int.MaxValue,
                 };
                 if (await AcquireAsync(session, partition, acquire, context).ConfigureAwait(false) is not { } answer) continue;

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Security.Rights;

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Configs;
 
-namespace ActorBroker.Core.Exchanges;
+namespace ActorBroker.Protocol.Exchanges;
 
 /// <summary>How an exchange compares a record with its bindings, as in AMQP 0-9-1.</summary>
 public enum ExchangeType
@@ -12,10 +11,10 @@ public enum ExchangeType
     /// <summary>Each binding gets each record.</summary>
     Fanout,
 
-    /// <summary>The routing key matches the pattern of the binding, see <see cref="KeyPatterns"/>.</summary>
+    /// <summary>The routing key matches the pattern of the binding, in which * is one word and # any number of words.</summary>
     Topic,
 
-    /// <summary>The record has the headers of the binding, see <see cref="HeaderConditions"/>.</summary>
+    /// <summary>The record has the headers of the binding.</summary>
     Headers,
 }
 
@@ -61,7 +60,8 @@ public sealed record Exchange(ExchangeType Type, ImmutableArray<Binding> Binding
         if (type < 0)
             return configs.ContainsKey(BindingsKey) || configs.ContainsKey(AlternateKey) ? $"Only a topic with {TypeKey} can have bindings." : null;
         var bindings = ImmutableArray.CreateBuilder<Binding>();
-        foreach (var text in ConfigRule.Elements(configs.GetValueOrDefault(BindingsKey) ?? ""))
+        var texts = configs.GetValueOrDefault(BindingsKey) ?? "";
+        foreach (var text in texts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
             if (Binding.Read(text, (ExchangeType)type, out var binding) is { } problem) return $"Invalid binding '{text}' in {BindingsKey}: {problem}.";
             bindings.Add(binding!);

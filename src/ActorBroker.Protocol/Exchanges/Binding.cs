@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 
-namespace ActorBroker.Core.Exchanges;
+namespace ActorBroker.Protocol.Exchanges;
 
 /// <summary>A header that a record must have.</summary>
 /// <param name="Value">Null: any value.</param>

@@ -1,0 +1,52 @@
+using ActorBroker.Client.Admin;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Client;
+
+public sealed partial class AdminClient
+{
+    /// <summary>The consumer groups and share groups that the user may describe, sorted by their names.</summary>
+    public async Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(CancellationToken cancellation = default) =>
+        (await _groups.ListAsync(cancellation).ConfigureAwait(false))
+        .ConvertAll(group => new GroupSummary(group.GroupId, group.GroupType, group.GroupState));
+
+    /// <exception cref="KafkaException">GROUP_ID_NOT_FOUND: there is no such group.</exception>
+    public async Task<GroupInfo> DescribeGroupAsync(string group, CancellationToken cancellation = default)
+    {
+        var found = await _groups.DescribeAsync(group, cancellation).ConfigureAwait(false);
+        if (found.IsUnknown) throw new KafkaException(ErrorCode.GroupIdNotFound, $"There is no group {group}");
+        var type = found.Consumers is not null ? "consumer"
+            : found.Group.ProtocolType == ShareGroupOffsets.GroupType ? ShareGroupOffsets.GroupType
+            : "classic";
+        return new(group, type, found.Group.GroupState, Array.ConvertAll(found.Group.Members, member => new GroupMemberInfo(
+            member.MemberId, member.GroupInstanceId, member.ClientId, member.ClientHost, found.Assignments[member.MemberId])));
+    }
+
+    /// <summary>The committed offsets of a consumer group, or the offsets of the first records that a share group has not
+    /// finished. Partitions without an offset are left out.</summary>
+    public async Task<IReadOnlyDictionary<TopicPartition, long>> ListGroupOffsetsAsync(
+        string group, CancellationToken cancellation = default) =>
+        (await ShareGroupOffsets.FetchAsync(new(_client, group), null, cancellation).ConfigureAwait(false))
+        .ToDictionary(offset => offset.Key, offset => offset.Value.Value);
+
+    /// <summary>Sets where a group without members continues. A group that does not exist becomes a consumer group.</summary>
+    /// <exception cref="KafkaException">NON_EMPTY_GROUP: the group has members.</exception>
+    public async Task AlterGroupOffsetsAsync(
+        string group, Dictionary<TopicPartition, long> offsets, CancellationToken cancellation = default)
+    {
+        foreach (var offset in offsets.Values) ArgumentOutOfRangeException.ThrowIfNegative(offset, nameof(offsets));
+        try
+        {
+            await ShareGroupOffsets.ChangeAsync(
+                new(_client, group), offsets.ToDictionary(each => each.Key, each => new Offset(each.Value)), cancellation).ConfigureAwait(false);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.UnknownMemberId) // A consumer group accepts commits only from its members.
+        {
+            throw new KafkaException(ErrorCode.NonEmptyGroup, cause: e);
+        }
+    }
+
+    /// <summary>Deletes a group with its offsets.</summary>
+    /// <exception cref="KafkaException">NON_EMPTY_GROUP: the group has members. GROUP_ID_NOT_FOUND: there is no such group.</exception>
+    public Task DeleteGroupAsync(string group, CancellationToken cancellation = default) => _groups.DeleteAsync(group, cancellation);
+}

@@ -1,0 +1,145 @@
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Client;
+
+/// <summary>Creates, describes and changes topics, configs, groups, exchanges and ACLs. Any number of threads may use it.</summary>
+/// <remarks>Each method repeats its requests for up to <c>default.api.timeout.ms</c>. It throws an <see cref="IOException"/> if no broker
+/// answers, and a <see cref="KafkaException"/> if the broker refuses the request, for example because the user lacks a right.</remarks>
+public sealed partial class AdminClient
+{
+    private readonly KafkaClient _client;
+    private readonly TopicAdmin _topics;
+    private readonly ConfigAdmin _configs;
+    private readonly GroupAdmin _groups;
+    private readonly ExchangeAdmin _exchanges;
+    private readonly AclAdmin _acls;
+
+    internal AdminClient(KafkaClient client) =>
+        (_client, _topics, _configs, _groups, _exchanges, _acls) = (client, new(client), new(client), new(client), new(client), new(client));
+
+    /// <summary>The names of the topics that the user may describe, sorted, without the broker's internal topics.</summary>
+    public async Task<IReadOnlyList<string>> ListTopicsAsync(CancellationToken cancellation = default) =>
+    [
+        .. (await _topics.ListAsync(null, cancellation).ConfigureAwait(false)).Response.Topics
+            .Where(topic => !topic.IsInternal).Select(topic => topic.Name).OfType<string>().Order(StringComparer.Ordinal),
+    ];
+
+    /// <summary>Creates a topic, unless it exists. So each instance of a program may call this method at its start.</summary>
+    /// <param name="options">Null: the broker's defaults.</param>
+    /// <returns><c>false</c>: the topic exists, and stays as it is, whatever the options say.</returns>
+    public Task<bool> CreateTopicAsync(string topic, TopicOptions? options = null, CancellationToken cancellation = default) =>
+        IsNewAsync(_topics.CreateAsync((options ?? new()).RequestFor(topic), cancellation));
+
+    /// <exception cref="TopicNotFoundException">There is no such topic.</exception>
+    public async Task<TopicInfo> DescribeTopicAsync(string topic, CancellationToken cancellation = default)
+    {
+        var metadata = await _topics.ListAsync([topic], cancellation).ConfigureAwait(false);
+        if (metadata.Topic(topic) is null or { ErrorCode: ErrorCode.UnknownTopicOrPartition }) throw new TopicNotFoundException(topic);
+        var found = metadata.RequireTopic(topic);
+        return new(topic, found.TopicId, Array.ConvertAll(found.Partitions, each => new PartitionInfo(
+            each.Index, each.LeaderId.IsNone ? null : each.LeaderId.Value, IdsOf(each.ReplicaNodes), IdsOf(each.IsrNodes))));
+    }
+
+    /// <summary>Adds partitions. Afterwards the records of a key may go to another partition than before.</summary>
+    /// <param name="total">The new number of partitions.</param>
+    /// <inheritdoc cref="DescribeTopicAsync"/>
+    public Task CreatePartitionsAsync(string topic, int total, CancellationToken cancellation = default) =>
+        _topics.AddPartitionsAsync(topic, total, cancellation);
+
+    /// <summary>Deletes a topic with all its records.</summary>
+    /// <inheritdoc cref="DescribeTopicAsync"/>
+    public Task DeleteTopicAsync(string topic, CancellationToken cancellation = default) => _topics.DeleteAsync(topic, cancellation);
+
+    /// <summary>All configs of a resource by their names, also those that have a default.</summary>
+    /// <param name="name">Of the topic or group, or the id of the broker. An empty id stands for the defaults of all brokers.</param>
+    /// <inheritdoc cref="DescribeTopicAsync"/>
+    public async Task<IReadOnlyDictionary<string, ConfigEntry>> DescribeConfigsAsync(
+        ConfigResourceType type, string name, CancellationToken cancellation = default) =>
+        (await _configs.DescribeAsync(type, name, cancellation).ConfigureAwait(false))
+        .ToDictionary(config => config.Name, config => new ConfigEntry(config.Value, config.ConfigSource));
+
+    /// <summary>Changes some configs of a resource, either all or none. The other configs stay.</summary>
+    /// <param name="changes">The new values by their names. Null restores the default.</param>
+    /// <inheritdoc cref="DescribeConfigsAsync"/>
+    public Task AlterConfigsAsync(
+        ConfigResourceType type, string name, Dictionary<string, string?> changes, CancellationToken cancellation = default) =>
+        _configs.AlterAsync(
+            type, name,
+            [.. changes.Select(change => new IncrementalAlterConfigsRequest.Config(
+                change.Key, change.Value is null ? ConfigOperation.Delete : ConfigOperation.Set, change.Value))],
+            cancellation);
+
+    /// <summary>The exchanges whose configs the user may describe, by their names.</summary>
+    public async Task<IReadOnlyDictionary<string, Exchange>> ListExchangesAsync(CancellationToken cancellation = default) =>
+        await _exchanges.ListAsync(cancellation).ConfigureAwait(false);
+
+    /// <summary>Creates an exchange, unless it exists. That is a topic whose records the broker sends on to the bound topics.</summary>
+    /// <param name="alternate">The topic for records that match no binding; null: they go to no topic.</param>
+    /// <returns><c>false</c>: an exchange of this name and type exists, and stays as it is.</returns>
+    /// <exception cref="InvalidDataException">The name is that of a plain topic, or of an exchange of another type.</exception>
+    public async Task<bool> CreateExchangeAsync(
+        string exchange, ExchangeType type, string? alternate = null, TopicOptions? options = null, CancellationToken cancellation = default)
+    {
+        if (await IsNewAsync(_exchanges.CreateAsync(exchange, type, alternate, options ?? new(), cancellation)).ConfigureAwait(false))
+            return true;
+        var found = await _exchanges.DescribeAsync(exchange, cancellation).ConfigureAwait(false);
+        return found.Type == type ? false : throw new InvalidDataException($"The exchange {exchange} has the type {found.Type}");
+    }
+
+    /// <exception cref="InvalidDataException">There is no such exchange.</exception>
+    public Task<Exchange> DescribeExchangeAsync(string exchange, CancellationToken cancellation = default) =>
+        _exchanges.DescribeAsync(exchange, cancellation);
+
+    /// <summary>Sends the records of an exchange that match to a topic: <c>new Binding("invoices", "orders.*.paid")</c>. A binding that
+    /// exists stays.</summary>
+    /// <inheritdoc cref="DescribeExchangeAsync"/>
+    public Task BindAsync(string exchange, Binding binding, CancellationToken cancellation = default) =>
+        ChangeAsync(exchange, binding, isBound: true, cancellation);
+
+    /// <returns><c>false</c>: the exchange has no such binding.</returns>
+    /// <inheritdoc cref="DescribeExchangeAsync"/>
+    public Task<bool> UnbindAsync(string exchange, Binding binding, CancellationToken cancellation = default) =>
+        ChangeAsync(exchange, binding, isBound: false, cancellation);
+
+    /// <summary>Deletes an exchange, but not the topics that are bound to it.</summary>
+    /// <inheritdoc cref="DescribeExchangeAsync"/>
+    public Task DeleteExchangeAsync(string exchange, CancellationToken cancellation = default) =>
+        _exchanges.DeleteAsync(exchange, cancellation);
+
+    /// <param name="filter">Null: all ACLs.</param>
+    public async Task<IReadOnlyList<Acl>> ListAclsAsync(AclFilter? filter = null, CancellationToken cancellation = default) =>
+        await _acls.ListAsync(filter ?? AclFilter.All, cancellation).ConfigureAwait(false);
+
+    /// <summary>ACLs that exist stay.</summary>
+    public Task CreateAclsAsync(IReadOnlyCollection<Acl> acls, CancellationToken cancellation = default) =>
+        _acls.CreateAsync(acls, cancellation);
+
+    /// <returns>The ACLs that have matched the filter, and are deleted.</returns>
+    public async Task<IReadOnlyList<Acl>> DeleteAclsAsync(AclFilter filter, CancellationToken cancellation = default) =>
+        await _acls.DeleteAsync([filter], cancellation).ConfigureAwait(false);
+
+    private async Task<bool> ChangeAsync(string exchange, Binding binding, bool isBound, CancellationToken cancellation)
+    {
+        var found = await _exchanges.DescribeAsync(exchange, cancellation).ConfigureAwait(false);
+        return await _exchanges.ChangeAsync(exchange, found, binding, isBound, cancellation).ConfigureAwait(false);
+    }
+
+    private static async Task<bool> IsNewAsync(Task creating)
+    {
+        try
+        {
+            await creating.ConfigureAwait(false);
+            return true;
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.TopicAlreadyExists)
+        {
+            return false;
+        }
+    }
+
+    private static int[] IdsOf(BrokerId[] brokers) => Array.ConvertAll(brokers, broker => broker.Value);
+}

@@ -1,0 +1,132 @@
+using System.Collections.Concurrent;
+using System.Threading.Channels;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Client.Shares;
+
+/// <summary>A member of a share group whose records are answered in any order, so that a slow record holds up no others. It fetches while
+/// fewer than a limit are open, and renews their locks. Any thread may read and answer.</summary>
+internal sealed class ShareFlow
+{
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
+    private readonly KafkaClient _client;
+    private readonly TimeProvider _time;
+    private readonly ShareReader _reader;
+    private readonly int _maxOpen;
+    private readonly TimeSpan _maxOpenTime;
+
+    /// <summary>An entry without an answer says that the record was read.</summary>
+    private readonly ConcurrentQueue<(AcquiredRange Range, AcknowledgeType? Answer)> _answers = [];
+
+    /// <summary>Each leader may return as many records as there was room for, which limits this channel.</summary>
+    private readonly Channel<AcquiredRange> _received = Channel.CreateUnbounded<AcquiredRange>();
+
+    /// <summary>The records without an answer. Only <see cref="RunAsync"/> uses it, and changes its records.</summary>
+    private readonly Dictionary<AcquiredRange, (long? ReadAt, long RenewedAt)> _open = [];
+    private volatile Task? _closing;
+
+    /// <param name="client">The flow disposes it.</param>
+    /// <param name="maxOpenTime">The flow fails if a record has no answer this long after it was read.</param>
+    public ShareFlow(KafkaClient client, ConsumerOptions options, string topic, int maxOpen, TimeSpan maxOpenTime)
+    {
+        (_client, _time, _maxOpen, _maxOpenTime) = (client, client.Options.Time, maxOpen, maxOpenTime);
+        _reader = new(client, options, [topic]);
+        Group = options.GroupId!;
+        Ended = Task.Run(RunAsync);
+    }
+
+    public string Group { get; }
+
+    /// <summary>Ends when the member has left its group. Has the error that ended the flow; null after <see cref="Close"/>.</summary>
+    public Task<Exception?> Ended { get; }
+
+    /// <returns>Null: the flow has ended or is closing.</returns>
+    public async ValueTask<AcquiredRange?> ReadAsync(CancellationToken cancellation)
+    {
+        while (await _received.Reader.WaitToReadAsync(cancellation).ConfigureAwait(false))
+            if (_received.Reader.TryRead(out var range))
+            {
+                _answers.Enqueue((range, null));
+                return range;
+            }
+        return null;
+    }
+
+    /// <summary>Only the first answer for a record counts.</summary>
+    public void Answer(AcquiredRange range, AcknowledgeType answer)
+    {
+        if (answer == AcknowledgeType.Renew || Ended.IsCompleted) return;
+        _answers.Enqueue((range, answer));
+        _reader.Wake();
+    }
+
+    /// <summary>Releases the records that were not read, and leaves the group when the others have answers, or after the limit.</summary>
+    public void Close(TimeSpan limit)
+    {
+        _closing ??= Task.Delay(limit, _time);
+        _reader.Wake();
+    }
+
+    private async Task<Exception?> RunAsync()
+    {
+        await using var client = _client.ConfigureAwait(false);
+        await using var reader = _reader.ConfigureAwait(false);
+        using var checks = _time.CreateTimer(_ => _reader.Wake(), null, CheckInterval, CheckInterval);
+        try
+        {
+            for (var checkedAt = _time.GetTimestamp(); ;)
+            {
+                var closing = _closing;
+                if (closing is not null) ReleaseUnread();
+                TakeAnswers();
+                if (closing is not null && (_open.Count == 0 || closing.IsCompleted)) return null;
+                if (_time.GetElapsedTime(checkedAt) >= CheckInterval / 2) Renew(checkedAt = _time.GetTimestamp());
+                var room = closing is null ? Math.Max(0, _maxOpen - _open.Count) : 0;
+                foreach (var range in await _reader.PollAsync(room, CancellationToken.None).ConfigureAwait(false))
+                {
+                    _open[range] = (null, _time.GetTimestamp());
+                    if (!_received.Writer.TryWrite(range)) _answers.Enqueue((range, AcknowledgeType.Release));
+                }
+            }
+        }
+        catch (Exception e) // The owner reports the error.
+        {
+            ReleaseUnread();
+            TakeAnswers();
+            return e;
+        }
+    }
+
+    private void ReleaseUnread()
+    {
+        _received.Writer.TryComplete();
+        while (_received.Reader.TryRead(out var range)) _answers.Enqueue((range, AcknowledgeType.Release));
+    }
+
+    private void TakeAnswers()
+    {
+        while (_answers.TryDequeue(out var next))
+        {
+            if (!_open.Remove(next.Range, out var times)) continue;
+            if (next.Answer is null) _open[next.Range] = times with { ReadAt = _time.GetTimestamp() };
+            else next.Range.Answer = next.Answer;
+        }
+    }
+
+    /// <summary>Renews a lock after a third of its time, so that a slow request does not let it expire.</summary>
+    private void Renew(long now)
+    {
+        foreach (var (range, (readAt, renewedAt)) in _open)
+        {
+            if (readAt is not null && _time.GetElapsedTime(readAt.Value, now) > _maxOpenTime)
+                throw new TimeoutException(
+                    $"The record of {range.Record!.Partition} at offset {range.First} has no answer after {_maxOpenTime}. "
+                    + "Accept, release or reject each record, also one that a stream drops");
+            if (_time.GetElapsedTime(renewedAt, now) < _reader.LockDuration / 3) continue;
+            range.Answer = AcknowledgeType.Renew;
+            _open[range] = (readAt, now);
+        }
+    }
+}
