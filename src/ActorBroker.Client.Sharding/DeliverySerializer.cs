@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Runtime.Serialization;
 using System.Text;
 using ActorBroker.Protocol.Kafka;
@@ -60,25 +59,26 @@ internal sealed class DeliverySerializer(ExtendedActorSystem system) : Serialize
         return codec.Type;
     }
 
-    private static void WriteValue(WireWriter wire, object? value, ExtendedActorSystem system)
+    private static void WriteValue<T>(WireWriter wire, T? value, ExtendedActorSystem system)
     {
         wire.Boolean(value is not null);
         if (value is null) return;
         var serializer = system.Serialization.FindSerializerFor(value);
+        // Akka's default serializer reads a Guid as a string and an enumeration as a number, unless they are in a typed array.
+        var isWrapped = serializer is NewtonSoftJsonSerializer && value is ValueType;
+        object written = isWrapped ? new[] { value } : value;
+        wire.Boolean(isWrapped);
         wire.Int32(serializer.Identifier);
-        wire.String(Serialization.ManifestFor(serializer, value), flexible: true);
-        wire.Bytes(serializer.ToBinary(value), flexible: true);
+        wire.String(Serialization.ManifestFor(serializer, written), flexible: true);
+        wire.Bytes(serializer.ToBinary(written), flexible: true);
     }
 
     private static T? ReadValue<T>(ref WireReader wire, ExtendedActorSystem system)
     {
         if (!wire.Boolean()) return default;
-        var (serializer, manifest) = (wire.Int32(), wire.String(flexible: true));
-        var value = system.Serialization.Deserialize(wire.Bytes(flexible: true), serializer, manifest);
-        if (value is T same) return same;
-        // Akka's default serializer reads an enumeration or a short number as a long.
-        var type = Nullable.GetUnderlyingType(typeof(T)) ?? typeof(T);
-        return (T)(type.IsEnum ? Enum.ToObject(type, value) : Convert.ChangeType(value, type, CultureInfo.InvariantCulture));
+        var (isWrapped, serializer, manifest) = (wire.Boolean(), wire.Int32(), wire.String(flexible: true));
+        var read = system.Serialization.Deserialize(wire.Bytes(flexible: true), serializer, manifest);
+        return isWrapped ? ((T[])read)[0] : (T)read;
     }
 
     private static void WriteOptional(WireWriter wire, byte[]? bytes)

@@ -11,7 +11,7 @@ public sealed class ClientSettingsTests
     [Fact]
     public void The_client_reads_each_key_of_client_conf()
     {
-        var sources = new[] { "src/ActorBroker.Client", "src/ActorBroker.Protocol/Tls" }
+        var sources = new[] { "src/ActorBroker.Client", "src/ActorBroker.Client.StoreAndForward", "src/ActorBroker.Protocol/Tls" }
             .SelectMany(folder => Directory.GetFiles(Path.Combine(Root(), folder), "*.cs", SearchOption.AllDirectories))
             .Where(file => Path.GetFileName(file) != "ClientKeys.cs").Select(File.ReadAllText).ToArray();
         Assert.Empty(ClientKeys.Defaults.Keys.Where(key => !Array.Exists(sources, text => text.Contains($"\"{key}\""))));

@@ -45,10 +45,11 @@ public sealed class ConsumerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_consumer_starts_at_the_log_end_by_default()
+    public async Task A_consumer_starts_at_the_oldest_record_by_default_and_at_the_log_end_with_latest()
     {
         Append("old");
-        await using var consumer = await AssignedAsync(new());
+        await using (var first = await AssignedAsync(new())) Assert.Equal(["old"], await ReadAsync(first, 1));
+        await using var consumer = await AssignedAsync(new() { OffsetReset = OffsetReset.Latest });
         Assert.Empty(await consumer.PollAsync(TimeSpan.FromMilliseconds(50), None));
         Append("new");
         Assert.Equal(["new"], await ReadAsync(consumer, 1));

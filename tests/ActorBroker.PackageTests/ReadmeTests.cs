@@ -55,7 +55,7 @@ public sealed partial class ReadmeTests : IDisposable
     }
 
     /// <summary>Adds the packages of this build to the user's package sources.</summary>
-    private static string Sources()
+    internal static string Sources()
     {
         var installed = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
             ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 
 namespace ActorBroker.Server.Commands;
