@@ -70,4 +70,5 @@ public enum ApiKey : short
     /// <summary>Exists only in ActorBroker.</summary>
     DecommissionBroker = 1000,
     DescribeGroupHistory = 1001,
+    ActForUser = 1010,
 }

@@ -29,7 +29,9 @@ public class ArchitectureTests
             ["ActorBroker.Protocol"] = [],
             ["ActorBroker.Core"] = ["ActorBroker.Protocol"],
             ["ActorBroker.Journal"] = ["ActorBroker.Protocol"],
-            ["ActorBroker"] = ["ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol", "Hocon"],
+            ["ActorBroker"] = ["ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol", "Hocon",
+                "ActorBroker.Messages"],
+            ["ActorBroker.Messages"] = [],
             ["ActorBroker.Client"] = ["ActorBroker.Protocol"],
             ["ActorBroker.Client.Sharding"] = ["ActorBroker.Client"],
             ["ActorBroker.Client.StoreAndForward"] = ["ActorBroker.Client", "ActorBroker.Journal"],
@@ -88,9 +90,10 @@ public class ArchitectureTests
     public void There_is_one_runner_for_the_partitions_that_a_broker_leads() =>
         Assert.Equal(["PartitionRunner"], CallersOf("ActorBroker.Leading.Leadership", ".ctor").Except(["Leadership"]));
 
+    /// <summary>Only the gateway has clients, which work for its peers and with their rights.</summary>
     [Fact]
     public void The_broker_does_not_use_its_own_client_to_append_or_read() =>
-        Assert.Empty(CallersOf("ActorBroker.Client.Connections.KafkaClient", ".ctor"));
+        Assert.Equal(["PeerClients"], CallersOf("ActorBroker.Client.Connections.KafkaClient", ".ctor"));
 
     [Fact]
     public void Logs_need_no_actors() => Assert.DoesNotContain(References("ActorBroker.Journal"), IsAkka);

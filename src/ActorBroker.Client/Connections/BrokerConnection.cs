@@ -73,8 +73,12 @@ internal sealed class BrokerConnection : IAsyncDisposable
         try
         {
             connection._versions = await connection.RequestVersionsAsync(cancellation);
-            // The broker in this process trusts its program.
-            if (options.Login is { } login && connection._transport is not InProcessStream) await connection.KeepLoggedInAsync(login, cancellation);
+            if (connection._transport is InProcessStream) return connection; // The broker in this process trusts its program.
+            if (options.Login is { } login) await connection.KeepLoggedInAsync(login, cancellation);
+            if (options.ActsFor is { } user)
+                KafkaException.ThrowIfError(
+                    (await connection.SendAsync(user, cancellation)).ErrorCode,
+                    $"{address} does not let this broker act for a user. Brokers need ClusterAction and Alter for the cluster.");
             return connection;
         }
         catch (TimeoutException e)

@@ -1,3 +1,4 @@
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Sasl;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -16,6 +17,9 @@ internal sealed record ClientOptions(ClientSettings Settings)
 
     /// <summary>Returns the user for a login; null: brokers need none.</summary>
     public Func<CancellationToken, Task<SaslUser>>? Login { get; init; } = ClientLogin.From(Settings);
+
+    /// <summary>The client logs in as a broker, and then acts for this user; null: it acts for itself.</summary>
+    public ActForUserRequest? ActsFor { get; init; }
 
     public TimeSpan ConnectTimeout { get; init; } = Settings.Milliseconds("socket.connection.setup.timeout.ms", min: 1);
 

@@ -6,6 +6,9 @@ namespace ActorBroker.Client.Connections;
 /// <summary>Brokers, topics and leaders, from the Metadata response of a broker.</summary>
 internal sealed class ClusterMetadata
 {
+    /// <summary>Beyond this many topics, older errors are dropped. A server's client requests any name that its own clients send.</summary>
+    private const int MaxWithMissingTopics = 1000;
+
     public static readonly ClusterMetadata Empty = new(new MetadataResponse());
 
     private readonly Dictionary<BrokerId, HostAndPort> _brokers;
@@ -17,7 +20,8 @@ internal sealed class ClusterMetadata
         Response = response;
         _brokers = response.Brokers.ToDictionary(b => b.NodeId, b => new HostAndPort(b.Host, b.Port));
         _topics = response.Topics.Where(t => t.Name is not null).ToDictionary(t => t.Name!);
-        foreach (var (name, topic) in older?._topics ?? []) _topics.TryAdd(name, topic);
+        foreach (var (name, topic) in older?._topics ?? [])
+            if (topic.Partitions.Length > 0 || _topics.Count < MaxWithMissingTopics) _topics.TryAdd(name, topic);
         foreach (var topic in response.Topics) Array.Sort(topic.Partitions, static (a, b) => a.Index.CompareTo(b.Index));
     }
 

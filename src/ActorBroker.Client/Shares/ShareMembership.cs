@@ -18,6 +18,7 @@ internal sealed class ShareMembership : IAsyncDisposable
     private readonly ILogger _log;
     private readonly Action _changed;
     private readonly CancellationTokenSource _stop = new();
+    private readonly TaskCompletionSource _accepted = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile TopicIdPartition[] _assigned = [];
     private int _epoch;
 
@@ -36,6 +37,9 @@ internal sealed class ShareMembership : IAsyncDisposable
 
     /// <summary>Fails when the group refuses the member with an error that can't be retried.</summary>
     public Task Running { get; }
+
+    /// <summary>Ends when the group has accepted the member for the first time, or fails as <see cref="Running"/> does.</summary>
+    public Task Joined => Task.WhenAny(_accepted.Task, Running).Unwrap();
 
     public async ValueTask DisposeAsync()
     {
@@ -62,6 +66,7 @@ internal sealed class ShareMembership : IAsyncDisposable
             {
                 var response = await SendAsync(_epoch, _stop.Token);
                 (_epoch, backoff) = (response.MemberEpoch, _client.RetryBackoff);
+                _accepted.TrySetResult();
                 if (response.Assignment is { } topics)
                 {
                     _assigned = [.. topics.SelectMany(t => t.Partitions, (t, partition) => new TopicIdPartition(t.TopicId, partition))];

@@ -32,6 +32,9 @@ internal sealed class ShareReader : IAsyncDisposable
         _membership = new(new(client, group), _topics, _log, _changed.Set);
     }
 
+    /// <inheritdoc cref="ShareMembership.Joined"/>
+    public Task Joined => _membership.Joined;
+
     /// <summary>The reader has had an answer to a fetch, so an empty result means that the group has no records.</summary>
     public bool HasFetched { get; private set; }
 

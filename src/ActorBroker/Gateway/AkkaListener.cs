@@ -1,38 +1,147 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using ActorBroker.Gateway.Remoting;
 using ActorBroker.Hosting;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Sockets;
-using Microsoft.Extensions.Logging;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Connections;
+using ActorBroker.Security;
+using ActorBroker.Threads;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Remote.Transport;
 
 namespace ActorBroker.Gateway;
 
-/// <summary>The port for Akka.Remote.</summary>
-internal sealed class AkkaListener(ListenerOptions listener, IPEndPoint address, BrokerOptions options, BrokerEnvironment environment)
-    : IClientListener
+/// <summary>
+/// Accepts programs with stock Akka.Remote. It has an actor system of its own, so that their messages do not delay those between brokers,
+/// and never reach a broker's actors. The system starts while the broker does, and peers that connect before wait.
+/// </summary>
+internal sealed class AkkaListener : IClientListener
 {
-    private readonly PortListener _port = new(
-        listener.Name, address, options.Sockets, environment.ClientTime, environment.Logging.CreateLogger<AkkaListener>());
+    /// <summary>A stopping broker waits this long for subscribers to commit and to leave their groups.</summary>
+    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(3);
+
+    private readonly GatewayParts _parts;
+    private readonly PortListener _port;
+    private readonly ClientConnections _limits;
+    private readonly ListenerTls? _tls;
+    private readonly PeerSlots _slots;
+    private readonly ConnectionCounts _counts = new();
+    private readonly ConcurrentDictionary<long, Task> _served = new();
+    private readonly CancellationTokenSource _stopping = new(); // Never disposed, because a connection may outlive the listener.
+    private readonly TransportSetup _transport = new();
+    private readonly Task<ActorSystem> _system;
+    private Task _started = Task.CompletedTask;
+    private long _ids;
+
+    /// <param name="limits">Decides whether a connection is accepted. It serves none.</param>
+    /// <param name="tls">Null: the connections are not encrypted.</param>
+    /// <inheritdoc cref="PortListener(string, IPEndPoint, Hosting.Options.SocketOptions, TimeProvider, Microsoft.Extensions.Logging.ILogger)"/>
+    public AkkaListener(IPEndPoint address, GatewayParts parts, ClientConnections limits, ListenerTls? tls)
+    {
+        _port = new PortListener(parts.Listener.Name, address, parts.Options.Sockets, parts.Time, parts.Log);
+        (_parts, _limits, _tls, _slots) = (parts, limits, tls, new(parts.Time));
+        _system = CreateSystemAsync(BootstrapSetup.Create().WithConfig(parts.Options.Config.GetValue("akka-gateway").AtKey("akka"))
+            .And(new LoggingSetup(new ThrottledLogging(parts.Environment.Logging, parts.Time))).And(_transport));
+    }
+
+    /// <summary>Called if the listener can't serve peers any more. A broker that ran on without it would pass its health checks.</summary>
+    public required Action Failed { get; init; }
 
     public IPEndPoint Address => _port.Address;
 
-    public int ConnectionCount => 0;
+    public int ConnectionCount => _counts.All;
 
-    public void Start() => _port.Start(socket =>
+    public void Start() => _started = StartAsync();
+
+    public async ValueTask DisposeAsync()
     {
-        _ = ServeAsync(socket);
+        await _stopping.CancelAsync().ConfigureAwait(false);
+        await _started.ConfigureAwait(false);
+        await _port.DisposeAsync().ConfigureAwait(false);
+        await Task.WhenAll(_served.Values).WaitAsync(StopLimit, _parts.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _limits.DisposeAsync().ConfigureAwait(false);
+        await ((Task)_system).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_system.IsCompletedSuccessfully) await (await _system.ConfigureAwait(false)).Terminate().ConfigureAwait(false);
+    }
+
+    private async Task<ActorSystem> CreateSystemAsync(ActorSystemSetup setup)
+    {
+        await _parts.Environment.Pool.SwitchTo();
+        return TimeProviderScheduler.CreateSystem(TimeProvider.System, () => ActorSystem.Create(PeerPaths.SystemName, setup));
+    }
+
+    private async Task StartAsync()
+    {
+        try
+        {
+            var system = await _system.ConfigureAwait(false);
+            var associations = await _transport.Listener.Task.WaitAsync(_stopping.Token).ConfigureAwait(false);
+            _ = system.WhenTerminated.ContinueWith(_ => Fail(null), TaskScheduler.Default);
+            _port.Start(socket => Accept(socket, system, associations));
+        }
+        catch (Exception e) // The settings of the actor system are wrong.
+        {
+            Fail(e);
+        }
+    }
+
+    private void Fail(Exception? cause)
+    {
+        if (_stopping.IsCancellationRequested) return;
+        Kafka.Log.ListenerFailed(_parts.Log, cause, _parts.Listener.Name);
+        Failed();
+    }
+
+    private bool Accept(Socket socket, ActorSystem system, IAssociationEventListener associations)
+    {
+        var address = (IPEndPoint)socket.RemoteEndPoint!;
+        var (name, host, id) = (address.ToString(), AddressText.Of(address.Address), ++_ids);
+        if (!_limits.HasHandle(socket, name) || _limits.LimitFor(name, host, _counts) is not null) return false;
+        _counts.Add(host);
+        (_served[id] = ServeAsync(socket, id, address, system, associations)).ContinueWith(
+            served =>
+            {
+                _served.TryRemove(id, out _);
+                _counts.Remove(host);
+            },
+            TaskScheduler.Default);
         return true;
-    });
+    }
 
-    public ValueTask DisposeAsync() => _port.DisposeAsync();
-
-    private async Task ServeAsync(Socket socket)
+    /// <summary>Returns when the connection has ended and its work is done, so that the limits of connections bound that work too.</summary>
+    private async Task ServeAsync(Socket socket, long id, IPEndPoint address, ActorSystem system, IAssociationEventListener associations)
     {
-        using var limit = new CancellationTokenSource(options.Sockets.AuthenticationTimeout, environment.ClientTime);
-        await using var stream = new NetworkStream(socket, ownsSocket: true);
-        var size = new byte[sizeof(int)];
-        await stream.ReadExactlyAsync(size, limit.Token).ConfigureAwait(false);
-        await StrayKafkaClient.AnswerAsync(stream, size, limit.Token).ConfigureAwait(false);
+        await _parts.Environment.Pool.SwitchTo(); // The accepting loop must not read this peer's frames.
+        var slot = _slots.Take();
+        var paths = new PeerPaths(slot, id);
+        Peer? peer = null;
+        try
+        {
+            using var encrypted = _tls?.Open(socket);
+            var user = encrypted is null ? null : await encrypted.OpenAsync().ConfigureAwait(false);
+            var uid = (ulong)(_parts.Environment.NewId() % (int.MaxValue - 1)) + 1;
+            using var connection = new PeerConnection(
+                encrypted?.Stream ?? new NetworkStream(socket), paths, uid, _parts.Options.Sockets.AuthenticationTimeout, _parts.Time);
+            using var stop = _stopping.Token.Register(() => connection.Close(null));
+            var refusal = await connection.RunAsync(associations, peerSystem =>
+            {
+                var started = new Peer(connection, address, peerSystem, user?.Name);
+                var actor = system.ActorOf(PeerActor.Props(_parts, started), paths.ActorName);
+                peer = started;
+                return actor;
+            }).ConfigureAwait(false);
+            if (refusal is not null) _parts.ReportRefusal(address, refusal.Message);
+        }
+        catch (Exception e) // Only this connection fails.
+        {
+            if (e is not StreamEndedException) _parts.ReportRefusal(address, e.Message);
+        }
+        socket.Dispose();
+        if (peer is not null) await peer.Done.Task.ConfigureAwait(false);
+        _slots.Return(slot);
     }
 }

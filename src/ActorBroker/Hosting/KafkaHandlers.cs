@@ -45,6 +45,7 @@ internal static class KafkaHandlers
                 new UpdateFeaturesHandler(controller),
                 new SaslHandshakeHandler(),
                 new SaslAuthenticateHandler(),
+                new ActForUserHandler(options),
                 new DescribeUserScramCredentialsHandler(metadata),
                 new AlterUserScramCredentialsHandler(controller, options.Settings),
                 new MetadataHandler(metadata, controller, topicIds, options),

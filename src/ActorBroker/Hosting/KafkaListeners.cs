@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Gateway;
+using ActorBroker.Gateway.Requests;
 using ActorBroker.Hosting.Options;
 using ActorBroker.InProcess;
 using ActorBroker.Kafka;
@@ -73,13 +74,15 @@ internal sealed class KafkaListeners : IKafkaListeners
         var (options, environment) = (parts.Options, parts.Environment);
         var bound = ImmutableArray.CreateBuilder<(ListenerOptions, IClientListener)>();
         var log = environment.Logging.CreateLogger<KafkaListener>();
+        KafkaListeners? all = null;
+        var (peerClients, outcomes) = (new PeerClients(options, () => all!.Gateway), new ProduceOutcomes(environment.ClientTime));
         try
         {
             foreach (var listener in options.Listeners) bound.Add((listener, Bind(listener)));
             // Clients in this process find other brokers where this broker itself does.
             var between = Math.Max(0, options.Listeners.Select(listener => listener.Name).ToList().IndexOf(options.InterBroker.Listener));
             var inProcess = Connections(options.Listeners[between]);
-            return new KafkaListeners(
+            return all = new KafkaListeners(
                 bound.ToImmutable(), between, parts.System, inProcess, new MetadataAnnouncer(parts.Metadata, inProcess, environment.ClientTime));
         }
         catch (Exception e) when (e is SocketException or CryptographicException or IOException or UnauthorizedAccessException)
@@ -96,7 +99,11 @@ internal sealed class KafkaListeners : IKafkaListeners
         {
             var address = new IPEndPoint(AddressOf(listener), listener.Port);
             return listener.IsAkka
-                ? new AkkaListener(listener, address, options, environment)
+                ? new AkkaListener(
+                    address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes), Connections(listener), TlsOf(listener))
+                {
+                    Failed = () => parts.System.StopAsync(CoordinatedShutdown.UnknownReason.Instance),
+                }
                 : new KafkaListener(listener.Name, address, options.Sockets, handlers, environment.ClientTime, log)
                 {
                     Limits = Limits,
@@ -130,7 +137,8 @@ internal sealed class KafkaListeners : IKafkaListeners
     public async ValueTask DisposeAsync()
     {
         _announcer.Dispose();
-        foreach (var (_, listener) in _all) await listener.DisposeAsync().ConfigureAwait(false);
+        // Listeners for Akka come last in the list. They stop first, because their subscribers commit by the other connections.
+        foreach (var (_, listener) in _all.Reverse()) await listener.DisposeAsync().ConfigureAwait(false);
         await _inProcess.DisposeAsync().ConfigureAwait(false);
     }
 

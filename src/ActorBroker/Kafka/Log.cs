@@ -34,8 +34,11 @@ internal static partial class Log
     public static partial void LoginRefused(ILogger log, long id, string client, string why, int count);
 
     [LoggerMessage(7013, LogLevel.Warning,
-        "The client {Client} of the listener {Name} is disconnected: {Why}. Refused connections since the last such line: {Count}")]
+        "The client {Client} of the listener {Name} is refused: {Why}. Refusals since the last such line: {Count}")]
     public static partial void AkkaRefused(ILogger log, EndPoint client, string name, string why, int count);
+
+    [LoggerMessage(7020, LogLevel.Error, "The gateway has failed in a request of {Client}. Failures since the last such line: {Count}")]
+    public static partial void GatewayFailed(ILogger log, Exception cause, EndPoint client, int count);
 
     [LoggerMessage(7005, LogLevel.Error,
         "Connection {Id} from {Client} is closed, {Api} version {Version} of client {ClientId} failed")]
@@ -49,6 +52,6 @@ internal static partial class Log
     [LoggerMessage(7007, LogLevel.Error, "Listener {Name} can't accept a connection. It tries again")]
     public static partial void AcceptFailed(ILogger log, Exception cause, string name);
 
-    [LoggerMessage(7010, LogLevel.Critical, "The actor system of the listener {Name} (akka-clients) has failed. The broker stops")]
+    [LoggerMessage(7010, LogLevel.Critical, "The actor system of the listener {Name} (akka-gateway) has failed. The broker stops")]
     public static partial void ListenerFailed(ILogger log, Exception? cause, string name);
 }

@@ -19,7 +19,10 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     private byte[] _clientIdUtf8 = [];
     private ClientRights? _rights;
 
-    public ClientConnection Client { get; } = client;
+    public ClientConnection Client { get; private set; } = client;
+
+    /// <summary>The address and port of the socket, also if the connection acts for another client.</summary>
+    public string Peer { get; } = client.Address;
 
     /// <summary>Who the client is. Authentication sets it before any request that needs rights.</summary>
     public KafkaPrincipal Principal
@@ -88,6 +91,9 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
             return wire;
         }
     }
+
+    /// <summary>All further requests are those of another client.</summary>
+    public void ActFor(KafkaPrincipal principal, ClientConnection other) => (Client, Principal) = (other, principal);
 
     /// <summary>Decodes the request, without the entries that it repeats.</summary>
     /// <exception cref="WireException">The request is malformed.</exception>

@@ -89,6 +89,7 @@ internal static class Codecs
         .. Of<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(),
         .. Of<DescribeLogDirsRequest, DescribeLogDirsResponse>(),
         .. Of<SaslAuthenticateRequest, SaslAuthenticateResponse>(),
+        .. Of<ActForUserRequest, ActForUserResponse>(),
         .. Of<CreatePartitionsRequest, CreatePartitionsResponse>(),
         .. Of<DeleteGroupsRequest, DeleteGroupsResponse>(),
         .. Of<ElectLeadersRequest, ElectLeadersResponse>(),

@@ -62,6 +62,7 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new AddRaftVoterRequest(null, 60_000, new(99), TopicId.None, [new("CONTROLLER", "h", 40_000)]));
         await EachVersionAsync(new RemoveRaftVoterRequest(null, new(99), TopicId.None));
         await EachVersionAsync(new UnregisterBrokerRequest(new(99)));
+        await EachVersionAsync(new ActForUserRequest(User: null, "127.0.0.1"));
         await EachVersionAsync(new DescribeGroupHistoryRequest(Group));
         await EachVersionAsync(new AddPartitionsToTxnRequest([new("x", 1, 0, [new("t", [0])])]));
         await EachVersionAsync(new AddOffsetsToTxnRequest("x", 1, 0, Group));

@@ -14,6 +14,8 @@ internal static class ClusterRules
         new ApiRule<ApiVersionsRequest, ApiVersionsResponse>(),
         new ApiRule<SaslHandshakeRequest, SaslHandshakeResponse>(),
         new ApiRule<SaslAuthenticateRequest, SaslAuthenticateResponse>(),
+        new ApiRule<ActForUserRequest, ActForUserResponse>()
+            .Cluster(ClusterAction, static (_, need) => new(need.Error)).Cluster(Alter, static (_, need) => new(need.Error)),
         new ApiRule<DescribeClusterRequest, DescribeClusterResponse>().Completes(static (_, response, access) => response with
         {
             ClusterAuthorizedOperations = access.Among(response.ClusterAuthorizedOperations, Cluster, AclMatching.ClusterName),

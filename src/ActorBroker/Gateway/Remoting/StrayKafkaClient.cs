@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
-namespace ActorBroker.Gateway;
+namespace ActorBroker.Gateway.Remoting;
 
 /// <summary>Answers a Kafka client that has connected to the port for Akka.Remote, so that it can name the mistake to its user.</summary>
 internal static class StrayKafkaClient
@@ -11,13 +11,13 @@ internal static class StrayKafkaClient
 
     /// <param name="size">The first four bytes of the connection. Kafka writes sizes in big-endian order, Akka in little-endian.</param>
     /// <exception cref="WireException">The bytes are no request of Kafka's protocol either.</exception>
-    public static async Task AnswerAsync(Stream stream, byte[] size, CancellationToken cancellation)
+    public static async Task AnswerAsync(Stream input, Stream output, byte[] size, CancellationToken cancellation)
     {
         var length = BinaryPrimitives.ReadInt32BigEndian(size);
         if (length is < MinRequestBytes or > MaxRequestBytes) return;
         var request = new byte[length];
-        await stream.ReadExactlyAsync(request, cancellation).ConfigureAwait(false);
-        await stream.WriteAsync(ResponseTo(request), cancellation).ConfigureAwait(false);
+        await input.ReadExactlyAsync(request, cancellation).ConfigureAwait(false);
+        await output.WriteAsync(ResponseTo(request), cancellation).ConfigureAwait(false);
     }
 
     private static byte[] ResponseTo(byte[] request)

@@ -1,0 +1,50 @@
+using System.Runtime.Serialization;
+using ActorBroker.Messages.Wire;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Serialization;
+
+namespace ActorBroker.Messages;
+
+/// <summary>Serializes each <see cref="IGatewayMessage"/>. A program only needs <see cref="Config"/>.</summary>
+/// <remarks>Each request carries the <c>maximum-frame-size</c> of this system, so that the gateway sends no larger message. Akka.Remote
+/// would drop a larger request without an answer, so the serializer sends only its id and size, and the gateway refuses it.</remarks>
+public sealed class GatewaySerializer : SerializerWithStringManifest
+{
+    internal const int Id = 9205;
+
+    private readonly Lazy<int> _frameBytes;
+
+    /// <summary>Called by Akka.</summary>
+    public GatewaySerializer(ExtendedActorSystem system) : base(system) => _frameBytes = new(() => FrameBytesOf(system.Settings.Config));
+
+    /// <summary>The package's reference.conf, for <c>config.WithFallback(GatewaySerializer.Config)</c>.</summary>
+    public static Config Config { get; } = ConfigurationFactory.FromResource("reference.conf", typeof(GatewaySerializer).Assembly);
+
+    public override int Identifier => Id;
+
+    public override string Manifest(object o) => MessageCodec.ManifestOf(o);
+
+    public override byte[] ToBinary(object obj) => obj is Request request
+        ? MessageCodec.WriteRequest(request, _frameBytes.Value)
+        : MessageCodec.WriteEvent((IGatewayMessage)obj);
+
+    /// <exception cref="SerializationException">The message is damaged, or of a later version.</exception>
+    public override object FromBinary(byte[] bytes, string manifest)
+    {
+        try
+        {
+            return MessageCodec.IsEvent(manifest) ? MessageCodec.ReadEvent(manifest, bytes) : MessageCodec.ReadRequest(manifest, bytes, out _);
+        }
+        catch (GatewayException e)
+        {
+            throw new SerializationException(e.Message, e);
+        }
+    }
+
+    private static int FrameBytesOf(Config config)
+    {
+        var transport = config.GetStringList("akka.remote.enabled-transports", []) is [var first, ..] ? first : "akka.remote.dot-netty.tcp";
+        return Frames.Limit(config.GetByteSize($"{transport}.maximum-frame-size", null) ?? Frames.DefaultBytes);
+    }
+}

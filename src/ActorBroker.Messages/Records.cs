@@ -1,0 +1,19 @@
+namespace ActorBroker.Messages;
+
+/// <summary>A named value beside a record's own. Several headers may have the same name.</summary>
+public sealed record Header(string Name, Bytes? Value);
+
+/// <summary>A record to produce.</summary>
+/// <param name="Key">Records with the same key go to the same partition, as with Kafka's clients for Java.</param>
+/// <param name="Value">Null is a tombstone, by which compaction removes the key.</param>
+public sealed record NewRecord(Bytes? Key, Bytes? Value)
+{
+    public IReadOnlyList<Header> Headers { get; init; } = [];
+
+    /// <summary>It is stored in milliseconds. Null stands for the gateway's clock.</summary>
+    public DateTimeOffset? Timestamp { get; init; }
+}
+
+/// <summary>A record of a topic. Records of open or aborted transactions are never among them.</summary>
+public sealed record StoredRecord(
+    string Topic, int Partition, long Offset, DateTimeOffset Timestamp, Bytes? Key, Bytes? Value, IReadOnlyList<Header> Headers);

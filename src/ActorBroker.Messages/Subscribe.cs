@@ -1,0 +1,73 @@
+namespace ActorBroker.Messages;
+
+/// <summary>Makes the sender a member of a group. It gets <see cref="Subscribed"/>, and then a <see cref="Delivery"/> for each record,
+/// which it must confirm. Use <c>Tell</c>, because the sender of an <c>Ask</c> ends with the first answer.</summary>
+/// <remarks>A subscription ends with its actor, and without a message when the connection breaks. So repeat the request every few seconds:
+/// while the sender has a subscription to this topic and group, a repetition is answered and changes nothing.</remarks>
+public abstract record SubscribeRequest : Request
+{
+    public const int MaxCredit = 10_000;
+
+    private protected SubscribeRequest(string topic, string group) => (Topic, Group) = (topic, group);
+
+    /// <summary>The topic may be created later.</summary>
+    public string Topic { get; init; }
+
+    public string Group { get; init; }
+
+    /// <summary>The subscriber has at most this many unconfirmed deliveries, 1 to <see cref="MaxCredit"/>. With 1 MiB of them it gets no
+    /// further ones either.</summary>
+    public int Credit { get; init; } = 100;
+
+    /// <summary>The subscription ends if its oldest delivery stays unconfirmed for this long, or if the actor handles no message. It is
+    /// between 100 ms and an hour.</summary>
+    public TimeSpan ConfirmTimeout { get; init; } = TimeSpan.FromMinutes(5);
+}
+
+/// <summary>Subscribes in a consumer group, whose members divide the partitions. The group's offset in a partition is that of its first
+/// unconfirmed record, so a failure repeats records but loses none.</summary>
+/// <remarks><inheritdoc cref="SubscribeRequest" path="/remarks"/></remarks>
+public sealed record Subscribe(string Topic, string Group) : SubscribeRequest(Topic, Group)
+{
+    public Assignor Assignor { get; init; }
+
+    /// <summary>Where a partition starts if the group has no offset for it.</summary>
+    public StartAt StartAt { get; init; }
+}
+
+/// <summary>Subscribes in a share group (KIP-932), which gives each record to one of its members until one accepts or rejects it. The
+/// configs of the group say where it starts and how long a member may keep a record.</summary>
+/// <remarks><inheritdoc cref="SubscribeRequest" path="/remarks"/></remarks>
+public sealed record SubscribeShared(string Topic, string Group) : SubscribeRequest(Topic, Group);
+
+/// <summary>How a consumer group divides partitions.</summary>
+public enum Assignor
+{
+    /// <summary>The first of the broker's <c>group.consumer.assignors</c>.</summary>
+    Default,
+    Range,
+    RoundRobin,
+    Sticky,
+}
+
+public enum StartAt
+{
+    /// <summary>As <c>auto.offset.reset</c> of ActorBroker.Client by default.</summary>
+    Default,
+    Earliest,
+    Latest,
+}
+
+/// <summary>The group has accepted the subscriber. Its partitions may follow later.</summary>
+/// <param name="Subscription">Another value than in the last answer means that the last subscription has ended, and that its unconfirmed
+/// records are delivered again.</param>
+public sealed record Subscribed(Guid RequestId, Guid Subscription) : Answer(RequestId);
+
+/// <summary>Commits the confirmed records and leaves the group. Answered by <see cref="Unsubscribed"/>, also if the subscription has ended
+/// before. Only <see cref="Commit"/> reports a commit that fails.</summary>
+public sealed record Unsubscribe(Guid Subscription) : Request;
+
+public sealed record Unsubscribed(Guid RequestId) : Answer(RequestId);
+
+/// <summary>The gateway has ended a subscription. The group delivers its unconfirmed records again.</summary>
+public sealed record SubscriptionEnded(Guid Subscription, GatewayError Error, string Reason) : IGatewayMessage;

@@ -1,0 +1,169 @@
+using System.Buffers.Binary;
+using ActorBroker.Gateway.Remoting;
+using ActorBroker.Gateway.Requests;
+using ActorBroker.Gateway.Subscriptions;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Wire;
+using ActorBroker.Protocol;
+using Akka.Actor;
+
+namespace ActorBroker.Gateway;
+
+/// <summary>Answers the requests of one connection, and owns its login and its subscriptions. It ends with the connection, and a failure
+/// ends both.</summary>
+internal sealed class PeerActor : ReceiveActor, IWithTimers
+{
+    private const int MaxTopicLength = 249;
+
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
+
+    private readonly GatewayParts _parts;
+    private readonly Peer _peer;
+    private readonly PeerLogin _login;
+
+    /// <summary>Both are null until the first request that needs the peer's user.</summary>
+    private (PeerRequests Requests, PeerSubscriptions Subscriptions)? _work;
+
+    public PeerActor(GatewayParts parts, Peer peer)
+    {
+        (_parts, _peer, _login) = (parts, peer, new(parts, peer));
+        if (_login.IsValid) peer.Link.ConfirmLogin();
+        Receive<Encoded>(Handle);
+        Receive<Continuation>(continuation => continuation.Run());
+        Receive<Tick>(_ => _work?.Subscriptions.Tick(_login.IsValid));
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    public static Props Props(GatewayParts parts, Peer peer) => Akka.Actor.Props.Create(() => new PeerActor(parts, peer));
+
+    protected override void PostStop()
+    {
+        _peer.Link.Close(null);
+        var closing = _work is var (requests, subscriptions)
+            ? Task.WhenAll(subscriptions.CloseAsync(), requests.DisposeAsync().AsTask())
+            : Task.CompletedTask;
+        closing.ContinueWith(
+            closed =>
+            {
+                if (closed.Exception is { } cause) _parts.ReportFailure(_peer.Address, cause);
+                _peer.Done.SetResult();
+            },
+            TaskScheduler.Default);
+    }
+
+    private void Handle(Encoded message)
+    {
+        var sender = new PeerRef(_peer.Link, Sender, Frames.MinBytes);
+        if (message.Manifest.StartsWith('!'))
+        {
+            HandleNotice(message, sender);
+            _peer.Link.Release(message.Cost);
+            return;
+        }
+        Request request;
+        try
+        {
+            request = MessageCodec.ReadRequest(message.Manifest, message.Bytes, out var frameBytes);
+            sender = sender with { FrameBytes = frameBytes };
+        }
+        catch (GatewayException e)
+        {
+            Refuse(sender, e.RequestId, e);
+            _peer.Link.Release(message.Cost);
+            return;
+        }
+        // The mailbox waits for a login, so that requests which the peer has sent behind it find the user.
+        if (request is Login or LoginWithToken) RunTask(() => AnswerAsync(request, sender, message.Cost));
+        else _ = AnswerAsync(request, sender, message.Cost);
+    }
+
+    private void HandleNotice(Encoded notice, PeerRef sender)
+    {
+        // These peers may lack the package with GatewayException.
+        if (notice.Is(Encoded.Foreign))
+            sender.Tell(new Status.Failure(new InvalidOperationException(
+                "The gateway reads only the requests of the package ActorBroker.Messages. The sender's actor system needs their serializer: "
+                + "config.WithFallback(GatewaySerializer.Config).")));
+        else if (notice.Is(Encoded.Misdirected))
+            sender.Tell(new Status.Failure(new InvalidOperationException("A broker has only the actor /user/gateway.")));
+        else if (notice.Is(Encoded.Closed)) Context.Stop(Self);
+        else _work?.Subscriptions.Identified(BinaryPrimitives.ReadInt64LittleEndian(notice.Bytes), notice.Is(Encoded.Alive));
+    }
+
+    /// <summary>Starts the request on the actor's thread. It uses no state of the actor after its first wait.</summary>
+    private async Task AnswerAsync(Request request, PeerRef sender, int cost)
+    {
+        try
+        {
+            if (await Start(request, sender).ConfigureAwait(false) is { } answer) sender.Send(answer);
+        }
+        catch (Exception e) // Each request gets an answer.
+        {
+            Refuse(sender, request.Id, e);
+        }
+        _peer.Link.Release(cost);
+    }
+
+    /// <returns>The answer; null if it was sent already.</returns>
+    private async ValueTask<Answer?> Start(Request request, PeerRef sender)
+    {
+        if (request is Login login) return await _login.LogInAsync(login.Id, login.User, login.Password).ConfigureAwait(false);
+        if (request is LoginWithToken token) return await _login.LogInAsync(token.Id, user: null, token.Token).ConfigureAwait(false);
+        if (!_login.IsValid) throw PeerLogin.Required();
+        if (TopicOf(request) is { Length: 0 or > MaxTopicLength })
+            throw Failures.Of(GatewayError.InvalidTopic, $"The name of a topic has 1 to {MaxTopicLength} characters.");
+        var (requests, subscriptions) = _work ??= StartWork();
+        return request switch
+        {
+            Confirm confirm => subscriptions.Confirm(confirm),
+            Produce produce => await requests.ProduceAsync(produce).ConfigureAwait(false),
+            Fetch fetch => await requests.FetchAsync(fetch, sender).ConfigureAwait(false),
+            SubscribeRequest subscribe => await subscriptions.SubscribeAsync(subscribe, sender).ConfigureAwait(false),
+            Commit commit => await subscriptions.CommitAsync(commit).ConfigureAwait(false),
+            Unsubscribe unsubscribe => await subscriptions.UnsubscribeAsync(unsubscribe).ConfigureAwait(false),
+            InitProducer init => await requests.InitProducerAsync(init).ConfigureAwait(false),
+            CreateTopic create => await requests.CreateAsync(create).ConfigureAwait(false),
+            DescribeTopic describe => await requests.DescribeAsync(describe).ConfigureAwait(false),
+            _ => throw new NotSupportedException($"The gateway has no handler for {request.GetType().Name}."),
+        };
+    }
+
+    private static string? TopicOf(Request request) => request switch
+    {
+        Produce produce => produce.Topic,
+        Fetch fetch => fetch.Topic,
+        SubscribeRequest subscribe => subscribe.Topic,
+        CreateTopic create => create.Topic,
+        DescribeTopic describe => describe.Topic,
+        _ => null,
+    };
+
+    private (PeerRequests, PeerSubscriptions) StartWork()
+    {
+        var (self, host) = (Self, AddressText.Of(_peer.Address.Address));
+        var clients = _parts.Clients.For(_login.User, host, _peer.System);
+        Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
+        return (
+            new(clients, _parts.Outcomes, owner: _login.User is { } user ? $"User:{user}" : host),
+            new(clients, _parts.Time, _parts.Environment.NewId, run => self.Tell(new Continuation(run), ActorRefs.NoSender), Explain));
+    }
+
+    private void Refuse(PeerRef sender, Guid id, Exception cause)
+    {
+        var known = Explain(cause);
+        sender.Tell(new Status.Failure(new GatewayException(id, known.Error, PeerRef.Reason(known.Message), known.IsRetriable)));
+    }
+
+    private GatewayException Explain(Exception cause)
+    {
+        if (Failures.From(cause) is { } known) return known;
+        _parts.ReportFailure(_peer.Address, cause);
+        return Failures.Of(GatewayError.UnknownServerError, "The gateway has failed. The broker's log has the cause.");
+    }
+
+    private sealed record Tick : INoSerializationVerificationNeeded;
+
+    /// <summary>Work of a subscription that goes on after a task has ended.</summary>
+    private sealed record Continuation(Action Run) : INoSerializationVerificationNeeded;
+}

@@ -1,0 +1,41 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Hosting;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Protocol.Kafka;
+using Akka.Actor;
+
+namespace ActorBroker.Gateway;
+
+/// <summary>Creates the clients by which the gateway works for peers. So each request passes the checks, quotas and audit log of a Kafka
+/// client with the peer's user and host.</summary>
+/// <remarks>A client connects to this broker within the process. To other brokers it connects as this broker does, and gives up these
+/// rights by <see cref="ActForUserRequest"/> before its first request.</remarks>
+/// <param name="gateway">Returns the <see cref="InProcess.InProcessGateway"/>, which starts before the listeners.</param>
+internal sealed class PeerClients(BrokerOptions options, Func<IActorRef> gateway)
+{
+    /// <summary>A consumer keeps this many bytes of records in advance.</summary>
+    private const int FetchBytes = 1 << 20;
+
+    private readonly Lazy<ClientOptions> _ofBroker = new(
+        () => new(LocalClients.SettingsOf(options, options.InterBroker.User, isBroker: true)), LazyThreadSafetyMode.PublicationOnly);
+
+    public static ConsumerOptions Consuming { get; } = new()
+    {
+        FetchMaxBytes = FetchBytes,
+        MaxPartitionFetchBytes = FetchBytes,
+        MaxBufferedBytes = FetchBytes,
+        AutoCommitInterval = TimeSpan.FromSeconds(1),
+    };
+
+    /// <param name="user">Null: the peer is anonymous.</param>
+    /// <param name="host">The peer's address without the port.</param>
+    /// <returns>A source of clients, each with connections of its own.</returns>
+    public Func<KafkaClient> For(string? user, string host, string clientId) => () => new(_ofBroker.Value with
+    {
+        BootstrapServers = [InProcessConnector.Address],
+        Connect = new InProcessConnector(gateway(), _ofBroker.Value.Connect, user, host).ConnectAsync,
+        ActsFor = new(user, host),
+        ClientId = clientId,
+    });
+}

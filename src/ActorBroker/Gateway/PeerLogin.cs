@@ -1,0 +1,66 @@
+using ActorBroker.Messages;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Sasl;
+using ActorBroker.Security;
+
+namespace ActorBroker.Gateway;
+
+/// <summary>The user of one connection. It logs in by the same exchange of SASL as a Kafka client, which runs within the broker.</summary>
+internal sealed class PeerLogin(GatewayParts parts, Peer peer)
+{
+    private const int MaxFailures = 3;
+
+    private Security.Login? _session;
+    private int _failures;
+
+    /// <summary>Null: the peer is anonymous.</summary>
+    public string? User => parts.Logins is null ? peer.CertifiedUser : _session?.Principal!.Name;
+
+    /// <summary>The peer needs no login, or has one that has not expired.</summary>
+    public bool IsValid => parts.Logins is null || _session?.Allows(ApiKey.Produce) == true;
+
+    public static GatewayException Required() => Failures.Of(
+        GatewayError.LoginRequired, "This connection has no login, or it has expired. Send Login, and repeat the request.", isRetriable: true);
+
+    /// <summary>One call at a time. A failure leaves an earlier login valid.</summary>
+    /// <param name="user">Null: the secret is a token.</param>
+    /// <exception cref="GatewayException">The login is refused.</exception>
+    public async Task<LoggedIn> LogInAsync(Guid id, string? user, string secret)
+    {
+        Failures.Require(parts.Logins is not null, $"The listener {parts.Listener.Name} has no login by SASL.");
+        if (_failures == MaxFailures) peer.Link.Close(new LoginException($"{MaxFailures} wrong logins"));
+        if (_failures == MaxFailures) throw Required();
+        string? refusal = null;
+        foreach (var mechanism in MechanismsFor(isToken: user is null))
+        {
+            var login = parts.Logins!.New();
+            try
+            {
+                var lifetime = await new SaslUser(mechanism, user ?? "", secret).LogInAsync(
+                    request => Task.FromResult(login.Begin(request.Mechanism, sendsTokens: false)),
+                    request => login.ContinueAsync(request.AuthBytes).AsTask()).ConfigureAwait(false);
+                // The connection's subscriptions go on with the rights of their user.
+                Failures.Require(_session is null || _session.Principal == login.Principal, $"This connection belongs to {User}.");
+                _session = login;
+                peer.Link.ConfirmLogin();
+                return new(id, User!, lifetime);
+            }
+            catch (SaslException e)
+            {
+                refusal = e.Message;
+                parts.ReportRefusal(peer.Address, login.Refusal ?? "a wrong login");
+            }
+        }
+        if (refusal is null)
+            throw Failures.Of(GatewayError.UnsupportedSaslMechanism, $"The listener has no login by {(user is null ? "token" : "password")}.");
+        _failures++;
+        throw Failures.Of(GatewayError.SaslAuthenticationFailed, refusal);
+    }
+
+    /// <summary>PLAIN checks all passwords of a user. Without it, the user may have a password for only one mechanism of SCRAM.</summary>
+    private IEnumerable<string> MechanismsFor(bool isToken)
+    {
+        var enabled = parts.Listener.Sasl!.Mechanisms.Where(mechanism => mechanism == OAuthBearerClient.Mechanism == isToken).ToList();
+        return enabled.Contains("PLAIN") ? ["PLAIN"] : enabled;
+    }
+}

@@ -1,0 +1,45 @@
+using ActorBroker.Messages;
+using Akka.Actor;
+using Akka.Serialization;
+
+namespace ActorBroker.Gateway.Remoting;
+
+/// <summary>A message in the encoding of <see cref="GatewaySerializer"/>, or a notice of the <see cref="AkkaAllowList"/>.</summary>
+/// <remarks>The connection's actor decodes and encodes messages itself. So it can answer a damaged request, and knows the size of an answer
+/// before Akka.Remote sends it.</remarks>
+internal sealed record Encoded(string Manifest, byte[] Bytes)
+{
+    /// <summary>The peer has sent a message of another serializer.</summary>
+    public static ReadOnlySpan<byte> Foreign => "!foreign"u8;
+
+    /// <summary>The peer has sent a message to another actor than the gateway.</summary>
+    public static ReadOnlySpan<byte> Misdirected => "!misdirected"u8;
+
+    /// <summary>An actor of the peer has answered Identify, whose id is in the bytes.</summary>
+    public static ReadOnlySpan<byte> Alive => "!alive"u8;
+
+    /// <summary>The peer has answered Identify for an actor that has ended.</summary>
+    public static ReadOnlySpan<byte> Gone => "!gone"u8;
+
+    /// <summary>The connection has ended, and no message follows.</summary>
+    public static ReadOnlySpan<byte> Closed => "!closed"u8;
+
+    /// <summary>The memory that a received message is charged with until it is answered, in bytes.</summary>
+    public int Cost => CostOf(Bytes.Length);
+
+    public static int CostOf(int contentBytes) => contentBytes + 512;
+
+    public bool Is(ReadOnlySpan<byte> notice) => System.Text.Ascii.Equals(notice, Manifest);
+}
+
+/// <summary>Takes the place of <see cref="GatewaySerializer"/> in the gateway's actor system. Configured in reference.conf.</summary>
+internal sealed class EncodedSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+{
+    public override int Identifier => GatewaySerializer.Id;
+
+    public override string Manifest(object o) => ((Encoded)o).Manifest;
+
+    public override byte[] ToBinary(object obj) => ((Encoded)obj).Bytes;
+
+    public override object FromBinary(byte[] bytes, string manifest) => new Encoded(manifest, bytes);
+}

@@ -1,0 +1,36 @@
+using ActorBroker.Messages.Wire;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Akka.Remote.Transport;
+
+namespace ActorBroker.Gateway.Remoting;
+
+/// <summary>Passes connections from an <see cref="AkkaListener"/> to Akka.Remote. It never connects to a peer. Configured in
+/// reference.conf.</summary>
+/// <remarks>Akka's own transport would need a port of its own, at which anybody on this machine could bypass the allow-list.</remarks>
+internal sealed class GatewayTransport : Transport
+{
+    public static readonly Address OwnAddress = new("tcp", PeerPaths.SystemName, PeerPaths.OwnHost, PeerPaths.Port);
+
+    /// <summary>Called by Akka.</summary>
+    public GatewayTransport(ActorSystem system, Config config) =>
+        (System, Config, SchemeIdentifier, MaximumPayloadBytes) = (system, config, OwnAddress.Protocol, 2 * Frames.MaxBytes);
+
+    public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() =>
+        Task.FromResult((OwnAddress, System.Settings.Setup.Get<TransportSetup>().Value.Listener));
+
+    public override bool IsResponsibleFor(Address remote) => true;
+
+    public override Task<AssociationHandle> Associate(Address remoteAddress) =>
+        Task.FromException<AssociationHandle>(new InvalidAssociationException("The peer's connection has ended."));
+
+    public override Task<bool> Shutdown() => Task.FromResult(true);
+}
+
+/// <summary>Gives the creator of an actor system access to its <see cref="GatewayTransport"/>.</summary>
+internal sealed class TransportSetup : Setup
+{
+    /// <summary>Akka.Remote completes it with the receiver of new connections.</summary>
+    public TaskCompletionSource<IAssociationEventListener> Listener { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+}

@@ -1,0 +1,215 @@
+using System.Buffers.Binary;
+using ActorBroker.Client;
+using ActorBroker.Messages.Wire;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security;
+using Akka.Actor;
+using Akka.Remote.Transport;
+using Google.Protobuf;
+
+namespace ActorBroker.Gateway.Remoting;
+
+/// <summary>Carries the frames of one peer between its socket and Akka.Remote, through the <see cref="AkkaAllowList"/>.</summary>
+/// <remarks>Akka's mailboxes and buffers have no limit. So the connection stops reading while the peer has too many unanswered requests, or
+/// does not read the answers.</remarks>
+internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
+{
+    /// <summary>The limit for the cost of unanswered requests.</summary>
+    private const int WindowBytes = 4 << 20;
+
+    private const int ReadBytes = 16 << 10;
+
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    /// <summary>After its end, a connection waits this long for its actor and for its last frames.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromSeconds(5);
+
+    private static readonly byte[] Heartbeat = AkkaFrames.Command(AkkaFrames.Heartbeat);
+
+    private readonly Stream _stream;
+    private readonly AkkaAllowList _allowList;
+    private readonly PeerOutput _output;
+    private readonly TimeProvider _time;
+    private readonly Signal _changed = new();
+    private readonly CancellationTokenSource _closed = new(); // Never disposed, because Close may be called late. It has no timer.
+    private readonly ITimer _loginLimit;
+    private IHandleEventListener? _akka;
+    private long _cost;
+    private long _heartbeatAt;
+    private volatile bool _isLoggedIn;
+    private Exception? _refusal;
+
+    public PeerConnection(Stream stream, PeerPaths paths, ulong uid, TimeSpan loginTimeout, TimeProvider time)
+        : base(GatewayTransport.OwnAddress, new Address("tcp", PeerPaths.PeerSystem, paths.PeerHost, PeerPaths.Port))
+    {
+        (_stream, _allowList, _output, _time) = (stream, new(paths, uid), new(stream, _changed.Set), time);
+        _loginLimit = time.CreateTimer(
+            _ => Close(new LoginException($"no handshake of Akka.Remote, or no Login, within {loginTimeout.TotalSeconds:0.#} s")), null,
+            loginTimeout, Timeout.InfiniteTimeSpan);
+    }
+
+    public bool IsClosed => _closed.IsCancellationRequested;
+
+    /// <summary>Serves the peer until either side ends the connection.</summary>
+    /// <param name="start">Starts the connection's actor for the name of the peer's system.</param>
+    /// <returns>Why the gateway has ended the connection; null if that is no fault of the peer.</returns>
+    public async Task<Exception?> RunAsync(IAssociationEventListener associations, Func<string, IActorRef> start)
+    {
+        var sending = SendAsync();
+        IActorRef? actor = null;
+        try
+        {
+            var input = new BufferedStream(_stream, ReadBytes);
+            var size = new byte[AkkaFrames.SizeBytes];
+            while (await ReadAsync(input, size).ConfigureAwait(false) is { Ends: false } admission)
+            {
+                if (actor is null) // The first admitted frame is the handshake.
+                {
+                    actor = start(_allowList.PeerSystem!);
+                    associations.Notify(new InboundAssociation(this));
+                    _akka = await ReadHandlerSource.Task.WaitAsync(_closed.Token).ConfigureAwait(false);
+                }
+                Pass(admission);
+                if (!HasRoom) await RoomAsync().ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) // Only this connection fails.
+        {
+            Close(e is IOException or OperationCanceledException or ObjectDisposedException ? null : e);
+        }
+        if (actor is not null) await EndAsync(actor).ConfigureAwait(false);
+        _output.Complete();
+        await sending.WaitAsync(Linger, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _refusal;
+    }
+
+    public void ConfirmLogin()
+    {
+        _isLoggedIn = true;
+        _loginLimit.Dispose();
+        _changed.Set();
+    }
+
+    public void Release(int cost)
+    {
+        // The reader is woken when half of the window is free, so that it reads many requests at a time.
+        if (Interlocked.Add(ref _cost, -cost) is var left && left < Window / 2 && left + cost >= Window / 2) _changed.Set();
+    }
+
+    public void Close(Exception? refusal)
+    {
+        if (!IsClosed) Interlocked.CompareExchange(ref _refusal, refusal, null);
+        _ = _closed.CancelAsync(); // The caller may be an actor, on whose thread the connection must not go on.
+    }
+
+    /// <summary>Called by Akka. It never refuses a frame, because Akka would keep it in a buffer without a limit.</summary>
+    public override bool Write(ByteString payload)
+    {
+        if (_allowList.Readdress(payload.Span) is { } frame) Send(frame);
+        return true;
+    }
+
+    /// <summary>Called by Akka, for example when the peer's heartbeats have stopped.</summary>
+    [Obsolete("Akka.Remote has marked this method so, but each transport must still have it.")]
+    public override void Disassociate() => Close(null);
+
+    public void Dispose()
+    {
+        Close(null);
+        _loginLimit.Dispose();
+    }
+
+    /// <summary>Before its login, a peer gets little memory.</summary>
+    private int Window => _isLoggedIn ? WindowBytes : Frames.DefaultBytes;
+
+    private bool HasRoom => Volatile.Read(ref _cost) < Window && !_output.IsFull;
+
+    private async ValueTask<Admission> ReadAsync(Stream input, byte[] size)
+    {
+        await input.ReadExactlyAsync(size, _closed.Token).ConfigureAwait(false);
+        var length = BinaryPrimitives.ReadInt32LittleEndian(size);
+        if (length is <= 0 or > Frames.MaxBytes || (_akka is null && length > Frames.MinBytes))
+        {
+            if (_akka is not null) throw new WireException($"a frame has {length} bytes, and the limit is {Frames.MaxBytes}");
+            await StrayKafkaClient.AnswerAsync(input, _stream, size, _closed.Token).ConfigureAwait(false);
+            throw new WireException("it is no Akka.Remote with the listener's setting for TLS. Kafka clients need another listener");
+        }
+        while (length > Frames.DefaultBytes && !_isLoggedIn) await _changed.WaitAsync(_closed.Token).ConfigureAwait(false);
+        var frame = GC.AllocateUninitializedArray<byte>(length);
+        await input.ReadExactlyAsync(frame, _closed.Token).ConfigureAwait(false);
+        return _allowList.Admit(frame);
+    }
+
+    private void Pass(Admission admission)
+    {
+        if (admission.ToPeer is { } reply) Send(reply);
+        Interlocked.Add(ref _cost, admission.Cost);
+        if (admission.ToAkka is { } frame) Notify(frame);
+        else ShowAlive();
+    }
+
+    /// <summary>The peer's heartbeats wait behind its requests. That is no sign of its death, unless it reads nothing either.</summary>
+    private async Task RoomAsync()
+    {
+        while (!HasRoom)
+        {
+            var sent = _output.SentBytes;
+            await _changed.WaitAsync(Second, _time, _closed.Token).ConfigureAwait(false);
+            if (!_output.IsFull || _output.SentBytes > sent) ShowAlive();
+        }
+    }
+
+    /// <summary>Akka gets one heartbeat a second at most, so that a peer can't fill a mailbox with them.</summary>
+    private void ShowAlive()
+    {
+        if (_time.GetElapsedTime(_heartbeatAt) < Second) return;
+        _heartbeatAt = _time.GetTimestamp();
+        Notify(Heartbeat);
+    }
+
+    private void Notify(byte[] frame) =>
+        _akka?.Notify(new InboundPayload(UnsafeByteOperations.UnsafeWrap(frame.AsMemory(AkkaFrames.SizeBytes))));
+
+    private void Send(byte[] frame)
+    {
+        if (!_output.Add(frame)) Close(new IOException("it does not read its messages"));
+    }
+
+    private async Task SendAsync()
+    {
+        await _output.RunAsync(_closed.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        Close(null); // The reader sees the same end of the connection.
+    }
+
+    /// <summary>The actor gets the requests that the peer has sent before it left, and then stops.</summary>
+    private async Task EndAsync(IActorRef actor)
+    {
+        _akka ??= await HandlerAsync().ConfigureAwait(false);
+        Notify(_allowList.Notice(Encoded.Closed).ToAkka!);
+        await ((Task)actor.WatchAsync().WaitAsync(Second, _time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        actor.Tell(PoisonPill.Instance); // Akka passes no notice on if it has ended the association itself.
+        // With another reason, Akka would keep the association's actors for days.
+        _akka?.Notify(new Disassociated(DisassociateInfo.Shutdown));
+    }
+
+    private async Task<IHandleEventListener?> HandlerAsync()
+    {
+        await ((Task)ReadHandlerSource.Task.WaitAsync(Linger, _time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return ReadHandlerSource.Task.IsCompletedSuccessfully ? await ReadHandlerSource.Task.ConfigureAwait(false) : null;
+    }
+}
+
+/// <summary>What a <see cref="PeerActor"/> needs of its connection. Thread-safe.</summary>
+internal interface IPeerLink
+{
+    bool IsClosed { get; }
+
+    /// <summary>The peer has logged in, or needs no login.</summary>
+    void ConfirmLogin();
+
+    /// <summary>A received message is answered, so its <see cref="Encoded.Cost"/> is free for the next ones.</summary>
+    void Release(int cost);
+
+    /// <param name="refusal">The peer's fault, for the log; null if there is none.</param>
+    void Close(Exception? refusal);
+}

@@ -1,0 +1,55 @@
+using System.Threading.Channels;
+
+namespace ActorBroker.Gateway.Remoting;
+
+/// <summary>Sends frames to a peer, several with one write. Any thread may add one.</summary>
+/// <param name="sent">Called after each write.</param>
+internal sealed class PeerOutput(Stream stream, Action sent)
+{
+    /// <summary>With this many bytes waiting, the peer's requests are not read.</summary>
+    private const int FullBytes = 4 << 20;
+
+    /// <summary>Answers to requests that were read before can add more. Above this size the connection ends.</summary>
+    private const int MaxBytes = 64 << 20;
+
+    private const int WriteBytes = 32 << 10;
+
+    private readonly Channel<byte[]> _frames = Channel.CreateUnbounded<byte[]>(new() { SingleReader = true });
+    private long _waitingBytes;
+    private long _sentBytes;
+
+    public bool IsFull => Volatile.Read(ref _waitingBytes) >= FullBytes;
+
+    public long SentBytes => Volatile.Read(ref _sentBytes);
+
+    /// <returns><c>false</c>: the peer is too slow, so the caller must end the connection.</returns>
+    public bool Add(byte[] frame)
+    {
+        if (Interlocked.Add(ref _waitingBytes, frame.Length) > MaxBytes) return false;
+        _frames.Writer.TryWrite(frame);
+        return true;
+    }
+
+    /// <summary>Ends <see cref="RunAsync"/> after the frames that wait.</summary>
+    public void Complete() => _frames.Writer.TryComplete();
+
+    /// <exception cref="IOException">The connection is broken.</exception>
+    public async Task RunAsync(CancellationToken cancellation)
+    {
+        var buffer = new byte[WriteBytes];
+        while (await _frames.Reader.WaitToReadAsync(cancellation).ConfigureAwait(false))
+        {
+            var count = 0;
+            while (_frames.Reader.TryPeek(out var next) && next.Length <= buffer.Length - count && _frames.Reader.TryRead(out _))
+            {
+                next.CopyTo(buffer, count);
+                count += next.Length;
+            }
+            var bytes = count == 0 && _frames.Reader.TryRead(out var large) ? large : buffer.AsMemory(0, count);
+            await stream.WriteAsync(bytes, cancellation).ConfigureAwait(false);
+            Interlocked.Add(ref _waitingBytes, -bytes.Length);
+            Interlocked.Add(ref _sentBytes, bytes.Length);
+            sent();
+        }
+    }
+}

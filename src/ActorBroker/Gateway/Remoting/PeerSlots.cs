@@ -1,0 +1,23 @@
+namespace ActorBroker.Gateway.Remoting;
+
+/// <summary>Gives out the addresses of connections. Akka.Remote keeps some state for each address that it has ever seen, so addresses are
+/// used again. Thread-safe.</summary>
+internal sealed class PeerSlots(TimeProvider time)
+{
+    /// <summary>After this time Akka.Remote has stopped the actors of a connection, and no longer gates its address.</summary>
+    private static readonly TimeSpan Rest = TimeSpan.FromMinutes(1);
+
+    private readonly Lock _lock = new();
+    private readonly Queue<(int Slot, long Since)> _free = new();
+    private int _count;
+
+    public int Take()
+    {
+        lock (_lock) return _free.TryPeek(out var oldest) && time.GetElapsedTime(oldest.Since) >= Rest ? _free.Dequeue().Slot : _count++;
+    }
+
+    public void Return(int slot)
+    {
+        lock (_lock) _free.Enqueue((slot, time.GetTimestamp()));
+    }
+}

@@ -1,0 +1,39 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Gateway.Requests;
+
+/// <summary>Sends requests about one partition to its leader.</summary>
+internal static class Leaders
+{
+    /// <summary>A partition that does not exist fails at once, while a change of its leader is waited for.</summary>
+    /// <exception cref="KafkaException">The partition does not exist, or the peer may not know it.</exception>
+    public static async Task RequireAsync(this KafkaClient client, TopicPartition partition, CancellationToken cancellation)
+    {
+        if (client.Metadata.Partition(partition) is not null) return;
+        var metadata = await Retry.RunAsync(client.Options, token => client.RefreshAsync([partition.Topic], token), cancellation)
+            .ConfigureAwait(false);
+        metadata.RequireTopic(partition.Topic);
+        if (metadata.Partition(partition) is null)
+            throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"{partition.Topic} has no partition {partition.Partition}");
+    }
+
+    /// <summary>Repeats a request with new metadata until it succeeds, fails for good, or its time is over.</summary>
+    /// <inheritdoc cref="RequireAsync"/>
+    public static async Task<T> AtLeaderAsync<T>(
+        this KafkaClient client, TopicPartition partition, Purpose purpose, Func<BrokerConnection, CancellationToken, Task<T>> send,
+        CancellationToken cancellation)
+    {
+        await client.RequireAsync(partition, cancellation).ConfigureAwait(false);
+        var attempts = 0;
+        return await Retry.RunAsync(client.Options, async token =>
+        {
+            var metadata = attempts++ == 0 ? client.Metadata : await client.RefreshAsync([partition.Topic], token).ConfigureAwait(false);
+            if (metadata.Topic(partition.Topic) is { ErrorCode: ErrorCode.UnknownTopicOrPartition or ErrorCode.TopicAuthorizationFailed } gone)
+                throw Failures.Of((Messages.GatewayError)gone.ErrorCode, $"{partition.Topic} was deleted, or may no longer be used.");
+            if (metadata.LeaderOf(partition) is not { IsNone: false } leader) throw new KafkaException(ErrorCode.LeaderNotAvailable);
+            return await send(await client.BrokerAsync(leader, purpose, token).ConfigureAwait(false), token).ConfigureAwait(false);
+        }, cancellation).ConfigureAwait(false);
+    }
+}

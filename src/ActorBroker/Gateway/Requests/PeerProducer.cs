@@ -1,0 +1,141 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Producing;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Wire;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Gateway.Requests;
+
+/// <summary>Stores the records of one connection. One caller at a time starts requests.</summary>
+/// <param name="owner">The name under which <paramref name="outcomes"/> has the peer's requests.</param>
+internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes, string owner) : IAsyncDisposable
+{
+    private static readonly ProducerOptions Options = new()
+    {
+        BufferBytes = 2 * Frames.MaxBytes,
+        MaxRequestBytes = 2 * Frames.MaxBytes, // The topic's limit decides.
+        MaxBlock = TimeSpan.FromSeconds(15),
+    };
+
+    private readonly RecordProducer _producer = new(client, Options);
+
+    /// <summary>Ends when the last request with a sequence has ended. The next one waits for it, so that it can't overtake.</summary>
+    private Task _sequenced = Task.CompletedTask;
+
+    public Task<Produced> ProduceAsync(Produce request)
+    {
+        Failures.Require(request.Records.Count is > 0 and <= Produce.MaxRecords, $"A request has 1 to {Produce.MaxRecords} records.");
+        Failures.Require(request.Partition is null or >= 0, "A partition is not negative.");
+        Failures.Require(request.Id != Guid.Empty, "Each request needs an id of its own.");
+        if (request.Sequence is { } sequence)
+        {
+            Failures.Require(
+                request.Partition is not null && sequence is { ProducerId: >= 0, First: >= 0 },
+                "A request with a Sequence needs a Partition, the id of InitProducer, and a number from 0 on.");
+            var appended = AppendAsync(_sequenced, request, sequence);
+            _sequenced = appended;
+            return appended;
+        }
+        var outcome = new TaskCompletionSource<Produced>();
+        var first = outcomes.GetOrAdd(owner, request, outcome.Task);
+        if (first == outcome.Task) _ = SendAsync(request, outcome);
+        return first;
+    }
+
+    /// <summary>Waits for the records that were sent, because their requests may be repeated on another connection.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _sequenced.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Its request has got the failure.
+        await _producer.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+        await _producer.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task SendAsync(Produce request, TaskCompletionSource<Produced> outcome)
+    {
+        // All records are passed on before the first wait, so that those of the next request can't overtake them.
+        var sent = new ValueTask<Client.Delivery>[request.Records.Count];
+        for (var i = 0; i < sent.Length; i++) sent[i] = Send(request, request.Records[i]);
+        var positions = new RecordPosition[sent.Length];
+        var (mayBeStored, failure) = (false, (Exception?)null);
+        for (var i = 0; i < sent.Length; i++)
+        {
+            try
+            {
+                var delivery = await sent[i].ConfigureAwait(false);
+                mayBeStored = true;
+                var stored = await delivery.StoredAsync().ConfigureAwait(false);
+                positions[i] = new(stored.Partition, stored.Offset);
+            }
+            catch (Exception e) // The request gets the first failure when all its records have a result.
+            {
+                failure ??= e;
+            }
+        }
+        if (failure is null) outcome.SetResult(new(request.Id, positions));
+        else if (mayBeStored) outcome.SetException(Lasting(failure));
+        else
+        {
+            outcomes.Forget(owner, request);
+            outcome.SetException(failure);
+        }
+    }
+
+    private static Exception Lasting(Exception failure) => Failures.From(failure) is { IsRetriable: true } known
+        ? Failures.Of(known.Error, $"{known.Message} The records may be stored, so a repetition of this request gets this answer again.")
+        : failure;
+
+    private ValueTask<Client.Delivery> Send(Produce request, NewRecord record)
+    {
+        try
+        {
+            return _producer.SendAsync(RecordOf(request, record), CancellationToken.None);
+        }
+        catch (Exception e) when (e is KafkaException or ObjectDisposedException)
+        {
+            return ValueTask.FromException<Client.Delivery>(e);
+        }
+    }
+
+    /// <summary>Sends the records as one batch with the peer's own producer id, so the gateway needs no state to repeat it.</summary>
+    private async Task<Produced> AppendAsync(Task earlier, Produce request, ProducerSequence sequence)
+    {
+        var waiting = client.Options.Time.GetTimestamp();
+        await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Its own request has got the failure.
+        if (client.Options.Time.GetElapsedTime(waiting) > client.Options.RetryTimeout)
+            throw new TimeoutException("Earlier requests of this connection have taken too long.");
+        var partition = new TopicPartition(request.Topic, request.Partition!.Value);
+        var produce = new ProduceRequest
+        {
+            Acks = -1,
+            TimeoutMs = (int)client.Options.RequestTimeout.TotalMilliseconds,
+            TopicData = [new(partition.Topic, TopicId.None, [new(partition.Partition, BatchOf(request, sequence))])],
+        };
+        var first = await client.AtLeaderAsync(partition, Purpose.Produce, async (connection, token) =>
+        {
+            var response = await connection.SendAsync(produce, token, ProduceCall.MaxVersion).ConfigureAwait(false);
+            var answer = response.Responses[0].PartitionResponses[0];
+            KafkaException.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);
+            return answer.BaseOffset;
+        }, CancellationToken.None).ConfigureAwait(false);
+        return new(request.Id, [.. request.Records.Select((_, i) => new RecordPosition(partition.Partition, first.IsNone ? -1 : first.Value + i))]);
+    }
+
+    private byte[] BatchOf(Produce request, ProducerSequence sequence)
+    {
+        // Kafka's sequence numbers start again at 0 after the largest int.
+        using var batch = new RecordBatchBuilder(
+            new() { ProducerId = sequence.ProducerId, ProducerEpoch = 0, BaseSequence = (int)(sequence.First & int.MaxValue) });
+        var nowMs = client.Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (var record in request.Records.Select(record => RecordOf(request, record)))
+            batch.Append(record.TimestampMs ?? nowMs, record.KeyBytes, record.ValueBytes, record.Headers);
+        return batch.Build();
+    }
+
+    private static ProducerRecord RecordOf(Produce request, NewRecord record) => new(
+        request.Topic, record.Key?.Memory, record.Value?.Memory, request.Partition,
+        record.Headers.Count == 0 ? null : [.. record.Headers.Select(header => new RecordHeader(header.Name, header.Value?.Memory.ToArray()))],
+        record.Timestamp?.ToUnixTimeMilliseconds());
+}

@@ -1,0 +1,159 @@
+using ActorBroker.Client.Connections;
+using ActorBroker.Gateway.Remoting;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Gateway.Subscriptions;
+
+/// <summary>The subscriptions of one connection. Only the connection's actor calls it.</summary>
+/// <param name="inActor">Runs an action in that actor, unless it has stopped.</param>
+/// <param name="explain">Translates an exception for the peer.</param>
+internal sealed class PeerSubscriptions(
+    Func<KafkaClient> clients, TimeProvider time, Func<UInt128> newId, Action<Action> inActor, Func<Exception, GatewayException> explain)
+{
+    /// <summary>Subscriptions count until they have left their groups.</summary>
+    public const int MaxSubscriptions = 64;
+
+    private const int MaxGroupLength = 1000;
+
+    private static readonly TimeSpan MinConfirmTimeout = TimeSpan.FromMilliseconds(100), MaxConfirmTimeout = TimeSpan.FromHours(1);
+
+    private static readonly TimeSpan JoinTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<Guid, Subscription> _open = [];
+
+    /// <summary>Each task ends when the subscriber has got its first <see cref="Subscribed"/>, or fails if the subscription ends
+    /// before.</summary>
+    private readonly Dictionary<Guid, TaskCompletionSource> _starting = [];
+    private readonly Dictionary<Guid, Task> _closing = [];
+    private long _numbers;
+
+    /// <returns>The answer; null if it was sent already, because it must precede the first delivery.</returns>
+    public async Task<Subscribed?> SubscribeAsync(SubscribeRequest request, PeerRef subscriber)
+    {
+        var known = _open.Values.FirstOrDefault(each => each.Subscriber.Actor.Equals(subscriber.Actor)
+            && each.Request.Topic == request.Topic && each.Request.Group == request.Group);
+        Failures.Require(known is null || known.Request.GetType() == request.GetType(), "The group is of the other kind.");
+        var subscription = known ?? Open(request, subscriber);
+        if (_starting.TryGetValue(subscription.Id, out var starting)) await starting.Task.ConfigureAwait(false);
+        return known is null ? null : new(request.Id, subscription.Id);
+    }
+
+    public Confirmed Confirm(Confirm request)
+    {
+        var subscription = Find(request.Subscription);
+        subscription.Confirm(request);
+        Run(subscription, subscription.Deliver);
+        return new(request.Id);
+    }
+
+    public async Task<Committed> CommitAsync(Commit request)
+    {
+        await Find(request.Subscription).CommitAsync().ConfigureAwait(false);
+        return new(request.Id);
+    }
+
+    public async Task<Unsubscribed> UnsubscribeAsync(Unsubscribe request)
+    {
+        if (_open.TryGetValue(request.Subscription, out var subscription)) End(subscription, why: null);
+        await _closing.GetValueOrDefault(request.Subscription, Task.CompletedTask).ConfigureAwait(false);
+        return new(request.Id);
+    }
+
+    /// <summary>The peer has answered an Identify.</summary>
+    public void Identified(long number, bool isAlive)
+    {
+        if (_open.Values.FirstOrDefault(each => each.Number == number) is not { } subscription) return;
+        if (isAlive) subscription.Identified();
+        else End(subscription, why: null);
+    }
+
+    public void Tick(bool isLoggedIn)
+    {
+        foreach (var subscription in _open.Values.ToList())
+        {
+            if (isLoggedIn) Run(subscription, subscription.Tick);
+            else End(subscription, PeerLogin.Required());
+        }
+    }
+
+    /// <summary>Returns when all subscribers have left their groups.</summary>
+    public Task CloseAsync()
+    {
+        foreach (var subscription in _open.Values.ToList()) End(subscription, why: null);
+        return Task.WhenAll(_closing.Values);
+    }
+
+    private Subscription Open(SubscribeRequest request, PeerRef subscriber)
+    {
+        Failures.Require(PeerPaths.IsLasting(subscriber.Actor), "Send this request by Tell, with the subscribing actor as its sender.");
+        Failures.Require(request.Group.Length is > 0 and <= MaxGroupLength, $"The name of a group has 1 to {MaxGroupLength} characters.");
+        Failures.Require(request.Credit is > 0 and <= SubscribeRequest.MaxCredit, $"Credit is 1 to {SubscribeRequest.MaxCredit}.");
+        Failures.Require(
+            request.ConfirmTimeout >= MinConfirmTimeout && request.ConfirmTimeout <= MaxConfirmTimeout, "ConfirmTimeout is 100 ms to an hour.");
+        Failures.Require(
+            request is not Subscribe plain || (Enum.IsDefined(plain.Assignor) && Enum.IsDefined(plain.StartAt)),
+            "This release knows no such Assignor or StartAt.");
+        if (_open.Count + _closing.Count >= MaxSubscriptions)
+            throw Failures.Of(GatewayError.TooManyRequests, $"A connection has at most {MaxSubscriptions} subscriptions.", isRetriable: true);
+        IRecordSource source = request is Subscribe subscribe ? new ConsumerSource(clients(), subscribe) : new ShareSource(clients(), request);
+        var subscription = new Subscription(NewId(), _numbers++, request, subscriber, source, time, After);
+        (_open[subscription.Id], _starting[subscription.Id]) = (subscription, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        After(subscription, subscription.JoinedAsync(JoinTimeout), () =>
+        {
+            subscriber.Send(new Subscribed(request.Id, subscription.Id));
+            _starting.Remove(subscription.Id, out var starting);
+            starting!.SetResult();
+            subscription.Start();
+        });
+        return subscription;
+    }
+
+    private Guid NewId()
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        System.Buffers.Binary.BinaryPrimitives.WriteUInt128LittleEndian(bytes, newId());
+        return new(bytes);
+    }
+
+    private Subscription Find(Guid id) => _open.GetValueOrDefault(id) ?? throw Unknown();
+
+    private static GatewayException Unknown() =>
+        Failures.Of(GatewayError.UnknownSubscription, "The subscription has ended. Its unconfirmed records are delivered again.");
+
+    private void After(Subscription subscription, Task task, Action next) => task.ContinueWith(
+        done => inActor(() => Run(subscription, () =>
+        {
+            done.GetAwaiter().GetResult();
+            next();
+        })),
+        CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+
+    private void Run(Subscription subscription, Action step)
+    {
+        if (!_open.ContainsKey(subscription.Id)) return;
+        try
+        {
+            step();
+        }
+        catch (Exception e) // Only this subscription ends, and its subscriber gets the reason.
+        {
+            End(subscription, explain(e));
+        }
+    }
+
+    /// <param name="why">Null: the subscriber has left, so it needs no message.</param>
+    private void End(Subscription subscription, GatewayException? why)
+    {
+        var id = subscription.Id;
+        _open.Remove(id);
+        if (_starting.Remove(id, out var starting)) starting.SetException(why ?? Unknown());
+        else if (why is not null) subscription.Subscriber.Send(new SubscriptionEnded(id, why.Error, PeerRef.Reason(why.Message)));
+        (_closing[id] = subscription.DisposeAsync().AsTask()).ContinueWith(
+            closed =>
+            {
+                if (closed.Exception is { } cause) explain(cause); // It logs an unexpected failure.
+                inActor(() => _closing.Remove(id));
+            },
+            TaskScheduler.Default);
+    }
+}

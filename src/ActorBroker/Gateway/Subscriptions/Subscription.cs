@@ -1,0 +1,134 @@
+using ActorBroker.Client.Connections;
+using ActorBroker.Gateway.Requests;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Wire;
+using Akka.Actor;
+
+namespace ActorBroker.Gateway.Subscriptions;
+
+/// <summary>Delivers the records of a source to one actor of a peer, as far as it has credit. Only the connection's actor calls
+/// it.</summary>
+/// <remarks>Akka's own Watch of a remote actor would need system messages from the peer, and ends in a quarantine. So the subscription sends
+/// Identify, which a living actor answers from its mailbox, and the peer's system for an actor that has ended.</remarks>
+/// <param name="number">The id of its Identify messages.</param>
+/// <param name="after">Runs an action in the actor when a task has succeeded. A failure of either ends the subscription.</param>
+internal sealed class Subscription(
+    Guid id, long number, SubscribeRequest request, PeerRef subscriber, IRecordSource source, TimeProvider time,
+    Action<Subscription, Task, Action> after) : IAsyncDisposable
+{
+    private readonly DeliveryWindow<TakenRecord> _window = new(request.Credit);
+    private readonly CancellationTokenSource _ended = new();
+    private Task _waiting = Task.CompletedTask;
+    private bool _isWaiting;
+
+    /// <summary>When the oldest unconfirmed delivery became the oldest.</summary>
+    private long _oldestSince;
+
+    /// <summary>Since when an Identify is unanswered and nothing was confirmed; null if none is on its way.</summary>
+    private long? _silentSince;
+
+    public Guid Id => id;
+
+    public long Number => number;
+
+    public SubscribeRequest Request => request;
+
+    public PeerRef Subscriber => subscriber;
+
+    /// <summary>The subscriber has got <see cref="Subscribed"/>.</summary>
+    public bool IsStarted { get; private set; }
+
+    public Task JoinedAsync(TimeSpan limit) => source.JoinedAsync(_ended.Token).WaitAsync(limit, time);
+
+    public void Start()
+    {
+        IsStarted = true;
+        Deliver();
+    }
+
+    /// <exception cref="GatewayException">The subscriber has got no such delivery, or its group has no such outcome.</exception>
+    public void Confirm(Confirm confirm)
+    {
+        Failures.Require(confirm.Number >= 0 && confirm.Number < _window.Next, "The subscription has had no delivery with this number.");
+        Failures.Require(
+            confirm.Outcome == Outcome.Accept || (request is SubscribeShared && Enum.IsDefined(confirm.Outcome)),
+            "Only a share group can release or reject a record.");
+        var oldest = _window.Oldest;
+        if (!_window.TryConfirm(confirm.Number, out var taken)) return;
+        source.Settle(taken, confirm.Outcome);
+        if (_window.Oldest != oldest) _oldestSince = time.GetTimestamp();
+        if (_silentSince is not null) _silentSince = time.GetTimestamp(); // Identify waits behind the deliveries in the mailbox.
+    }
+
+    /// <exception cref="Exception">The subscription can't go on.</exception>
+    public void Deliver()
+    {
+        while (!_isWaiting && _window.Room > 0)
+        {
+            if (TryTake(out var taken)) Send(taken);
+            else Wait();
+        }
+    }
+
+    public void Identified() => _silentSince = null;
+
+    /// <exception cref="GatewayException">The subscriber has been silent for too long.</exception>
+    public void Tick()
+    {
+        if (!IsStarted) return;
+        source.Tick();
+        if (_window.Oldest < _window.Next && time.GetElapsedTime(_oldestSince) > request.ConfirmTimeout)
+            throw Silent($"confirmed the delivery {_window.Oldest}");
+        if (_silentSince is { } since && time.GetElapsedTime(since) > request.ConfirmTimeout) throw Silent("handled any message");
+        if (_silentSince is not null) return;
+        _silentSince = time.GetTimestamp();
+        subscriber.Tell(new Identify(number));
+    }
+
+    public Task CommitAsync() => source.CommitAsync(_ended.Token);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _ended.CancelAsync().ConfigureAwait(false);
+        await _waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It has been cancelled.
+        await source.DisposeAsync().ConfigureAwait(false);
+        _ended.Dispose();
+    }
+
+    private GatewayException Silent(string what) => Failures.Of(
+        GatewayError.SubscriberSilent, $"The subscriber has not {what} within its ConfirmTimeout of {request.ConfirmTimeout}.");
+
+    private bool TryTake(out TakenRecord taken)
+    {
+        while (true)
+        {
+            try
+            {
+                return source.TryTake(out taken);
+            }
+            catch (Exception e) when (Retry.IsRetriable(e))
+            {
+                // The source reports each such error once, and tries again in the background.
+            }
+        }
+    }
+
+    private void Send(TakenRecord taken)
+    {
+        var record = PeerFetcher.RecordOf(taken.Record);
+        var size = EventFormats.SizeOf(record);
+        subscriber.RequireRoomFor(record, size); // The record stays unconfirmed, so the group does not skip it.
+        if (_window.Oldest == _window.Next) _oldestSince = time.GetTimestamp();
+        subscriber.Send(new Delivery(id, _window.Add(taken, (int)size), record, taken.Acquired?.DeliveryCount ?? 1));
+    }
+
+    private void Wait()
+    {
+        (_isWaiting, _waiting) = (true, source.WaitAsync(_ended.Token));
+        after(this, _waiting, () =>
+        {
+            _isWaiting = false;
+            Deliver();
+        });
+    }
+}
