@@ -41,7 +41,7 @@ public sealed class GatewayRulesTests
     {
         var all = Samples.Select(sample => sample is Request request ? request with { Id = Id } : sample)
             .SelectMany(sample => RawPeer.Utf8(MessageCodec.ManifestOf(sample)).Concat(Write(sample)));
-        Assert.Equal("HASH", Convert.ToHexString(System.Security.Cryptography.SHA256.HashData([.. all]))[..16]);
+        Assert.Equal("0E3109C72CCEA606", Convert.ToHexString(System.Security.Cryptography.SHA256.HashData([.. all]))[..16]);
     }
 
     [Fact]

@@ -1,4 +1,6 @@
 using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
 using ActorBroker.Messages;
 using Akka.Actor;
 
@@ -13,7 +15,7 @@ public sealed class RequestTests(GatewayFixture fixture)
     [Fact]
     public async Task A_record_is_fetched_as_it_was_produced()
     {
-        var (topic, time) = (await fixture.TopicAsync(), DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_123));
+        var (topic, time) = (await fixture.TopicAsync(), DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 60));
         Header[] headers = [new("a", "1"), new("a", null)];
         var probe = _peer.CreateTestProbe();
         var produce = new Produce(topic, [new("key", new byte[] { 0xFF }) { Headers = headers, Timestamp = time }, new(null, null), new("", "")]);
@@ -90,7 +92,11 @@ public sealed class RequestTests(GatewayFixture fixture)
         var topic = await fixture.TopicAsync();
         await using var client = await ActorBrokerClient.ConnectAsync(fixture.Broker.Gateway);
         await using var producer = client.CreateTransactionalProducer(topic);
-        await using (var aborted = await producer.BeginAsync()) await (await aborted.SendAsync(new Record<string>(topic, null, "no"))).StoredAsync();
+        await using (var aborted = await producer.BeginAsync())
+        {
+            await aborted.SendAsync(new Record<string>(topic, null, "no"));
+            await UntilAsync(async () => await LogEndAsync(topic) == 1);
+        }
         await _peer.AskAsync<Produced>(new Produce(topic, null, "yes"));
         await UntilAsync(async () => (await _peer.AskAsync<Fetched>(new Fetch(topic, 0, 0))).NextOffset == 3);
         Assert.Equal("yes", Assert.Single((await _peer.AskAsync<Fetched>(new Fetch(topic, 0, 0))).Records).Value!.Text);
@@ -174,6 +180,13 @@ public sealed class RequestTests(GatewayFixture fixture)
         await Assert.ThrowsAsync<ActorNotFoundException>(() => other.ResolveOne(StockPeer.Patience));
         _peer.Sys.Stop(gateway);
         await gateway.Ask<ProducerInitialized>(new InitProducer(), StockPeer.Patience);
+    }
+
+    private async Task<long> LogEndAsync(string topic)
+    {
+        await using var client = new KafkaClient(InProcessConnector.OptionsFor(fixture.Broker.Gateway, new()));
+        var wanted = new Dictionary<Protocol.TopicPartition, long> { [new(topic, 0)] = OffsetQueries.Latest };
+        return (await OffsetQueries.ListAsync(client, wanted, CancellationToken.None)).Single().Value.Value;
     }
 
     /// <summary>Only a deserializer calls the setter.</summary>

@@ -42,6 +42,7 @@ public sealed class StockPeer : TestKit
     {
         var config = ConfigurationFactory.ParseString($$"""
             akka {
+              loggers = ["Akka.Event.DefaultLogger"]
               loglevel = OFF
               stdout-loglevel = OFF
               actor.provider = remote

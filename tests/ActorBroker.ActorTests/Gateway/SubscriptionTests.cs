@@ -42,6 +42,7 @@ public sealed class SubscriptionTests(GatewayFixture fixture)
     }
 
     [Fact]
+    [Trait("Category", "Process")]
     public async Task A_repeated_subscription_is_the_same_one_and_a_wrong_one_is_refused()
     {
         var topic = await fixture.TopicAsync();
@@ -64,6 +65,7 @@ public sealed class SubscriptionTests(GatewayFixture fixture)
     }
 
     [Theory]
+    [Trait("Category", "Process")]
     [InlineData(Assignor.Range, "range")]
     [InlineData(Assignor.RoundRobin, "roundrobin")]
     [InlineData(Assignor.Sticky, "sticky")]
@@ -80,6 +82,7 @@ public sealed class SubscriptionTests(GatewayFixture fixture)
     }
 
     [Fact]
+    [Trait("Category", "Process")]
     public async Task A_subscriber_that_ends_leaves_its_group_and_the_next_one_gets_its_record()
     {
         var topic = await fixture.TopicAsync(records: 1);
@@ -155,7 +158,7 @@ public sealed class SubscriptionTests(GatewayFixture fixture)
 
     private static Delivery[] Receive(TestProbe subscriber, int count) => [.. Enumerable.Range(0, count).Select(_ => subscriber.ExpectMsg<Delivery>())];
 
-    private async Task<ConsumerGroupDescribeResponse.Group> GroupAsync(string group)
+    private async Task<DescribedGroup<ConsumerGroupDescribeResponse.Member>> GroupAsync(string group)
     {
         await using var client = new KafkaClient(InProcessConnector.OptionsFor(fixture.Broker.Gateway, new()));
         var connection = await client.AnyAsync(CancellationToken.None);
