@@ -7,7 +7,7 @@ using ActorBroker.Benchmarks.Local;
 using ActorBroker.Benchmarks.Sockets;
 using ActorBroker.Benchmarks.Web;
 
-// dotnet run -c Release --project tests/ActorBroker.Benchmarks [-- [--rounds N] startup assignors journal produce acls fetch latency clients transactions tls consumers shares exchanges commits replication dashboards]
+// dotnet run -c Release --project tests/ActorBroker.Benchmarks [-- [--rounds N] startup assignors journal produce acls fetch latency clients gateway transactions tls consumers shares exchanges commits replication dashboards]
 // dotnet run -c Release --project tests/ActorBroker.Benchmarks -- failover [--kills N]
 // dotnet run -c Release --project tests/ActorBroker.Benchmarks -- partitions BROKERS PARTITIONS
 // dotnet run -c Release --project tests/ActorBroker.Benchmarks -- rebalances [MEMBERS PARTITIONS]
@@ -59,6 +59,7 @@ var benchmarks = new (string Name, Func<Task> Run)[]
     ("fetch", () => FetchAgainstSendfile.RunAsync(pairs)),
     ("latency", () => Latency.RunAsync(Console.Out)),
     ("clients", () => Producers.RunAsync(Console.Out, rounds)),
+    ("gateway", () => ThroughGateway.RunAsync(Console.Out, rounds)),
     ("transactions", () => Transactions.RunAsync(pairs)),
     ("tls", () => Tls.RunAsync(pairs)),
     ("consumers", () => Consumers.RunAsync(pairs)),

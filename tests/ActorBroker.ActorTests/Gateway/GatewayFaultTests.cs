@@ -33,7 +33,7 @@ public sealed class GatewayFaultTests
             while (sockets.TryDequeue(out var socket)) socket.Dispose();
             Assert.Equal(round, (await RepeatAsync<Produced>(gateway, request)).Offset);
         }
-        await peer.ExpectNoMsgAsync(TimeSpan.FromSeconds(3));
+        await peer.ExpectNoMsgAsync(TimeSpan.FromSeconds(8)); // The gateway answers the heartbeats of the watch.
         await broker.DisposeAsync();
         await peer.ExpectTerminatedAsync(gateway);
     }
@@ -71,7 +71,7 @@ public sealed class GatewayFaultTests
             ["sasl.enabled.mechanisms"] = mechanism,
             ["sasl.users.alice"] = "secret",
             ["sasl.users.bob"] = "secret",
-            ["connections.max.reauth.ms"] = "4000",
+            ["connections.max.reauth.ms"] = "6000",
             ["authentication.timeout.ms"] = "60000",
         });
         using StockPeer peer = new(_port), other = new(_port);
@@ -80,7 +80,7 @@ public sealed class GatewayFaultTests
         await peer.RefusedAsync(new LoginWithToken("token"), GatewayError.UnsupportedSaslMechanism);
         var login = peer.AskAsync<LoggedIn>(new Login("alice", "secret"));
         var (subscriber, _) = peer.Subscribe(new Subscribe("t", "g")); // It need not wait for the answer to the login.
-        Assert.Equal(("alice", TimeSpan.FromSeconds(4)), ((await login).User, (await login).Lifetime));
+        Assert.Equal(("alice", TimeSpan.FromSeconds(6)), ((await login).User, (await login).Lifetime));
         await other.RefusedAsync(new InitProducer(), GatewayError.LoginRequired);
         await peer.RefusedAsync(new Login("bob", "secret"), GatewayError.InvalidRequest);
         Assert.Equal(GatewayError.LoginRequired, subscriber.ExpectMsg<SubscriptionEnded>().Error);

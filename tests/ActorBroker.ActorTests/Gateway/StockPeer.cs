@@ -48,6 +48,7 @@ public sealed class StockPeer : TestKit
               actor.provider = remote
               test.single-expect-default = 60s
               remote.retry-gate-closed-for = 50ms
+              remote.watch-failure-detector.acceptable-heartbeat-pause = 5s
               remote.dot-netty.tcp {
                 hostname = "127.0.0.1"
                 port = 0

@@ -60,7 +60,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         await cluster.HealAsync(_healing);
         var outages = new Outages(Partitions);
         await using var observer = new Observer(Topic, cluster.Nodes.ToDictionary(node => node.Id, node => node.Address));
-        await using var load = Load.Start(cluster, Topic, Partitions, perSecond: 50);
+        await using var load = Load.Start(cluster, Topic, Partitions, perSecond: 50, usesGateway: true);
         await using var artifacts = new ChaosArtifacts(load);
         var bank = await Bank.OpenAsync(cluster.Bootstrap);
         var workers = new Workers(cluster.Bootstrap, Topic);

@@ -3,7 +3,7 @@ using ActorBroker.ClientTests.Processes;
 
 namespace ActorBroker.ClientTests.Chaos;
 
-/// <summary>Runs <c>clients/history.py</c>, <c>history.js</c> or <c>ActorBroker.HistoryClient</c> and collects its events.</summary>
+/// <summary>Runs <c>clients/history.py</c>, <c>history.js</c> or one of the two .NET programs, and collects its events.</summary>
 internal sealed class HistoryClient : IAsyncDisposable
 {
     /// <summary>Debian's packages can be imported only by Debian's own Python.</summary>
@@ -77,6 +77,7 @@ internal sealed class HistoryClient : IAsyncDisposable
     {
         ClientKind.Confluent => Path.Combine(Repository.Clients, "history.py"),
         ClientKind.KafkaJs => Path.Combine(Repository.Clients, "node", "history.js"),
+        ClientKind.AkkaRemote => Repository.GatewayClient,
         _ => Repository.HistoryClient,
     };
 
@@ -100,8 +101,11 @@ internal enum ClientKind
     Confluent,
     KafkaJs,
 
-    /// <summary>This project's own client, over Akka.Remote.</summary>
+    /// <summary>This project's own client.</summary>
     ActorBroker,
+
+    /// <summary>Stock Akka.Remote, through the gateway.</summary>
+    AkkaRemote,
 }
 
 /// <summary>An event of a client. The kind of event decides which fields it has.</summary>

@@ -9,7 +9,7 @@ internal sealed class Load : IAsyncDisposable
     private static readonly string[] _groups = ["librdkafka", "kafkajs", "actorbroker"];
     private readonly int _partitions;
 
-    private Load(string bootstrap, string topic, int partitions, int perSecond)
+    private Load(string bootstrap, string? gateways, string topic, int partitions, int perSecond)
     {
         _partitions = partitions;
         Producers =
@@ -18,8 +18,9 @@ internal sealed class Load : IAsyncDisposable
             HistoryClient.Produce(bootstrap, topic, partitions, "p2", ClientKind.Confluent, perSecond),
             HistoryClient.Produce(bootstrap, topic, partitions, "p3", ClientKind.KafkaJs, perSecond),
             HistoryClient.Produce(bootstrap, topic, partitions, "p4", ClientKind.ActorBroker, perSecond),
+            .. gateways is null ? [] : new[] { HistoryClient.Produce(gateways, topic, partitions, "p5", ClientKind.AkkaRemote, perSecond) },
         ];
-        Groups = new Dictionary<string, IReadOnlyList<HistoryClient>>
+        var groups = new Dictionary<string, IReadOnlyList<HistoryClient>>
         {
             [_groups[0]] =
             [
@@ -32,6 +33,9 @@ internal sealed class Load : IAsyncDisposable
                 HistoryClient.Join(bootstrap, topic, _groups[2], ClientKind.ActorBroker),
             ],
         };
+        if (gateways is not null)
+            groups["akka-remote"] = [.. Enumerable.Range(0, 2).Select(_ => HistoryClient.Join(gateways, topic, "akka-remote", ClientKind.AkkaRemote))];
+        Groups = groups;
     }
 
     public IReadOnlyList<HistoryClient> Producers { get; }
@@ -41,8 +45,9 @@ internal sealed class Load : IAsyncDisposable
     public IEnumerable<HistoryClient> All => Producers.Concat(Groups.Values.SelectMany(members => members));
 
     /// <param name="perSecond">Records of each producer.</param>
-    public static Load Start(ChaosCluster cluster, string topic, int partitions, int perSecond) =>
-        new(cluster.Bootstrap, topic, partitions, perSecond);
+    /// <param name="usesGateway">Programs with stock Akka.Remote take part. The last release has no gateway.</param>
+    public static Load Start(ChaosCluster cluster, string topic, int partitions, int perSecond, bool usesGateway = false) =>
+        new(cluster.Bootstrap, usesGateway ? cluster.AkkaBootstrap : null, topic, partitions, perSecond);
 
     /// <summary>Waits until each partition has acknowledged a record of each producer that was sent after this call.</summary>
     /// <exception cref="TimeoutException">A partition acknowledges no records.</exception>

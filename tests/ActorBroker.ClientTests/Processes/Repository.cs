@@ -15,6 +15,10 @@ internal static class Repository
     public static string HistoryClient { get; } = Path.Combine(
         _root, "tests", "ActorBroker.HistoryClient", "bin", Configuration(), "net10.0", "ActorBroker.HistoryClient.dll");
 
+    /// <summary>The chaos test's program with stock Akka.Remote.</summary>
+    public static string GatewayClient { get; } = Path.Combine(
+        _root, "tests", "ActorBroker.GatewayClient", "bin", Configuration(), "net10.0", "ActorBroker.GatewayClient.dll");
+
     public static string License { get; } = Path.Combine(_root, "LICENSE");
 
     public static string LocalCluster { get; } = Path.Combine(_root, "ops", "local-cluster.sh");

@@ -19,6 +19,9 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
 
     private const int ReadBytes = 16 << 10;
 
+    /// <summary>The thread that completes a receive also polls other sockets, so the loop leaves it after this many frames.</summary>
+    private const int FramesPerTurn = 128;
+
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     /// <summary>After its end, a connection waits this long for its actor and for its last frames.</summary>
@@ -61,7 +64,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         {
             var input = new BufferedStream(_stream, ReadBytes);
             var size = new byte[AkkaFrames.SizeBytes];
-            while (await ReadAsync(input, size).ConfigureAwait(false) is { Ends: false } admission)
+            for (var frames = 1L; await ReadAsync(input, size).ConfigureAwait(false) is { Ends: false } admission; frames++)
             {
                 if (actor is null) // The first admitted frame is the handshake.
                 {
@@ -71,6 +74,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
                 }
                 Pass(admission);
                 if (!HasRoom) await RoomAsync().ConfigureAwait(false);
+                if (frames % FramesPerTurn == 0) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             }
         }
         catch (Exception e) // Only this connection fails.
