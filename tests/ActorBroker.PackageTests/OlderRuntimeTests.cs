@@ -6,8 +6,10 @@ namespace ActorBroker.PackageTests;
 /// <summary>A client program on .NET 8. It is self-contained, so its runtime comes from NuGet and need not be installed.</summary>
 public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper output) : IDisposable
 {
-    /// <summary>Most of them are Microsoft.Extensions, which Akka.Hosting needs.</summary>
-    private const int MaxAssemblies = 100;
+    /// <summary>There are 44. Akka and Akka.Hosting bring most of them, and five are part of later runtimes.</summary>
+    private const int MaxAssemblies = 46;
+
+    private const string Hosting = "Microsoft.Extensions.Hosting";
 
     private const string Program = """
         using ActorBroker.Client;
@@ -82,6 +84,7 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
               <ItemGroup>
                 <Compile Include="Program.cs" />
                 <PackageReference Include="ActorBroker.Client" Version="{Feed.Version}" />
+                <PackageReference Include="{Hosting}" Version="{ReadmeTests.Versions()[Hosting]}" />
               </ItemGroup>
             </Project>
             """);

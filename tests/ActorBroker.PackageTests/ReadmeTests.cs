@@ -28,18 +28,16 @@ public sealed partial class ReadmeTests : IDisposable
     [Fact]
     public async Task The_programs_of_the_README_compile_and_run()
     {
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root!.FullName, "ActorBroker.sln"))) root = root.Parent;
         List<Match> programs = [];
         foreach (var file in Files)
-            programs.AddRange(Programs().Matches(await File.ReadAllTextAsync(Path.Combine(root.FullName, file))));
+            programs.AddRange(Programs().Matches(await File.ReadAllTextAsync(InRoot(file))));
         Assert.True(programs.Count > Files.Length);
         (string Name, string Text)[] texts =
             [.. programs.Select((program, i) => ($"Program{i + 1}", program.Groups[1].Value)), ("Broker", Broker)];
         var address = $"127.0.0.1:{Ports.Free()}";
         foreach (var (name, text) in texts) _feed.Write($"{name}.cs", text.Replace(Address, address, StringComparison.Ordinal));
         _feed.Write("nuget.config", Sources());
-        var versions = Versions(Path.Combine(root.FullName, "Directory.Packages.props"));
+        var versions = Versions();
 
         // Those that only use the client have no other package of this repository.
         var clients = texts.Where(p => p.Text.StartsWith("using ActorBroker.Client;", StringComparison.Ordinal)).Select(p => p.Name).ToArray();
@@ -67,8 +65,15 @@ public sealed partial class ReadmeTests : IDisposable
             """;
     }
 
-    private static Dictionary<string, string> Versions(string file) => XDocument.Load(file).Descendants("PackageVersion")
+    internal static Dictionary<string, string> Versions() => XDocument.Load(InRoot("Directory.Packages.props")).Descendants("PackageVersion")
         .ToDictionary(p => p.Attribute("Include")!.Value, p => p.Attribute("Version")!.Value);
+
+    private static string InRoot(string file)
+    {
+        var root = new DirectoryInfo(AppContext.BaseDirectory);
+        while (!File.Exists(Path.Combine(root!.FullName, "ActorBroker.sln"))) root = root.Parent;
+        return Path.Combine(root.FullName, file);
+    }
 
     /// <summary>Restores the packages once, and then builds the programs.</summary>
     private async Task BuildAsync(string project, string[] packages, string[] programs, Dictionary<string, string> versions)
