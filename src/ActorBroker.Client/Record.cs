@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorBroker.Client.Producing;
 using ActorBroker.Protocol.Records;
 
@@ -14,13 +15,19 @@ public sealed record Record<T>(string Topic, RecordKey? Key, T? Value)
     public int? Partition { get; init; }
 
     /// <summary>The position in the partition; -1 in a record to send.</summary>
+    [DefaultValue(-1L)] // Akka's JSON serializer leaves out default values, so offset 0 would arrive as -1.
     public long Offset { get; init; } = -1;
 
     /// <summary>Null in a record to send: the producer's clock.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 
     /// <summary>Named values beside the record's own (KIP-82).</summary>
-    public IReadOnlyList<RecordHeader> Headers { get; init; } = [];
+    public IReadOnlyList<RecordHeader> Headers
+    {
+        get;
+        // Akka's JSON serializer can't create the type that the compiler makes for a collection expression.
+        init => field = value is RecordHeader[] or List<RecordHeader> ? value : value.ToArray();
+    } = [];
 
     /// <summary>In a record to send: consumers get it so long after the broker has received it, at most 366 days. Sending fails if the
     /// topic lacks the config <c>delivery.delay.ms</c>.</summary>

@@ -54,7 +54,11 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         ILogFileSystem files = options.DataDirectory is null
             ? new InMemoryFileSystem(options.Time ?? TimeProvider.System)
             : new PhysicalFileSystem();
-        var environment = BrokerEnvironment.Real(files, options.Logging, options.Time) with { System = options.ActorSystem };
+        var environment = BrokerEnvironment.Real(files, options.Logging, options.Time) with
+        {
+            System = options.ActorSystem,
+            ProduceFailure = options.ProduceFailure,
+        };
         var broker = await StartAsync(options.Load(), environment, cancellation).ConfigureAwait(false);
         if (options.ActorSystem is { } shared) SharedSystemBroker.Get(shared).Broker = broker;
         return broker;

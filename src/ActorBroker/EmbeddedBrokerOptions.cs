@@ -1,4 +1,5 @@
 using ActorBroker.Hosting.Options;
+using ActorBroker.Protocol;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
@@ -40,6 +41,9 @@ public sealed class EmbeddedBrokerOptions
 
     /// <summary>The log of the broker; null: none.</summary>
     public ILoggerFactory? Logging { get; set; }
+
+    /// <inheritdoc cref="Hosting.BrokerEnvironment.ProduceFailure"/>
+    internal Func<string, ErrorCode>? ProduceFailure { get; set; }
 
     internal BrokerOptions Load()
     {

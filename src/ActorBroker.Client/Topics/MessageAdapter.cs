@@ -12,8 +12,28 @@ internal sealed class MessageAdapter(IActorRef owner, object about) : MinimalAct
 
     public override IActorRefProvider Provider => ((IInternalActorRef)owner).Provider;
 
+    /// <summary>Creates an address for one answer, for a message that Akka serializes if <c>akka.actor.serialize-messages</c> is on. Only
+    /// an actor has an address that survives this, so then a child of the owner stands in for the adapter.</summary>
+    /// <param name="limit">A later answer may be lost.</param>
+    public static IActorRef ForAnswer(IActorContext owner, object about, TimeSpan limit)
+    {
+        var adapter = new MessageAdapter(owner.Self, about);
+        return owner.System.Settings.SerializeAllMessages ? owner.ActorOf(Props.Create<StandIn>(adapter, limit)) : adapter;
+    }
+
     protected override void TellInternal(object message, IActorRef sender) => owner.Tell(new Adapted(about, message), sender);
+
+    private sealed class StandIn(IActorRef adapter, TimeSpan limit) : UntypedActor
+    {
+        protected override void PreStart() => SetReceiveTimeout(limit);
+
+        protected override void OnReceive(object message)
+        {
+            if (message is not Akka.Actor.ReceiveTimeout) adapter.Forward(message);
+            Context.Stop(Self);
+        }
+    }
 }
 
 /// <param name="About">From the <see cref="MessageAdapter"/> that received the message.</param>
-internal sealed record Adapted(object About, object Message);
+internal sealed record Adapted(object About, object Message) : INoSerializationVerificationNeeded;

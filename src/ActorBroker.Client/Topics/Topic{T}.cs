@@ -145,5 +145,5 @@ public sealed class Topic<T> : UntypedActor
     private readonly record struct Sent(object Value, IActorRef? ReplyTo, PacedProducer<T>? From);
 
     /// <summary>The buffer has, or refuses, a record that had to wait for room or for the topic's metadata.</summary>
-    private sealed record Buffered(Sent Sent, Delivery Delivery, Exception? Error);
+    private sealed record Buffered(Sent Sent, Delivery Delivery, Exception? Error) : INoSerializationVerificationNeeded;
 }

@@ -98,7 +98,8 @@ internal sealed class ShareSlot<T>(ShareFlow flow, IAsyncSerializer<T> serialize
         {
             _trace = ConsumerTraces.Start(record, flow.Group);
             _worker ??= Context.Watch(Context.ActorOf(worker()));
-            _worker.Tell(_deliveries.Of(record, $"{_current!.Record!.Partition}", new MessageAdapter(Self, _current)));
+            var confirmTo = MessageAdapter.ForAnswer(Context, _current!, options.ConfirmTimeout);
+            _worker.Tell(_deliveries.Of(record, $"{_current!.Record!.Partition}", confirmTo));
         }
         catch (Exception e) // The program's function for the worker has failed.
         {

@@ -78,7 +78,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case Record<byte[]> record:
+            case Received(var record):
                 _room.Release();
                 if (_revoked.Contains(record.Partition!.Value)) _source.Drop(record);
                 else if (!_isStopping) _queues.Receive(record);
@@ -124,7 +124,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
             case Signal.Close:
                 CloseSource();
                 return;
-            case Signal.Closed:
+            case Closed:
                 Context.Stop(Self);
                 return;
             default:
@@ -213,7 +213,8 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
         var queue = attempt.Step.Queue!;
         try
         {
-            WorkerOf(queue).Tell(_deliveries.Of(record, NameOf(queue.Records.Peek()), new MessageAdapter(Self, attempt)));
+            WorkerOf(queue).Tell(
+                _deliveries.Of(record, NameOf(queue.Records.Peek()), MessageAdapter.ForAnswer(Context, attempt, _options.ConfirmTimeout)));
         }
         catch (Exception e) // The program's function for the worker has failed.
         {
@@ -277,7 +278,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
                 await foreach (var record in _source.ReadAsync(stop))
                 {
                     await _room.WaitAsync(stop);
-                    self.Tell(record, self);
+                    self.Tell(new Received(record), self);
                 }
             }
             catch (Exception e)
@@ -294,7 +295,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     {
         if (_isClosed) return;
         _isClosed = true;
-        _source.DisposeAsync().AsTask().PipeTo(Self, success: () => Signal.Closed, failure: _ => Signal.Closed);
+        _source.DisposeAsync().AsTask().PipeTo(Self, success: () => new Closed(), failure: _ => new Closed());
     }
 
     private string NameOf(Record<byte[]> record)
@@ -308,11 +309,15 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
         public void Dispose() => Activity.Current = before;
     }
 
+    private sealed record Received(Record<byte[]> Record) : INoSerializationVerificationNeeded;
+
     private sealed record Attempt(KeyStep Step, long StartedAt);
 
-    private sealed record Deserialized(Attempt Attempt, Record<T> Record);
+    private sealed record Deserialized(Attempt Attempt, Record<T> Record) : INoSerializationVerificationNeeded;
 
-    private sealed record Retry(KeyQueue Queue);
+    private sealed record Retry(KeyQueue Queue) : INoSerializationVerificationNeeded;
+
+    private sealed record Closed : INoSerializationVerificationNeeded;
 
     private enum Signal
     {
@@ -320,11 +325,10 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
 
         /// <summary>The limit of <see cref="StopGracefully"/> is over.</summary>
         Close,
-        Closed,
     }
 }
 
-internal readonly record struct PartitionChange(int Partition, PartitionChangeKind Kind);
+internal readonly record struct PartitionChange(int Partition, PartitionChangeKind Kind) : INoSerializationVerificationNeeded;
 
 internal enum PartitionChangeKind
 {
@@ -339,4 +343,4 @@ internal enum PartitionChangeKind
 
 /// <summary>Stops the actor when the workers have finished their present records and their offsets are committed.</summary>
 /// <param name="Limit">After this time, it does not wait any longer.</param>
-internal sealed record StopGracefully(TimeSpan Limit);
+internal sealed record StopGracefully(TimeSpan Limit) : INoSerializationVerificationNeeded;

@@ -5,6 +5,7 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Kafka;
 using ActorBroker.Membership;
 using ActorBroker.Metrics;
+using ActorBroker.Protocol;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Threads;
 using Akka.Actor;
@@ -41,6 +42,9 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
 
     /// <summary>The program's actor system, in which the broker runs; null: the broker starts its own.</summary>
     public ActorSystem? System { get; init; }
+
+    /// <summary>For tests: returns the error with which the broker refuses a client's batch for a topic, or none.</summary>
+    public Func<string, ErrorCode>? ProduceFailure { get; init; }
 
     public static BrokerEnvironment Real(ILogFileSystem files, ILoggerFactory? logging = null, TimeProvider? time = null) =>
         new(files, time ?? TimeProvider.System, logging ?? NullLoggerFactory.Instance, RandomId)

@@ -39,7 +39,7 @@ internal static class KafkaHandlers
         var shareOffsets = new ShareOffsets(parts.Shares, groups, metadata);
         var voters = new VoterRequests(metadata, controller, environment.Time);
         return new ApiHandlers(
-            new ProduceHandler(replicas, parts.Appender),
+            new ProduceHandler(replicas, parts.Appender, parts.Environment.ProduceFailure),
             [
                 new ApiVersionsHandler(metadata),
                 new UpdateFeaturesHandler(controller),

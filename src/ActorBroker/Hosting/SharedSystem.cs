@@ -34,12 +34,16 @@ internal sealed class SharedSystem : BrokerSystem
     public override Task Stopped => _stopped.Task;
 
     /// <summary>Adds the configuration of the broker's actors to the program's actor system.</summary>
-    /// <exception cref="BrokerConfigException">The broker is configured for a cluster, or the system already has a broker.</exception>
+    /// <exception cref="BrokerConfigException">The broker is configured for a cluster, or the system already has a broker
+    /// or serializes all messages.</exception>
     public static SharedSystem Join(ActorSystem system, BrokerOptions options)
     {
         if (options.Cluster.IsClustered)
             throw new BrokerConfigException(
                 ["akka.actor.provider = cluster: a broker in a program's own actor system can't belong to a cluster of brokers."]);
+        if (system.Settings.SerializeAllMessages)
+            throw new BrokerConfigException(
+                ["akka.actor.serialize-messages = on: a broker's messages can't be serialized. Leave out ActorSystem, or use a TestBroker."]);
         var slot = SharedSystemBroker.Get(system);
         var shared = new SharedSystem(system, slot, slot.NextName());
         if (!slot.TryTake(shared))

@@ -21,7 +21,8 @@ internal interface IProduceHandler
 }
 
 /// <summary>Produce: key 0, versions 3-13. Passes each batch to the appender on the connection's thread, without a copy.</summary>
-internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appender) : IProduceHandler
+/// <param name="failure">See <see cref="Hosting.BrokerEnvironment.ProduceFailure"/>.</param>
+internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appender, Func<string, ErrorCode>? failure = null) : IProduceHandler
 {
     /// <summary>KIP-110.</summary>
     private const short FirstVersionWithZstd = 7;
@@ -54,6 +55,7 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
                     ? replicas.TryFind(produce.TopicId, produce.PartitionIndex, out var replica)
                     : replicas.TryFind(produce.TopicNameUtf8, produce.PartitionIndex, out replica);
                 if (scanBytesLeft < 0) part.Refusal = ErrorCode.RequestTimedOut;
+                else if (isHere && failure is not null) part.Refusal = failure(replica!.Partition.Topic);
                 if (isHere) Append(part, request, produce, replica!, rights);
                 else part.Refused(WhyMissing(name ??= NameOf(produce, request.Version), produce.PartitionIndex, rights));
                 scanBytesLeft -= part.ScannedBytes;

@@ -1,0 +1,134 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Hosting;
+using ActorBroker.Hosting;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Protocol;
+using Akka.Actor;
+using Akka.Configuration;
+
+namespace ActorBroker.TestKit;
+
+/// <summary>A real broker for one test, with its data in memory and a free port. It works with any test framework.</summary>
+/// <remarks>The broker has an actor system of its own, so the test's system may have any settings, such as
+/// <c>akka.actor.serialize-messages = on</c> or a <c>TestScheduler</c>.</remarks>
+public sealed class TestBroker : IAsyncDisposable, IDisposable
+{
+    private const string BootstrapKey = $"{ClientKeys.Section}.bootstrap.servers";
+    private const string LongestMs = "2147483647";
+
+    /// <summary>One coordinator of each kind starts faster than 50. Sessions last for 24 days, so the clock can advance while members
+    /// run.</summary>
+    private static readonly Dictionary<string, string?> Defaults = new()
+    {
+        ["offsets.topic.num.partitions"] = "1",
+        ["transaction.state.log.num.partitions"] = "1",
+        ["share.coordinator.state.topic.num.partitions"] = "1",
+        ["group.consumer.heartbeat.interval.ms"] = "1000",
+        ["group.consumer.session.timeout.ms"] = LongestMs,
+        ["group.consumer.max.session.timeout.ms"] = LongestMs,
+        ["group.share.session.timeout.ms"] = LongestMs,
+    };
+
+    private readonly EmbeddedBroker _broker;
+    private readonly ProduceFailures _failures;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Lazy<Task> _stopped;
+    private readonly List<Task> _probes = [];
+
+    private TestBroker(EmbeddedBroker broker, TestClock clock, ProduceFailures failures)
+    {
+        (_broker, Clock, _failures, _stopped) = (broker, clock, failures, new(StopAsync));
+        Client = new(LocalClients.OptionsOf(broker.Host.Options, broker.Gateway));
+    }
+
+    /// <summary><c>host:port</c>, for any Kafka client.</summary>
+    public string BootstrapServers => _broker.BootstrapServers;
+
+    /// <summary>The test's own client. With ACLs, it has the rights of the first of <c>super.users</c>. The broker disposes it.</summary>
+    public ActorBrokerClient Client { get; }
+
+    /// <summary>The broker's clock.</summary>
+    public TestClock Clock { get; }
+
+    /// <summary>Starts a broker, and returns when it serves clients.</summary>
+    /// <param name="configure">Sets configs, the log or a data directory; neither the actor system nor the clock.</param>
+    /// <exception cref="BrokerConfigException">The configuration is invalid.</exception>
+    public static async Task<TestBroker> StartAsync(Action<EmbeddedBrokerOptions>? configure = null)
+    {
+        var options = new EmbeddedBrokerOptions();
+        configure?.Invoke(options);
+        if (options.ActorSystem is not null || options.Time is not null)
+            throw new BrokerConfigException(["A TestBroker has its own ActorSystem and Time. To choose them, start an EmbeddedBroker."]);
+        if (options.ConfigFile is null)
+            foreach (var (key, value) in Defaults) options.Configs.TryAdd(key, value);
+        var (clock, failures) = (new TestClock(), new ProduceFailures());
+        (options.Time, options.ProduceFailure) = (clock, failures.Take);
+        return new(await EmbeddedBroker.StartAsync(options).ConfigureAwait(false), clock, failures);
+    }
+
+    /// <summary>Starts a broker for the actor system of a test, such as <c>Sys</c> of Akka's TestKit. <see cref="ActorBrokerClient.Get"/>
+    /// then connects to this broker, and the broker stops with the system.</summary>
+    /// <inheritdoc cref="StartAsync"/>
+    /// <exception cref="InvalidOperationException">The system has a client already, or the address of another broker.</exception>
+    public static TestBroker Start(ActorSystem system, Action<EmbeddedBrokerOptions>? configure = null)
+    {
+        if (system.HasExtension<SystemClient>() || system.Settings.Setup.Get<ClientSetup>().HasValue
+            || system.Settings.Config.HasPath(BootstrapKey))
+            throw new InvalidOperationException(
+                $"The actor system {system.Name} already has a client or {BootstrapKey}, so its actors would use another broker.");
+        var broker = Blocking.Run(() => StartAsync(configure));
+        system.Settings.InjectTopLevelFallback(ConfigurationFactory.ParseString($"{BootstrapKey} = \"{broker.BootstrapServers}\""));
+        FailureSerializer.AddTo(system);
+        system.RegisterOnTermination(broker.Dispose);
+        return broker;
+    }
+
+    /// <summary>Creates a probe that gets all records of a topic from its start, also if the topic is created later.</summary>
+    /// <param name="serializer">Null: <see cref="Serializers.Default{T}"/>.</param>
+    public TopicProbe<T> CreateProbe<T>(string topic, IAsyncSerializer<T>? serializer = null)
+    {
+        lock (_probes)
+        {
+            ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, this);
+            var reader = new TopicReader<T>(Client, topic, serializer, _stop.Token);
+            _probes.Add(reader.Stopped);
+            return new(reader, Client.CreateProducer(serializer), Clock);
+        }
+    }
+
+    /// <summary>Makes the broker refuse the next batch that any client sends to a topic. The batch is not stored.</summary>
+    /// <remarks>A batch may have several records, which all fail. Several calls take effect in their order.</remarks>
+    /// <param name="error">Clients report the default to the program. After a retriable error, such as
+    /// <see cref="ErrorCode.NotEnoughReplicas"/>, they send the batch again.</param>
+    /// <param name="count">The number of batches to refuse.</param>
+    public void FailNextProduce(string topic, ErrorCode error = ErrorCode.PolicyViolation, int count = 1)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(count);
+        if (error is ErrorCode.None) throw new ArgumentException("A failure needs an error.", nameof(error));
+        _failures.Add(topic, error, count);
+    }
+
+    /// <summary>Stops the probes, the client and the broker. Records that the client has not delivered yet fail at once.</summary>
+    public ValueTask DisposeAsync() => new(_stopped.Value);
+
+    /// <inheritdoc cref="DisposeAsync"/>
+    public void Dispose() => Blocking.Run(() => _stopped.Value);
+
+    private async Task StopAsync()
+    {
+        lock (_probes) _stop.Cancel();
+        await Task.WhenAll(_probes).ConfigureAwait(false);
+        await Client.CloseAsync(_stop.Token).ConfigureAwait(false);
+        await _broker.DisposeAsync().ConfigureAwait(false);
+    }
+}
+
+internal static class Blocking
+{
+    /// <summary>Waits without the caller's synchronization context, which a test framework may run on the waiting thread.</summary>
+    public static T Run<T>(Func<Task<T>> work) => Task.Run(work).GetAwaiter().GetResult();
+
+    /// <inheritdoc cref="Run{T}"/>
+    public static void Run(Func<Task> work) => Task.Run(work).GetAwaiter().GetResult();
+}

@@ -1,0 +1,116 @@
+namespace ActorBroker.TestKit;
+
+/// <summary>The clock of a <see cref="TestBroker"/>. It runs like the machine's clock, and a test can advance it.</summary>
+/// <remarks>It does not stand still, because the broker retries some steps after a few milliseconds, and would wait for the test.</remarks>
+public sealed class TestClock : TimeProvider
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
+
+    private readonly HashSet<AdvancingTimer> _timers = [];
+    private long _aheadTicks;
+
+    internal TestClock()
+    {
+    }
+
+    /// <summary>Timestamps are ticks of <see cref="TimeSpan"/>, so they can advance by centuries.</summary>
+    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+    public override DateTimeOffset GetUtcNow() => System.GetUtcNow().AddTicks(Volatile.Read(ref _aheadTicks));
+
+    public override long GetTimestamp() => System.GetElapsedTime(0).Ticks + Volatile.Read(ref _aheadTicks);
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    {
+        var timer = new AdvancingTimer(this, callback, state);
+        timer.Change(dueTime, period);
+        return timer;
+    }
+
+    /// <summary>Advances the time. Delayed records become due, locks of share groups and transactions time out, and retention runs. The
+    /// effects follow within moments, so expect them with a probe. Clients keep the machine's time.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">The time would go back, or pass the year 9999.</exception>
+    public void Advance(TimeSpan by)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(by, DateTimeOffset.MaxValue - GetUtcNow());
+        // The broker may have answered the test's last request just now. A timer that it has computed for that request, but starts only
+        // after the advance, would be late by the whole advance.
+        Task.Delay(Pause).Wait();
+        lock (_timers)
+        {
+            Interlocked.Add(ref _aheadTicks, by.Ticks);
+            foreach (var timer in _timers) timer.Start();
+        }
+    }
+
+    /// <summary>A timer of the machine, which each advance starts again with the rest of its time. A periodic timer fires once for all
+    /// periods that an advance skips.</summary>
+    private sealed class AdvancingTimer : ITimer
+    {
+        private readonly TestClock _clock;
+        private readonly ITimer _timer;
+        private long _dueTicks;
+        private TimeSpan _period;
+        private bool _isDisposed;
+
+        public AdvancingTimer(TestClock clock, TimerCallback callback, object? state)
+        {
+            _clock = clock;
+            _timer = System.CreateTimer(_ => Fire(callback, state), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        }
+
+        public bool Change(TimeSpan dueTime, TimeSpan period)
+        {
+            lock (_clock._timers)
+            {
+                if (_isDisposed) return false;
+                (_dueTicks, _period) = (_clock.GetTimestamp() + dueTime.Ticks, period);
+                if (dueTime == Timeout.InfiniteTimeSpan) _clock._timers.Remove(this);
+                else
+                {
+                    _clock._timers.Add(this);
+                    Start();
+                }
+                return true;
+            }
+        }
+
+        public void Start()
+        {
+            var restMs = Math.Ceiling(TimeSpan.FromTicks(_dueTicks - _clock.GetTimestamp()).TotalMilliseconds);
+            _timer.Change(TimeSpan.FromMilliseconds(Math.Clamp(restMs, 0, int.MaxValue)), Timeout.InfiniteTimeSpan);
+        }
+
+        public void Dispose()
+        {
+            lock (_clock._timers)
+            {
+                _isDisposed = true;
+                _clock._timers.Remove(this);
+                _timer.Dispose();
+            }
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            Dispose();
+            return default;
+        }
+
+        private void Fire(TimerCallback callback, object? state)
+        {
+            lock (_clock._timers)
+            {
+                if (!_clock._timers.Contains(this)) return;
+                if (_clock.GetTimestamp() < _dueTicks)
+                {
+                    Start();
+                    return;
+                }
+                Change(_period > TimeSpan.Zero ? _period : Timeout.InfiniteTimeSpan, _period);
+            }
+            callback(state);
+        }
+    }
+}

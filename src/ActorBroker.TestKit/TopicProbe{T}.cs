@@ -1,0 +1,106 @@
+using System.Collections;
+using ActorBroker.Client;
+
+namespace ActorBroker.TestKit;
+
+/// <summary>Checks the records of a topic one after the other, as a <c>TestProbe</c> checks messages. It gets the records of a partition in
+/// their order, and those of a transaction when it is committed. All waits use the machine's clock.</summary>
+/// <remarks>Each expectation also throws the reason if the topic can't be read, such as a <see cref="DeserializationException"/>.</remarks>
+/// <typeparam name="T">The type of the values.</typeparam>
+public sealed class TopicProbe<T>
+{
+    private static readonly TimeSpan DefaultSilence = TimeSpan.FromMilliseconds(200);
+
+    private readonly TopicReader<T> _reader;
+    private readonly Producer<T> _producer;
+    private readonly TestClock _clock;
+
+    internal TopicProbe(TopicReader<T> reader, Producer<T> producer, TestClock clock) =>
+        (_reader, _producer, _clock) = (reader, producer, clock);
+
+    public string Topic => _reader.Topic;
+
+    /// <summary>How long an expectation without its own timeout waits for a record; at first 10 seconds.</summary>
+    public TimeSpan DefaultTimeout { get; set; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>Stores a record in the topic, with the time of the broker's clock. The probe gets this record too.</summary>
+    public Task<Stored> SendAsync(RecordKey? key, T? value) => _producer.SendAsync(new(Topic, key, value) { Timestamp = _clock.GetUtcNow() });
+
+    /// <summary>Returns the next record.</summary>
+    /// <exception cref="RecordExpectationException">No record has come in time.</exception>
+    public async Task<Record<T>> ExpectRecordAsync(TimeSpan? timeout = null) =>
+        await NextAsync(timeout ?? DefaultTimeout).ConfigureAwait(false)
+        ?? throw new RecordExpectationException($"Expected a record in {Topic}, but none has come within {timeout ?? DefaultTimeout}.");
+
+    /// <summary>Returns the next record, which must have this value. Arrays are compared by their elements, other values by
+    /// <c>Equals</c>.</summary>
+    /// <exception cref="RecordExpectationException">No record has come in time, or it has another value.</exception>
+    public Task<Record<T>> ExpectRecordAsync(T? value, TimeSpan? timeout = null) => ExpectAsync(
+        record => StructuralComparisons.StructuralEqualityComparer.Equals(value, record.Value), $"the value {TextOf(value)}", timeout);
+
+    /// <summary>Returns the next record, which must meet a condition.</summary>
+    /// <exception cref="RecordExpectationException">No record has come in time, or it does not meet the condition.</exception>
+    public Task<Record<T>> ExpectRecordAsync(Func<Record<T>, bool> condition, TimeSpan? timeout = null) =>
+        ExpectAsync(condition, "a record that meets the condition", timeout);
+
+    /// <summary>Checks that the topic has no further record, and gets none for some time.</summary>
+    /// <param name="duration">Null: 200 milliseconds. It begins when the probe has read what the topic has.</param>
+    /// <exception cref="RecordExpectationException">There is a record.</exception>
+    public async Task ExpectNoRecordAsync(TimeSpan? duration = null)
+    {
+        using var limit = new CancellationTokenSource(DefaultTimeout);
+        try
+        {
+            await _reader.CatchUpAsync(limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            throw new RecordExpectationException($"The probe has not reached the end of {Topic} within {DefaultTimeout}.");
+        }
+        if (await NextAsync(duration ?? DefaultSilence).ConfigureAwait(false) is { } record) throw Unexpected("no record", record);
+    }
+
+    /// <inheritdoc cref="ExpectRecordAsync(TimeSpan?)"/>
+    public Record<T> ExpectRecord(TimeSpan? timeout = null) => Blocking.Run(() => ExpectRecordAsync(timeout));
+
+    /// <inheritdoc cref="ExpectRecordAsync(T, TimeSpan?)"/>
+    public Record<T> ExpectRecord(T? value, TimeSpan? timeout = null) => Blocking.Run(() => ExpectRecordAsync(value, timeout));
+
+    /// <inheritdoc cref="ExpectRecordAsync(Func{Record{T}, bool}, TimeSpan?)"/>
+    public Record<T> ExpectRecord(Func<Record<T>, bool> condition, TimeSpan? timeout = null) =>
+        Blocking.Run(() => ExpectRecordAsync(condition, timeout));
+
+    /// <inheritdoc cref="ExpectNoRecordAsync"/>
+    public void ExpectNoRecord(TimeSpan? duration = null) => Blocking.Run(() => ExpectNoRecordAsync(duration));
+
+    private static string TextOf(T? value) => value is byte[] bytes ? $"0x{Convert.ToHexString(bytes)}" : value?.ToString() ?? "null";
+
+    private async Task<Record<T>> ExpectAsync(Func<Record<T>, bool> condition, string expected, TimeSpan? timeout)
+    {
+        var record = await ExpectRecordAsync(timeout).ConfigureAwait(false);
+        return condition(record) ? record : throw Unexpected(expected, record);
+    }
+
+    private RecordExpectationException Unexpected(string expected, Record<T> record) => new(
+        $"Expected {expected} in {Topic}, but offset {record.Offset} of partition {record.Partition} has the key "
+        + $"{record.Key?.ToString() ?? "null"} and the value {TextOf(record.Value)}.");
+
+    /// <returns>Null after the timeout.</returns>
+    private async Task<Record<T>?> NextAsync(TimeSpan timeout)
+    {
+        using var limit = new CancellationTokenSource(timeout);
+        Record<T>? record;
+        try
+        {
+            while (!_reader.Records.TryRead(out record)) await _reader.Records.WaitToReadAsync(limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (limit.IsCancellationRequested)
+        {
+            return null;
+        }
+        return record;
+    }
+}
+
+/// <summary>A topic does not have the records that a <see cref="TopicProbe{T}"/> expects.</summary>
+public sealed class RecordExpectationException(string message) : Exception(message);
