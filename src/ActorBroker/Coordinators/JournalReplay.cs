@@ -19,13 +19,17 @@ internal delegate object? RecordDecoder(in RecordView record, in RecordBatchHead
 /// <param name="ServesUncommitted">The recovery ends before the records are committed, if the ISR is too small to commit them.</param>
 internal sealed record ReplayRules(RecordDecoder Decode, int BufferBytes, bool ServesUncommitted = false);
 
-/// <summary>Replays a coordinator's partition to its end. Reading blocks, so it runs on <c>log-dispatcher</c>.</summary>
+/// <summary>Replays a coordinator's partition to its end, in parts of many events, because a message for each record would cost more
+/// than its decoding. Reading blocks, so it runs on <c>log-dispatcher</c>.</summary>
 /// <remarks>A new leader does not know its high watermark yet, so the replay includes the records above it. It ends with
 /// <see cref="GroupInput.LogCommitted"/> when the high watermark has passed them: otherwise clients could see a state that another leader
 /// does not have. With <see cref="ReplayRules.ServesUncommitted"/>, that event may follow the recovery as a message.</remarks>
 internal sealed class JournalReplay(ReplayMessages replay, JournalPartition partition, StrongBox<int> unanswered)
     : UntypedActor, IWithTimers
 {
+    /// <summary>A larger part would wait in the coordinator's mailbox for so long that the garbage collector copies it.</summary>
+    private const int PartEvents = 500;
+
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
 
     /// <summary>Longer, because the coordinator serves already, or because each attempt logs an error.</summary>
@@ -33,10 +37,12 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
 
     private readonly LogReader _reader =
         new(partition.Leadership, Context.Self, partition.Log) { MaxBytes = partition.Replay!.BufferBytes, ToLogEnd = true };
+    private List<object> _part = [];
+    private long _parts;
     private long _events;
     private bool _isRecovered;
 
-    /// <summary>The coordinator sends it back when it has applied the events of a read, so they can't pile up in its mailbox.</summary>
+    /// <summary>From the coordinator: it has applied a part. The replay waits for that, so parts can't pile up.</summary>
     public sealed record ReadNext
     {
         public static readonly ReadNext Instance = new();
@@ -85,8 +91,14 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
         }
         else if (read.Range is not null)
         {
-            foreach (var batch in _reader.Batches) Replay(batch);
-            replay.PersistentActor.Tell(ReadNext.Instance);
+            foreach (var batch in _reader.Batches)
+            {
+                Replay(batch);
+                if (_part.Count >= PartEvents) break;
+            }
+            _events += _part.Count;
+            Send(_part);
+            _part = [];
             return;
         }
         else if (read.Error is not ErrorCode.None) throw new JournalException(read.Error);
@@ -94,7 +106,7 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
         {
             if (_events > 0) Log.Loaded(partition.Log, _events, partition.Leadership.Log.Partition);
             if (isCommitted) Send(new GroupInput.LogCommitted());
-            replay.PersistentActor.Tell(new RecoverySuccess(_events));
+            replay.PersistentActor.Tell(new RecoverySuccess(_parts));
             _isRecovered = true;
         }
         if (isCommitted) Context.Stop(Self);
@@ -109,7 +121,7 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
         if (batch.Header.Attributes.IsControl)
         {
             if (ControlRecord.Of(batch.Bytes) is { } marker)
-                Send(new TransactionEnded(batch.Header.ProducerId, marker.Type is ControlRecordType.Commit, isCommitted));
+                _part.Add(new TransactionEnded(batch.Header.ProducerId, marker.Type is ControlRecordType.Commit, isCommitted));
             return;
         }
         using var records = RecordBatchReader.Open(batch.Bytes, maxDecompressedBytes: int.MaxValue);
@@ -117,7 +129,8 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
         {
             try
             {
-                if (partition.Replay!.Decode(record, batch.Header, record.Offset < _reader.Answer.HighWatermark) is { } known) Send(known);
+                if (partition.Replay!.Decode(record, batch.Header, record.Offset < _reader.Answer.HighWatermark) is { } known)
+                    _part.Add(known);
             }
             catch (WireException e)
             {
@@ -129,5 +142,5 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
 
     /// <summary>Kafka's records have no sequence numbers, and need none: the leader epoch admits only one writer.</summary>
     private void Send(object replayed) =>
-        replay.PersistentActor.Tell(new ReplayedMessage(new Persistent(replayed, ++_events, replay.PersistenceId)));
+        replay.PersistentActor.Tell(new ReplayedMessage(new Persistent(replayed, ++_parts, replay.PersistenceId)));
 }

@@ -46,6 +46,15 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
 
     protected override void PreStart() => Journal.Tell(_partition);
 
+    /// <summary>Applies the events of the log in their order, and at last gets <see cref="RecoveryCompleted"/>.</summary>
+    protected abstract void Recover(object message);
+
+    protected sealed override void OnRecover(object message)
+    {
+        foreach (var each in message as List<object> ?? [message]) Recover(each);
+        if (message is List<object>) Sender.Tell(JournalReplay.ReadNext.Instance);
+    }
+
     /// <summary>Appends the records as one batch. Later commands don't wait for it.</summary>
     /// <param name="then">Called in the actor when the log has committed or rejected the batch; never if the outcome is unknown.</param>
     protected void Persist(RecordBatchBuilder records, Action<ErrorCode> then, OffsetTransaction? transaction = null) =>
@@ -83,7 +92,6 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
         if (!IsRecovering) return base.AroundReceive(receive, message);
         switch (message)
         {
-            case JournalReplay.ReadNext: Sender.Tell(message); break;
             case ICoordinatorRequest or GroupInput:
                 // Akka would stash the message of one of the actor's own timers.
                 _wait ??= Context.System.Scheduler.ScheduleTellOnceCancelable(LongestWait, Self, new WaitIsOver(), Self);

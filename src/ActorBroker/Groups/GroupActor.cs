@@ -33,14 +33,14 @@ internal sealed class GroupActor(Group group, ImmutableArray<GroupEffect> start,
     public override string PersistenceId { get; } = $"{leadership.Log.Partition}/{group.Id}";
 
     public static Props Props(Group group, ImmutableArray<GroupEffect> start, Leadership leadership, GroupsEnvironment environment) =>
-        Dispatched(Akka.Actor.Props.Create(() => new GroupActor(group, start, leadership, environment)));
+        Dispatched(Akka.Actor.Props.Create<GroupActor>(group, start, leadership, environment)); // An expression would be interpreted.
 
     protected override void PostStop()
     {
         foreach (var caller in _callers.Values) caller.Refuse(ErrorCode.NotCoordinator);
     }
 
-    protected override void OnRecover(object message)
+    protected override void Recover(object message)
     {
         if (message is not RecoveryCompleted) return;
         Run(start);

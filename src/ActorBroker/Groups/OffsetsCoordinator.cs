@@ -42,7 +42,7 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
     /// <summary>A group fails when it breaks an invariant. Then only the log has its true state.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
-    protected override void OnRecover(object message)
+    protected override void Recover(object message)
     {
         switch (message)
         {

@@ -45,7 +45,7 @@ internal sealed class ShareCoordinator(Leadership leadership, SharesEnvironment 
         foreach (var (request, asker) in _askers.Values) request.Refuse(ErrorCode.NotCoordinator, asker);
     }
 
-    protected override void OnRecover(object message)
+    protected override void Recover(object message)
     {
         if (message is StateStored stored) Apply(stored);
         // The last coordinator knew no newer topics than this broker, which became the leader after it.

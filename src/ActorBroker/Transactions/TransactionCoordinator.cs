@@ -53,7 +53,7 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
         foreach (var reply in _callers.Values) reply(new(ErrorCode.NotCoordinator, ProducerIdentity.None));
     }
 
-    protected override void OnRecover(object message)
+    protected override void Recover(object message)
     {
         switch (message)
         {

@@ -202,7 +202,7 @@ public sealed class CoordinatorJournalTests : TestKit
 
         public static string Decode(in RecordView record, in RecordBatchHeader batch, bool isCommitted) => Encoding.UTF8.GetString(record.Value);
 
-        protected override void OnRecover(object message)
+        protected override void Recover(object message)
         {
             if (message is string word) observer.Tell(word);
         }
