@@ -24,7 +24,8 @@ public sealed class TopicProbe<T>
     public TimeSpan DefaultTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Stores a record in the topic, with the time of the broker's clock. The probe gets this record too.</summary>
-    public Task<Stored> SendAsync(RecordKey? key, T? value) => _producer.SendAsync(new(Topic, key, value) { Timestamp = _clock.GetUtcNow() });
+    public Task<Stored> SendAsync(RecordKey? key, T? value) =>
+        _producer.SendAsync(new(Topic, key, value) { Timestamp = _clock.GetUtcNow() });
 
     /// <summary>Returns the next record.</summary>
     /// <exception cref="RecordExpectationException">No record has come in time.</exception>

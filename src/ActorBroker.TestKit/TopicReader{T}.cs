@@ -54,7 +54,8 @@ internal sealed class TopicReader<T>
     {
         while (true)
         {
-            if (await DescribeAsync(stop).ConfigureAwait(false) is { } topic) await ReadUntilDeletedAsync(topic.Id, stop).ConfigureAwait(false);
+            if (await DescribeAsync(stop).ConfigureAwait(false) is { } topic)
+                await ReadUntilDeletedAsync(topic.Id, stop).ConfigureAwait(false);
             else await Task.Delay(CheckInterval, stop).ConfigureAwait(false);
         }
     }

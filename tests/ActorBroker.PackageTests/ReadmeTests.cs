@@ -9,7 +9,7 @@ public sealed partial class ReadmeTests : IDisposable
 {
     private static readonly string[] Others = ["Microsoft.Extensions.Hosting", "Microsoft.Extensions.TimeProvider.Testing"];
 
-    private static readonly string[] Files = ["README.md", "ops/client.md", "ops/from-other-brokers.md"];
+    private static readonly string[] Files = ["README.md", "ops/client.md", "ops/from-other-brokers.md", "ops/testing.md"];
 
     private const string Address = "127.0.0.1:9092";
 
@@ -43,7 +43,9 @@ public sealed partial class ReadmeTests : IDisposable
         var clients = texts.Where(p => p.Text.StartsWith("using ActorBroker.Client;", StringComparison.Ordinal)).Select(p => p.Name).ToArray();
         await BuildAsync("clients", ["ActorBroker.Client"], clients, versions);
         var names = texts.Select(p => p.Name).ToArray();
-        await BuildAsync("programs", ["ActorBroker", "ActorBroker.Client", "ActorBroker.Hosting"], [.. names.Except(clients)], versions);
+        await BuildAsync(
+            "programs", ["ActorBroker", "ActorBroker.Client", "ActorBroker.Hosting", "ActorBroker.TestKit"],
+            [.. names.Except(clients)], versions);
         using var broker = _feed.Start("dotnet", "bin/Broker.dll");
         Assert.Equal("ready", await broker.StandardOutput.ReadLineAsync());
         await Parallel.ForEachAsync(

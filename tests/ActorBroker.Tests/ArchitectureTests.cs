@@ -36,6 +36,7 @@ public class ArchitectureTests
             ["ActorBroker.Client.Sharding"] = ["ActorBroker.Client"],
             ["ActorBroker.Client.StoreAndForward"] = ["ActorBroker.Client", "ActorBroker.Journal"],
             ["ActorBroker.Hosting"] = ["ActorBroker"],
+            ["ActorBroker.TestKit"] = ["ActorBroker"],
             ["ActorBroker.Server"] =
                 ["ActorBroker", "ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol"],
             ["Hocon"] = [],

@@ -18,8 +18,8 @@ internal sealed record JournalPartition(Leadership Leadership, LogAppender Appen
 /// The Akka.Persistence plugin of all coordinators. An atomic write is one batch with acks=all, which the log refuses in any later leader
 /// epoch. A <see cref="JournalReplay"/> recovers an actor. Compaction keeps the log short, so there are no snapshots.
 /// </summary>
-/// <remarks>It is no <c>AsyncWriteJournal</c>, whose resequencer and circuit breaker would let one slow partition delay and fail all others.
-/// An actor may have many writes in flight, and gets their results in the order of the log.</remarks>
+/// <remarks>It is no <c>AsyncWriteJournal</c>, whose resequencer and circuit breaker would let one slow partition delay and fail all
+/// others. An actor may have many writes in flight, and gets their results in the order of the log.</remarks>
 internal sealed class CoordinatorJournal : ReceiveActor
 {
     /// <summary>The plugin's section in reference.conf.</summary>

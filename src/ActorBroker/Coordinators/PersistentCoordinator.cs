@@ -99,7 +99,8 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
                 break;
             case WaitIsOver:
                 var waiting = Stash.ClearStash().ToList();
-                foreach (var each in waiting) (each.Message as ICoordinatorRequest)?.Refuse(ErrorCode.CoordinatorLoadInProgress, each.Sender);
+                foreach (var each in waiting)
+                    (each.Message as ICoordinatorRequest)?.Refuse(ErrorCode.CoordinatorLoadInProgress, each.Sender);
                 Stash.Prepend(waiting.Where(each => each.Message is not ICoordinatorRequest));
                 _wait = null;
                 break;

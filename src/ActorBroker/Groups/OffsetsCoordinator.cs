@@ -78,7 +78,9 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
                 if (!_transactions.TryAdd(producer, [group])) _transactions[producer].Add(group);
                 break;
             case ListGroupsQuery query: query.Complete(_listings.Values); break;
-            case FindConsumed find when _unstable.Count == 0: ConsumedQuery.Send(find, Sender, environment.Metadata.Current, _groups); break;
+            case FindConsumed find when _unstable.Count == 0:
+                ConsumedQuery.Send(find, Sender, environment.Metadata.Current, _groups);
+                break;
             case GroupActor.Changed(var listing) when IsCurrent(listing.Group): _listings[listing.Group] = listing; break;
             case GroupActor.Removed(var group) when IsCurrent(group):
                 _groups.Remove(group);

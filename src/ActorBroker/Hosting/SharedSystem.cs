@@ -43,7 +43,7 @@ internal sealed class SharedSystem : BrokerSystem
                 ["akka.actor.provider = cluster: a broker in a program's own actor system can't belong to a cluster of brokers."]);
         if (system.Settings.SerializeAllMessages)
             throw new BrokerConfigException(
-                ["akka.actor.serialize-messages = on: a broker's messages can't be serialized. Leave out ActorSystem, or use a TestBroker."]);
+                ["akka.actor.serialize-messages = on: a broker's messages can't be serialized. Give it no ActorSystem."]);
         var slot = SharedSystemBroker.Get(system);
         var shared = new SharedSystem(system, slot, slot.NextName());
         if (!slot.TryTake(shared))

@@ -85,7 +85,8 @@ internal sealed class ShareCoordinator(Leadership leadership, SharesEnvironment 
         else _states[stored.Key] = stored.State;
     }
 
-    private StoredShare? Newest(ShareKey key) => _unstored.TryGetValue(key, out var changes) ? changes[^1].State : _states.GetValueOrDefault(key);
+    private StoredShare? Newest(ShareKey key) =>
+        _unstored.TryGetValue(key, out var changes) ? changes[^1].State : _states.GetValueOrDefault(key);
 
     private ImmutableArray<ConsumedTopic> ConsumedIn(ImmutableArray<TopicId> topics)
     {

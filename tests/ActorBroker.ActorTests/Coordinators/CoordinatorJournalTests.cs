@@ -200,7 +200,8 @@ public sealed class CoordinatorJournalTests : TestKit
         public static Props Props(JournalPartition partition, IActorRef observer) =>
             Dispatched(Akka.Actor.Props.Create(() => new Words(partition, observer)));
 
-        public static string Decode(in RecordView record, in RecordBatchHeader batch, bool isCommitted) => Encoding.UTF8.GetString(record.Value);
+        public static string Decode(in RecordView record, in RecordBatchHeader batch, bool isCommitted) =>
+            Encoding.UTF8.GetString(record.Value);
 
         protected override void Recover(object message)
         {

@@ -22,7 +22,8 @@ internal interface IProduceHandler
 
 /// <summary>Produce: key 0, versions 3-13. Passes each batch to the appender on the connection's thread, without a copy.</summary>
 /// <param name="failure">See <see cref="Hosting.BrokerEnvironment.ProduceFailure"/>.</param>
-internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appender, Func<string, ErrorCode>? failure = null) : IProduceHandler
+internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appender, Func<string, ErrorCode>? failure = null)
+    : IProduceHandler
 {
     /// <summary>KIP-110.</summary>
     private const short FirstVersionWithZstd = 7;
