@@ -38,6 +38,12 @@ public sealed record LogConfig
     /// <summary><c>cleanup.policy</c> contains <c>compact</c>: of the records with the same key, only the last one stays.</summary>
     public bool CleanupCompact { get; init; }
 
+    /// <summary><c>compaction.strategy</c> is <c>sequence</c>: compaction removes only the records that a marker deletes.</summary>
+    public bool CompactsBySequence { get; init; }
+
+    /// <summary><c>key.index.enable</c>: the segments get key indexes.</summary>
+    public bool HasKeyIndex { get; init; }
+
     /// <summary><c>min.cleanable.dirty.ratio</c>: the log is compacted when a larger share of it is uncompacted.</summary>
     public double MinCleanableDirtyRatio { get; init; } = 0.5;
 

@@ -23,6 +23,9 @@ public sealed partial class PartitionLog
 
     public int StagedCount => _staged.Count;
 
+    /// <summary>The offset that the next staged record gets.</summary>
+    public Offset NextOffset => _staged.EndOffset;
+
     /// <summary>Writing the staged batches starts a new segment, which takes longer than a write.</summary>
     public bool WritingRolls => _staged.StartsSegment;
 

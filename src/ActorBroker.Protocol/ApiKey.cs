@@ -70,5 +70,6 @@ public enum ApiKey : short
     /// <summary>Exists only in ActorBroker.</summary>
     DecommissionBroker = 1000,
     DescribeGroupHistory = 1001,
+    ReadKey = 1002,
     ActForUser = 1010,
 }

@@ -42,6 +42,7 @@ internal sealed partial class ClusterRun
             }
             if (_features.Compaction) await StartTableAsync(client, number);
             if (_features.Exchanges) await StartExchangeAsync(client, number);
+            if (_features.Conditions) await StartEventWritersAsync(client, number);
             if (number == 0 && _features.Administrator) StartAdministrator(client);
             if (number == 0 && _features.VoterChanges) Watch((_voterChanger = new VoterChanger(client, _recorder, BrokerCount)).RunAsync());
             if (_features.Transactions) await StartBankAsync(client, number);
@@ -83,6 +84,16 @@ internal sealed partial class ClusterRun
     {
         await CreateTopicAsync(client, KeyValueTable.Topic, 1, Compacted);
         StartProducer(client, number, new(KeyValueTable.Topic, 0));
+    }
+
+    private async Task StartEventWritersAsync(ClusterClient client, int number)
+    {
+        await CreateTopicAsync(client, EventWriter.Topic, 1, [.. Compacted, ("key.index.enable", "true"), ("compaction.strategy", "sequence")]);
+        for (var i = 0; i < 2; i++)
+        {
+            _eventWriters.Add(new(client, _recorder, _events, string.Create(CultureInfo.InvariantCulture, $"writer{number}{i}")));
+            Watch(_eventWriters[^1].RunAsync());
+        }
     }
 
     /// <summary>Each process sends to its own partition of the exchange.</summary>
@@ -127,6 +138,7 @@ internal sealed partial class ClusterRun
     {
         List<string> others = ["__consumer_offsets"];
         if (_features.Compaction) others.Add(KeyValueTable.Topic);
+        if (_features.Conditions) others.Add(EventWriter.Topic);
         if (_features.Transactions) others.Add(Teller.Topic);
         if (_features.Exchanges) others.AddRange([ExchangeTopic, BoundTopics[0]]);
         var view = new AdministratorView(ConsumedByAll, MadePartition, _features.Flushes, others)

@@ -11,7 +11,7 @@ internal sealed partial class ClusterRun
 {
     private static readonly string[] BoundTopics = ["bound-a", "bound-b"];
     private static readonly string[] CheckedInOtherWays =
-        [Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, ProbeTopic, .. BoundTopics];
+        [Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, EventWriter.Topic, ProbeTopic, .. BoundTopics];
 
     /// <summary>Describes a replica of a compacted topic from which a consumer reads another table than from the first replica, or than
     /// the producers wrote. Returns null if there is none.</summary>
@@ -21,6 +21,7 @@ internal sealed partial class ClusterRun
         foreach (var topic in image.Topics.Values)
         {
             if (image.ConfigsOf(ConfigResource.Topic(topic.Name)).GetValueOrDefault("cleanup.policy") != "compact") continue;
+            if (topic.Name == EventWriter.Topic) continue; // It is no table. Its writers compare what each leader returns.
             foreach (var replicas in ReplicasOf(topic).GroupBy(replica => replica.Partition))
             {
                 var expected = topic.Name == KeyValueTable.Topic ? [.. Rows(_table.Expected, [])] : Read(replicas.First());

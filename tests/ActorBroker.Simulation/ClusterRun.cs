@@ -43,6 +43,8 @@ internal sealed partial class ClusterRun : IDisposable
     private readonly List<Teller> _bank = [];
     private readonly List<ShareWorker> _workers = [];
     private readonly KeyValueTable _table = new();
+    private readonly List<EventWriter> _eventWriters = [];
+    private readonly EventHistory _events = new();
     private Auditor? _auditor;
     private Administrator? _administrator;
     private VoterChanger? _voterChanger;
@@ -78,7 +80,7 @@ internal sealed partial class ClusterRun : IDisposable
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"seed {Seed}: {World.Steps} steps in {World.Now.TotalSeconds:F1} s, {_recorder.AcknowledgedCount} of "
         + $"{_recorder.ProducedCount} records, {_recorder.ConsumedCount} consumed ({_recorder.FollowerReads} from followers), "
-        + $"{_recorder.CommitCount} offsets, {_recorder.DeliveryCount} deliveries, "
+        + $"{_recorder.CommitCount} offsets, {_recorder.DeliveryCount} deliveries, {_events.Values.Count} events ({_events.Refused.Count} refused), "
         + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, {_leaders.Count} "
         + $"leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
 
@@ -187,6 +189,7 @@ internal sealed partial class ClusterRun : IDisposable
         : _consumers.Exists(c => c.Consumer.Position < _recorder.AcknowledgedEnd(c.Partition)) ? "consumers are not at the end"
         : _bank.Exists(teller => !teller.IsDone) || _auditor is { IsDone: false } ? "the bank is not audited"
         : _workers.Exists(worker => !worker.IsDone) ? "the share group has not finished all records"
+        : _eventWriters.Exists(writer => !writer.IsDone) ? "a key lacks events that were acknowledged"
         : _administrator is { IsDone: false } ? "the last reassignments are not done"
         : NotForwarded();
 

@@ -33,6 +33,9 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>Producers also send to an exchange, which has two bound topics.</summary>
     public bool Exchanges { get; init; }
 
+    /// <summary>Writers compete for the sequence numbers of keys, in a topic with a key index.</summary>
+    public bool Conditions { get; init; }
+
     /// <summary>The controller moves replicas by itself, also away from a broker that is down for a few seconds.</summary>
     public bool Balancing { get; init; }
 
@@ -61,6 +64,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Delays = Has(nameof(Delays), percent: 30),
             Compaction = Has(nameof(Compaction), percent: 40),
             Exchanges = Has(nameof(Exchanges), percent: 40),
+            Conditions = Has(nameof(Conditions), percent: 40),
             Balancing = Has(nameof(Balancing), percent: 35),
             VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
@@ -100,6 +104,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Delays) all.Add("delays");
         if (Compaction) all.Add("compaction");
         if (Exchanges) all.Add("an exchange");
+        if (Conditions) all.Add("conditional appends");
         if (TopicConfigs) all.Add("topic configs");
         if (Balancing) all.Add("balancing");
         if (VoterChanges) all.Add("voter changes");

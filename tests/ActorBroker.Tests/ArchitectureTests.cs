@@ -35,6 +35,7 @@ public class ArchitectureTests
             ["ActorBroker.Client"] = ["ActorBroker.Protocol"],
             ["ActorBroker.Client.Sharding"] = ["ActorBroker.Client"],
             ["ActorBroker.Client.StoreAndForward"] = ["ActorBroker.Client", "ActorBroker.Journal"],
+            ["ActorBroker.Persistence"] = ["ActorBroker.Client"],
             ["ActorBroker.Hosting"] = ["ActorBroker"],
             ["ActorBroker.TestKit"] = ["ActorBroker"],
             ["ActorBroker.Server"] =

@@ -26,6 +26,8 @@ public sealed record TopicConfigKey(ConfigKey Key, ImmutableArray<Synonym> Synon
 /// <summary>The configs of topics, with Kafka's names.</summary>
 public static class TopicConfigs
 {
+    public const string CompactionStrategy = "compaction.strategy";
+    public const string KeyIndex = "key.index.enable";
     public const string DeliveryDelay = Protocol.Records.DeliveryHeaders.DelayConfig;
 
     private const long Minute = 60_000;
@@ -48,6 +50,9 @@ public static class TopicConfigs
             "cleanup.policy", List, ListOf("delete", "compact"),
             "Old segments are deleted, compacted to the last record of each key, or both.",
             "log.cleanup.policy"),
+        Key(
+            CompactionStrategy, ConfigType.String, OneOf("offset", "sequence"),
+            "What compaction keeps. offset or not set: the last record of each key. sequence: each record until a marker deletes it."),
         Key(
             "compression.gzip.level", Int, Between(-1, 9), "Level for compression.type=gzip; -1 is gzip's own default.",
             "compression.gzip.level"),
@@ -89,6 +94,9 @@ public static class TopicConfigs
         Key(
             "index.interval.bytes", Int, AtLeast(0), "Bytes of log between two entries of the offset index.",
             "log.index.interval.bytes"),
+        Key(
+            KeyIndex, ConfigType.Boolean, Any,
+            "The records of one key can be read without the others, and the leader checks the headers of conditional appends."),
         Key(
             "leader.replication.throttled.replicas", List, Replicas,
             "Replicas from which others fetch at most with leader.replication.throttled.rate, as PARTITION:BROKER; *: all."),

@@ -12,12 +12,14 @@ namespace ActorBroker.Core.Configs;
 public sealed record TopicSettings(
     bool Delete,
     bool Compact,
+    bool CompactsBySequence,
     StoredCompression? Compression,
     long DeleteRetentionMs,
     long DeliveryDelayMs,
     long FileDeleteDelayMs,
     long FlushMessages,
     long FlushMs,
+    bool HasKeyIndex,
     int IndexIntervalBytes,
     bool IsExchange,
     long MaxCompactionLagMs,
@@ -40,13 +42,14 @@ public sealed record TopicSettings(
     /// <summary>What each batch for the topic must obey.</summary>
     public TopicRecordRules RecordRules => new(
         MaxMessageBytes, SegmentBytes, RequiresKeys: Compact, LogAppendTime ? TimestampType.LogAppendTime : TimestampType.CreateTime,
-        TimestampBeforeMaxMs, TimestampAfterMaxMs, MaxDecompressedBytes, Compression, DeliveryDelayMs, AllowsDeletion: Delete);
+        TimestampBeforeMaxMs, TimestampAfterMaxMs, MaxDecompressedBytes, Compression, DeliveryDelayMs, AllowsDeletion: Delete,
+        HasKeyIndex);
 
-    /// <summary>To change a batch's codec or to delay it, the broker holds all its records in memory, as an exchange does. Such topics get
-    /// the lower limit of exchanges, unless they accept larger batches anyway.</summary>
+    /// <summary>To change a batch's codec, or to delay or index it, the broker holds all its records in memory, as an exchange does. Such
+    /// topics get the lower limit of exchanges, unless they accept larger batches anyway.</summary>
     private int MaxDecompressedBytes =>
         IsExchange ? Exchange.MaxDecompressedBytes
-        : Compression is null && DeliveryDelayMs < 0 ? TopicRecordRules.Default.MaxDecompressedBytes
+        : Compression is null && DeliveryDelayMs < 0 && !HasKeyIndex ? TopicRecordRules.Default.MaxDecompressedBytes
         : Math.Clamp(MaxMessageBytes, Exchange.MaxDecompressedBytes, TopicRecordRules.Default.MaxDecompressedBytes);
 
     public static TopicSettings Of(string topic, MetadataImage image, BrokerId broker, BrokerSettings settings)
@@ -56,12 +59,14 @@ public sealed record TopicSettings(
         return new TopicSettings(
             Delete: policy.Contains("delete"),
             Compact: policy.Contains("compact"),
+            CompactsBySequence: overrides.GetValueOrDefault(TopicConfigs.CompactionStrategy) == "sequence",
             Compression: CompressionOf(Text("compression.type")),
             DeleteRetentionMs: Long("delete.retention.ms"),
             DeliveryDelayMs: overrides.TryGetValue(TopicConfigs.DeliveryDelay, out var delay) ? long.Parse(delay, CultureInfo.InvariantCulture) : -1,
             FileDeleteDelayMs: Long("file.delete.delay.ms"),
             FlushMessages: Long("flush.messages"),
             FlushMs: Long("flush.ms"),
+            HasKeyIndex: overrides.GetValueOrDefault(TopicConfigs.KeyIndex) == "true",
             IndexIntervalBytes: Int("index.interval.bytes"),
             IsExchange: overrides.ContainsKey(Exchange.TypeKey),
             MaxCompactionLagMs: Long("max.compaction.lag.ms"),

@@ -52,6 +52,10 @@ public static class ConfigRules
         return Verdict.Ok;
     }
 
+    /// <summary>Checks the configs of a topic that depend on each other, or on other topics.</summary>
+    internal static Verdict CheckTopic(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
+        ExchangeRules.Check(image, topic, changes) is { IsOk: false } refusal ? refusal : KeyIndexRules.Check(image, topic, changes);
+
     private static Verdict ChangeOne(
         MetadataImage image, ConfigChange change, ControllerPolicy policy, out ImmutableSortedDictionary<string, string?> changes)
     {
@@ -86,7 +90,7 @@ public static class ConfigRules
         {
             ConfigResourceType.Group => GroupConfigRules.Check(image, change.Resource, changes, policy.Settings),
             ConfigResourceType.ClientQuota => GroupConfigRules.CheckCount(image, change.Resource),
-            ConfigResourceType.Topic => ExchangeRules.Check(image, change.Resource.Name, changes),
+            ConfigResourceType.Topic => CheckTopic(image, change.Resource.Name, changes),
             _ => Verdict.Ok,
         };
     }

@@ -51,6 +51,7 @@ internal static class PartitionRules
                 ErrorCode.InvalidPartitions,
                 $"'{topic.Name}' has {topic.Partitions.Length} partitions and can't shrink to {more.Count}.");
         if (added == 0) return new Verdict(ErrorCode.InvalidPartitions, $"'{topic.Name}' already has {more.Count} partitions.");
+        if (KeyIndexRules.CheckMorePartitions(image, topic.Name) is { IsOk: false } indexed) return indexed;
         if (added > TopicRules.MaxPartitionsPerRequest)
             return new Verdict(
                 ErrorCode.InvalidPartitions,

@@ -15,13 +15,16 @@ public enum MetadataVersion : short
 
     /// <summary>Voters that change, balancing, and brokers that join again in their process.</summary>
     V2 = 2,
+
+    /// <summary>Topics with a key index. An older leader would ignore conditions, and an older replica would compact events away.</summary>
+    V3 = 3,
 }
 
 /// <summary>The levels at which a broker's program can run.</summary>
 public readonly record struct MetadataVersions(MetadataVersion Min, MetadataVersion Max)
 {
     /// <summary>Of this program.</summary>
-    public static readonly MetadataVersions Supported = new(MetadataVersion.V1, MetadataVersion.V2);
+    public static readonly MetadataVersions Supported = new(MetadataVersion.V1, MetadataVersion.V3);
 
     /// <summary>Of a broker that reports none.</summary>
     public static readonly MetadataVersions Unreported = new(MetadataVersion.V1, MetadataVersion.V1);

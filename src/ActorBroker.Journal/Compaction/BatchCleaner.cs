@@ -12,9 +12,11 @@ namespace ActorBroker.Journal.Compaction;
 /// kept.</param>
 /// <param name="transactions">Those of the whole compacted part.</param>
 /// <param name="deleteRetentionMs"><c>delete.retention.ms</c>.</param>
+/// <param name="bySequence"><c>compaction.strategy=sequence</c>: <paramref name="latest"/> has the sequence numbers up to which the records
+/// of keys are deleted. All other records stay, and so does the highest deletion marker of each key, which keeps the key's number.</param>
 internal sealed class BatchCleaner(
     LatestOffsets latest, Offset upTo, Offset removableBelow, IReadOnlyDictionary<long, Offset>? lastOfProducers,
-    CompactedTransactions transactions, long nowMs, long deleteRetentionMs) : IDisposable
+    CompactedTransactions transactions, long nowMs, long deleteRetentionMs, bool bySequence = false) : IDisposable
 {
     /// <summary>Producers may not send larger batches either.</summary>
     internal const int MaxDecompressedBytes = 256 << 20;
@@ -123,7 +125,7 @@ internal sealed class BatchCleaner(
             _keeps.Add(keeps);
             if (!keeps) continue;
             count++;
-            hasTombstones |= !record.HasValue;
+            hasTombstones |= !record.HasValue && !bySequence;
         }
         return (count, hasTombstones);
     }
@@ -131,10 +133,16 @@ internal sealed class BatchCleaner(
     private bool Keeps(in RecordView record, in RecordBatchHeader batch)
     {
         if (record.Offset >= upTo) return true;
+        if (bySequence) return !IsDeleted(record, KeyHeaders.OfStored(record, batch));
         // Records without a key are older than the topic's cleanup.policy.
         if (!record.HasKey || latest.Of(record.Key) > record.Offset) return false;
         return record.HasValue || !IsRemovable(batch);
     }
+
+    private bool IsDeleted(in RecordView record, KeyHeaders headers) =>
+        latest.Count > 0 && (headers.Sequence > 0
+            ? headers.Sequence <= latest.Of(record.Key).Value
+            : headers.DeleteTo > 0 && headers.DeleteTo < latest.Of(record.Key).Value);
 
     /// <summary>The batch has the last sequence of its producer, which recovery may need.</summary>
     private bool IsLastOfProducer(in RecordBatchHeader batch) =>

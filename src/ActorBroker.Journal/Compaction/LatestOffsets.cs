@@ -29,9 +29,9 @@ internal sealed class LatestOffsets
 
     public int Count { get; private set; }
 
-    /// <summary>Sets the offset of a key. Offsets must increase.</summary>
+    /// <summary>Sets the offset of a key, unless the key has a higher one.</summary>
     /// <returns><c>false</c>: the table is full, and does not have the key.</returns>
-    public bool TrySet(ReadOnlySpan<byte> key, Offset offset)
+    public bool TryRaise(ReadOnlySpan<byte> key, Offset offset)
     {
         ref var entry = ref Find(key, out var low, out var high);
         if (entry.NextOffset == 0)
@@ -40,7 +40,7 @@ internal sealed class LatestOffsets
             Count++;
             (entry.Low, entry.High) = (low, high);
         }
-        entry.NextOffset = offset.Value + 1;
+        entry.NextOffset = Math.Max(entry.NextOffset, offset.Value + 1);
         return true;
     }
 

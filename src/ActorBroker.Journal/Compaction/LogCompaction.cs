@@ -93,7 +93,8 @@ public sealed class LogCompaction : IDisposable
 
         var producers = ProducerSnapshots.LastOffsetsAt(_log.Files, _log.Directory, _segments.Active.BaseOffset);
         using var cleaner = new BatchCleaner(
-            latest, _upTo, _range.RemovableBelow, producers, new CompactedTransactions(aborted), nowMs, _config.DeleteRetentionMs);
+            latest, _upTo, _range.RemovableBelow, producers, new CompactedTransactions(aborted), nowMs, _config.DeleteRetentionMs,
+            _config.CompactsBySequence);
         count = Math.Min(count, _segments.IndexOf(_upTo + -1) + 1);
         for (var first = 0; first < count;)
         {
@@ -121,6 +122,11 @@ public sealed class LogCompaction : IDisposable
                 foreach (var source in sources) CopyAborted(source, compacted.Segment);
                 compacted.Segment.Seal();
                 compacted.Segment.Flush();
+                while (_config.HasKeyIndex && compacted.Segment.Keys.IsBehind(isActive: false))
+                {
+                    compacted.Segment.Keys.Advance(isActive: false); // Otherwise the next search would wait for the whole segment.
+                    yield return new(ChunkBytes, null);
+                }
                 compacted.PendingRemovals = cleaner.PendingRemovals;
                 yield return new(0, compacted);
             }
@@ -153,14 +159,17 @@ public sealed class LogCompaction : IDisposable
     /// <returns>How many bytes were read.</returns>
     private int AddKeys(LogSegment segment, long position, CompactedTransactions transactions, LatestOffsets latest)
     {
-        var batches = Read(segment, position);
+        var batches = segment.ReadChecked(_reader, position);
         foreach (var batch in new RecordBatches(batches))
         {
             if (transactions.IsAborted(batch.Header) || batch.Header.LastOffset < _range.From || batch.Header.Attributes.IsControl) continue;
             using var records = RecordBatchReader.Open(batch.Bytes, BatchCleaner.MaxDecompressedBytes);
             foreach (var record in records)
             {
-                if (record.Offset < _range.From || !record.HasKey || latest.TrySet(record.Key, record.Offset)) continue;
+                if (record.Offset < _range.From || !record.HasKey) continue;
+                // With compaction.strategy=sequence, the table has the sequence numbers up to which markers delete.
+                var value = _config.CompactsBySequence ? new(KeyHeaders.OfStored(record, batch.Header).DeleteTo) : record.Offset;
+                if ((_config.CompactsBySequence && value == Offset.Zero) || latest.TryRaise(record.Key, value)) continue;
                 _upTo = record.Offset;
                 return batches.Length;
             }
@@ -172,30 +181,12 @@ public sealed class LogCompaction : IDisposable
     /// <returns>How many bytes were read.</returns>
     private int Clean(LogSegment segment, long position, BatchCleaner cleaner, bool isLast)
     {
-        var batches = Read(segment, position);
+        var batches = segment.ReadChecked(_reader, position); // A damaged batch must not get a valid CRC.
         _output.Clear();
         foreach (var batch in new RecordBatches(batches))
             cleaner.Clean(
                 batch.Bytes, batch.Header, isLast && position + batch.Position + batch.Bytes.Length == segment.SizeBytes, _output);
         return batches.Length;
-    }
-
-    /// <summary>Reads whole batches, and checks them: a damaged one must not get a valid CRC.</summary>
-    private ReadOnlySpan<byte> Read(LogSegment segment, long position)
-    {
-        var file = segment.Acquire();
-        try
-        {
-            var batches = _reader.Read(file, position, segment.SizeBytes);
-            if (batches.IsEmpty) throw Damaged(segment, position);
-            foreach (var batch in new RecordBatches(batches))
-                if (batch.Header.Crc != RecordBatchHeader.ComputeCrc(batch.Bytes)) throw Damaged(segment, position + batch.Position);
-            return batches;
-        }
-        finally
-        {
-            segment.Release();
-        }
     }
 
     private void Write(LogSegment to, long lastWriteMs)
@@ -223,10 +214,6 @@ public sealed class LogCompaction : IDisposable
         if (source.Aborted is not { } index) return;
         for (var i = index.FirstFrom(_upTo); i < index.Count; i++) to.AddAborted(index[i]);
     }
-
-    private static LogStorageException Damaged(LogSegment segment, long position) => new(
-        LogStorageFailure.Damaged, segment.Path,
-        $"{segment.Path} is damaged: there is no valid batch at position {position}. Restore the file from a replica.");
 }
 
 /// <summary>What a step of a compaction has done.</summary>

@@ -127,7 +127,7 @@ public sealed class LogCopy
                 if (!file.Name.EndsWith(WholeFile.Temporary, StringComparison.Ordinal)) yield return new(file.Name, null, file.LengthBytes);
             }
             else if (suffix is SegmentName.OffsetIndex or SegmentName.TimeIndex or SegmentName.TransactionIndex
-                or SegmentName.ProducerSnapshot)
+                or SegmentName.KeyIndex or SegmentName.ProducerSnapshot)
             {
                 var segment = segments.All[segments.IndexOf(offset)];
                 yield return new(file.Name, segment.BaseOffset == offset && segment != segments.Active ? segment : null, file.LengthBytes);

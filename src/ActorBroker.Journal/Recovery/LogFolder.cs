@@ -121,7 +121,7 @@ internal sealed class LogFolder
     {
         foreach (var name in _names.Keys.ToArray())
             if (SegmentName.TryParse(name, out var offset, out var suffix)
-                && suffix is SegmentName.OffsetIndex or SegmentName.TimeIndex or SegmentName.TransactionIndex
+                && suffix is SegmentName.OffsetIndex or SegmentName.TimeIndex or SegmentName.TransactionIndex or SegmentName.KeyIndex
                 && !_names.ContainsKey(SegmentName.Of(offset, SegmentName.Log)))
                 Remove(name, "its segment has no log file");
     }

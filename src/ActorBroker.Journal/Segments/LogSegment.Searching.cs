@@ -18,6 +18,42 @@ internal sealed partial class LogSegment
         return false;
     }
 
+    /// <summary>Reads whole batches from a position on, and checks their CRCs.</summary>
+    /// <returns>At least one batch. The bytes are valid until the reader's next use.</returns>
+    /// <exception cref="LogStorageException">The first batch is damaged.</exception>
+    public ReadOnlySpan<byte> ReadChecked(BatchReader reader, long position)
+    {
+        var file = Acquire();
+        try
+        {
+            var batches = reader.Read(file, position, SizeBytes);
+            foreach (var batch in new RecordBatches(batches))
+                if (batch.Header.Crc != RecordBatchHeader.ComputeCrc(batch.Bytes) && batch.Position < batches.Length)
+                    batches = batches[..batch.Position];
+            ThrowIfBroken(batches.IsEmpty ? position : null);
+            return batches;
+        }
+        finally
+        {
+            Release();
+        }
+    }
+
+    /// <summary>The header of the batch at a position; null: no whole batch starts there.</summary>
+    public RecordBatchHeader? HeaderAt(long position)
+    {
+        var file = Acquire();
+        try
+        {
+            var batches = new BatchCursor(file, position, SizeBytes, stackalloc byte[RecordBatchHeader.SizeBytes]);
+            return position >= 0 && batches.TryPeek(out var header) ? header : null;
+        }
+        finally
+        {
+            Release();
+        }
+    }
+
     /// <summary>The last offset of the first batch after this offset that has an index entry. The batches before may be damaged.</summary>
     public Offset? NextIndexed(Offset offset)
     {

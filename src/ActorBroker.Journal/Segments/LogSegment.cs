@@ -1,4 +1,5 @@
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Keys;
 using ActorBroker.Journal.Retention;
 using ActorBroker.Protocol;
 
@@ -25,6 +26,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     private Offset _highestTimestampOffset;
     private bool _indexesAreDamaged;
     private string _suffix;
+    private SegmentKeys? _keys;
 
     /// <param name="known">Sizes and time of the last write, from a listing of the folder.</param>
     /// <param name="suffix">Added to the names of the files; see <see cref="Rename"/>.</param>
@@ -51,6 +53,10 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
 
     /// <summary>Null: the segment has no abort marker, as most segments.</summary>
     public TransactionIndex? Aborted { get; private set; }
+
+    /// <summary>The key index. Most topics have none, so the object is made at its first use.</summary>
+    public SegmentKeys Keys =>
+        _keys ?? Interlocked.CompareExchange(ref _keys, new(this, _files, PathOf(SegmentName.KeyIndex) + _suffix), null) ?? _keys;
 
     public string Path => _log.Path;
 
@@ -152,6 +158,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
         try
         {
             Volatile.Write(ref _sizeBytes, position);
+            Keys.Truncate(position);
             Offsets.Truncate(nextOffset);
             Times.Truncate(nextOffset);
             Aborted?.Truncate(nextOffset);
@@ -271,6 +278,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     /// <summary>Replaces the suffix that was added to the names of the files. The log file is renamed last.</summary>
     public void Rename(string suffix)
     {
+        Keys.Rename(PathOf(SegmentName.KeyIndex) + suffix);
         _suffix = suffix;
         if (Aborted is { Count: > 0 } aborted) aborted.File.Shared.Rename(PathOf(SegmentName.TransactionIndex) + suffix);
         Offsets.File.Shared.Rename(PathOf(SegmentName.OffsetIndex) + suffix);
@@ -283,11 +291,13 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     {
         _log.RenameToDeleted(_log.Path + SegmentName.Deleted);
         foreach (var index in IndexFiles) index.Shared.RenameToDeleted(index.Path + SegmentName.Deleted);
+        Keys.Close(deletesFile: true);
     }
 
     /// <summary>Removes the files of a segment that is not part of the partition.</summary>
     public void Unlink()
     {
+        Keys.Close(deletesFile: true);
         _log.Delete();
         foreach (var index in IndexFiles) index.Shared.Delete();
     }
@@ -300,6 +310,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
 
     public void Dispose()
     {
+        Keys.Close(deletesFile: false);
         _log.Dispose();
         foreach (var index in IndexFiles) index.Dispose();
     }

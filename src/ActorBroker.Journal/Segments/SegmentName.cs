@@ -10,6 +10,7 @@ public static class SegmentName
     public const string OffsetIndex = ".index";
     public const string TimeIndex = ".timeindex";
     public const string TransactionIndex = ".txnindex";
+    public const string KeyIndex = ".keyindex";
 
     /// <summary>Producer states. The file's offset is the next one after the records that they cover.</summary>
     public const string ProducerSnapshot = ".snapshot";
@@ -26,7 +27,7 @@ public static class SegmentName
     private const int Digits = 20;
 
     /// <summary>The suffixes of one segment's files.</summary>
-    internal static readonly string[] OfSegment = [Log, OffsetIndex, TimeIndex, TransactionIndex];
+    internal static readonly string[] OfSegment = [Log, OffsetIndex, TimeIndex, TransactionIndex, KeyIndex];
 
     public static string Of(Offset offset, string suffix) => offset.Value.ToString("D20", CultureInfo.InvariantCulture) + suffix;
 

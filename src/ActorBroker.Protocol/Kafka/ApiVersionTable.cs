@@ -84,6 +84,7 @@ public static class ApiVersionTable
         Of(ApiKey.DeleteShareGroupOffsets, 0, 0, flexibleFrom: 0),
         Of(ApiKey.DecommissionBroker, 0, 0, flexibleFrom: 0),
         Of(ApiKey.DescribeGroupHistory, 0, 0, flexibleFrom: 0),
+        Of(ApiKey.ReadKey, 0, 0, flexibleFrom: 0),
         Of(ApiKey.ActForUser, 0, 0, flexibleFrom: 0),
     ];
 

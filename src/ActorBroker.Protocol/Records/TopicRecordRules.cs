@@ -13,6 +13,7 @@ namespace ActorBroker.Protocol.Records;
 /// <param name="Stored"><c>compression.type</c>; <c>null</c>: <c>producer</c>, so batches are stored as they are.</param>
 /// <param name="DeliveryDelayMs"><c>delivery.delay.ms</c>; -1: records never wait.</param>
 /// <param name="AllowsDeletion"><c>cleanup.policy</c> has <c>delete</c>, so DeleteRecords may remove the oldest records.</param>
+/// <param name="HasKeyIndex"><c>key.index.enable</c>: the leader checks the <see cref="KeyHeaders"/> of the records.</param>
 public sealed record TopicRecordRules(
     int MaxMessageBytes,
     int SegmentBytes,
@@ -23,7 +24,8 @@ public sealed record TopicRecordRules(
     int MaxDecompressedBytes,
     StoredCompression? Stored = null,
     long DeliveryDelayMs = -1,
-    bool AllowsDeletion = true)
+    bool AllowsDeletion = true,
+    bool HasKeyIndex = false)
 {
     /// <summary>Kafka's defaults for a topic, with 128 MiB of decompressed records.</summary>
     public static readonly TopicRecordRules Default = new(

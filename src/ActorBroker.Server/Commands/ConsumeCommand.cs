@@ -46,7 +46,7 @@ internal static class ConsumeCommand
         {
             Description = "Where to start: a number, earliest or latest; a negative number counts from the end",
         };
-        var key = new Option<string?>("--key") { Description = "Print only records with this key" };
+        var key = new Option<string?>("--key") { Description = "Print only records with this key; fast if the topic has key.index.enable" };
         var maxMessages = new Option<long?>("--max-messages") { Description = "End after this number of records" };
         var timeout = new Option<long?>("--timeout-ms") { Description = "End when no record arrives for this time" };
         var property = new Option<string[]>("--property", "--formatter-property")

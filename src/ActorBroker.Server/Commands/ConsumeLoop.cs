@@ -26,11 +26,20 @@ internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeReque
     public async Task<long> ReadAsync(CancellationToken cancellation)
     {
         await using var consumer = new RecordConsumer(client, request.Options);
+        var starts = request.Subscribes ? [] : await request.StartsAsync(client, cancellation);
+        var history = new KeyHistory(client, request, starts);
         if (request.Subscribes) consumer.Subscribe(new Subscription(request.Topics, request.Include));
-        else await consumer.AssignAsync(await request.StartsAsync(client, cancellation), cancellation);
+        var isAssigned = request.Subscribes;
         return await RunAsync(
             async (left, print) =>
             {
+                if (await history.NextAsync(cancellation) is { } stored)
+                {
+                    print([.. stored.Take((int)Math.Min(left, int.MaxValue))]);
+                    return stored.Count > 0;
+                }
+                if (!isAssigned) await consumer.AssignAsync(starts, cancellation);
+                isAssigned = true;
                 var records = await consumer.PollAsync(PollTime, cancellation, (int)Math.Min(left, MaxUnwritten));
                 print(records);
                 consumer.FinishRead();

@@ -69,10 +69,12 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
         // Another coordinator may serve the clients already. If this broker led again, records that nobody has seen would take effect.
         if (request.Origin is AppendOrigin.Coordinator && !replicas.Lease.IsHeld)
             return new(ErrorCode.NotEnoughReplicas, "The broker is cut off from the controller.");
+        request.Conditions?.Clear(); // The broker sends a request again after an error.
         try
         {
             var error = request.Origin is AppendOrigin.Producer ? CheckProducer(request, replica, rules, rights) : ReadHeader(request);
             if (!error.IsNone || request.Origin is AppendOrigin.Control || request.Refusal != ErrorCode.None) return error;
+            if (rules.HasKeyIndex && ReadConditions(request, rules) is { IsNone: false } invalid) return invalid;
             if (rules.Stored is { } stored && stored.Codec != request.Header.Attributes.Codec)
             {
                 request.Batch = stored.Apply(request.Batch.Span, rules.MaxDecompressedBytes);
@@ -110,6 +112,15 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
         error = RecordBatchValidator.CheckTopic(request.Batch.Span, header, rules, NowMs, out var scannedBytes);
         request.ScannedBytes = scannedBytes;
         return error;
+    }
+
+    private static BatchError ReadConditions(AppendRequest request, TopicRecordRules rules)
+    {
+        var conditions = request.Conditions ??= [];
+        if (!request.IsCopy) return KeyCondition.ReadAll(request.Batch.Span, rules, conditions);
+        // A delayed batch was acknowledged under an earlier limit.
+        KeyCondition.ReadCopies(request.Batch.Span, request.Origin is AppendOrigin.Delayed ? TopicRecordRules.Default : rules, conditions);
+        return default;
     }
 
     /// <summary>A broker has built or checked this batch, so only its header is read.</summary>

@@ -55,6 +55,7 @@ internal static class KafkaHandlers
                     replicas, options.Sockets.FetchMaxBytes,
                     new FetchSessions(options.Sockets.FetchSessions, environment.Time, () => (int)(uint)environment.NewId()),
                     environment.ClientTime, parts.Quotas.Leader, environment.Pool),
+                new ReadKeyHandler(replicas),
                 new ListOffsetsHandler(replicas),
                 new OffsetForLeaderEpochHandler(replicas),
                 new DeleteRecordsHandler(replicas),

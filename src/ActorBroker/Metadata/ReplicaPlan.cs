@@ -111,6 +111,8 @@ internal sealed class ReplicaPlan
         RetentionBytes = topic.RetentionBytes,
         CleanupDelete = topic.Delete,
         CleanupCompact = topic.Compact,
+        CompactsBySequence = topic.CompactsBySequence,
+        HasKeyIndex = topic.HasKeyIndex,
         MinCleanableDirtyRatio = topic.MinCleanableDirtyRatio,
         MinCompactionLagMs = topic.MinCompactionLagMs,
         MaxCompactionLagMs = topic.MaxCompactionLagMs,

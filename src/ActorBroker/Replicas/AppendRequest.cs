@@ -44,6 +44,12 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>The first batch of a transaction adds the partition to it (KIP-890). Otherwise the client has done so before.</summary>
     public bool AddsPartition { get; set; }
 
+    /// <summary>What the leader must check in a topic with a key index; null or empty: nothing. <see cref="LogAppender"/> sets it.</summary>
+    public List<KeyCondition>? Conditions { get; set; }
+
+    /// <summary>The broker has copied the records from another topic, so their conditions concern that topic.</summary>
+    public virtual bool IsCopy => true;
+
     /// <summary>Counts the batch for the metrics when it is stored; null: it does not count.</summary>
     public PartitionTraffic? Traffic { get; set; }
 
@@ -89,6 +95,8 @@ internal abstract class AppendRequest(AppendOrigin origin)
         (Refusal, RecordErrors, ScannedBytes) = (ErrorCode.None, default, 0);
         (TransactionalId, AddsPartition) = (null, false);
         LogAppendTimeMs = -1;
+        // A connection keeps this object, but not the memory of a large batch.
+        if (Conditions is { Capacity: > 16 }) Conditions = null;
     }
 
     private void Answer(ErrorCode error, string? message, Offset baseOffset, Offset logStart)

@@ -34,10 +34,12 @@ internal sealed class LeaderAppends
     private readonly TicketTable<Append> _uncommitted = new();
 
     private readonly TransactionVerifier _transactions;
+    private readonly ConditionalAppends _conditions;
     private int _stagedBytes;
 
     /// <param name="Bytes">0 for a duplicate: the log has its batch already.</param>
-    private readonly record struct Append(AppendRequest Request, Offset BaseOffset, Offset End, int Bytes);
+    /// <param name="Conflict">A condition does not hold, so the batch is not stored.</param>
+    private readonly record struct Append(AppendRequest Request, Offset BaseOffset, Offset End, int Bytes, RecordError? Conflict = null);
 
     /// <summary>To the replica's actor itself: write what is staged.</summary>
     public sealed record WriteStaged
@@ -45,9 +47,11 @@ internal sealed class LeaderAppends
         public static readonly WriteStaged Instance = new();
     }
 
-    public LeaderAppends(ReplicaEnvironment environment, IActorRef replica, LeaderState leader, ReplicaDisk disk, RefusedBatches refused)
+    public LeaderAppends(
+        ReplicaEnvironment environment, IActorRef replica, LeaderState leader, ReplicaDisk disk, RefusedBatches refused,
+        ConditionalAppends conditions)
     {
-        (_environment, _replica, _leader, _disk, _refused) = (environment, replica, leader, disk, refused);
+        (_environment, _replica, _leader, _disk, _refused, _conditions) = (environment, replica, leader, disk, refused, conditions);
         _written = Written;
         _transactions = new TransactionVerifier(environment, disk, replica);
     }
@@ -58,8 +62,31 @@ internal sealed class LeaderAppends
     /// <summary>Appends with acks=all that wait for followers.</summary>
     public int UncommittedCount => _uncommitted.Count;
 
-    /// <summary>Checks the producer's sequence and stages the batch.</summary>
+    /// <summary>Checks the producer's sequence and the records' conditions, and stages the batch.</summary>
     public void Add(AppendRequest request)
+    {
+        if (!_conditions.Delays(request)) Check(request);
+    }
+
+    /// <summary>The key index has answered for appends that wait.</summary>
+    public void KeysFound(ConditionalAppends.Found found)
+    {
+        foreach (var (request, error) in _conditions.Take(found))
+        {
+            if (error.IsNone)
+            {
+                Check(request);
+                continue;
+            }
+            _refused.Add(request.Header, error.Code, _environment.Now);
+            request.Refused(error);
+        }
+    }
+
+    /// <inheritdoc cref="ConditionalAppends.Forget"/>
+    public void ForgetKeys() => _conditions.Forget();
+
+    private void Check(AppendRequest request)
     {
         if (request.Header.Attributes.IsControl)
         {
@@ -67,12 +94,14 @@ internal sealed class LeaderAppends
             return;
         }
         var verdict = PartitionLog.Producers.Check(request.Header);
-        if (verdict.IsDuplicate) AnswerDuplicate(new(request, verdict.Earlier.BaseOffset, verdict.Earlier.LastOffset + 1, Bytes: 0));
+        if (verdict.IsDuplicate) AnswerAfter(new(request, verdict.Earlier.BaseOffset, verdict.Earlier.LastOffset + 1, Bytes: 0));
         else if (request.TransactionalId is not null && _transactions.Delays(request)) return;
         else if (verdict.IsGap)
             request.Refused(_refused.ErrorForGap(request.Header, verdict.Earlier.LastOffset < _leader.EpochStart, _environment.Now));
         else if (!verdict.MayAppend) request.Refused(verdict.Error);
         else if (FollowsRefused(request, out var error)) request.Refused(error);
+        else if (request.Conditions is { Count: > 0 } && _conditions.Accept(request) is { IsNone: false } conflict)
+            AnswerAfter(new(request, Offset.None, PartitionLog.NextOffset, Bytes: 0, conflict.Records[0]));
         else Stage(request);
     }
 
@@ -85,7 +114,7 @@ internal sealed class LeaderAppends
             if (!isOfTransaction || verified.Error == ErrorCode.None)
             {
                 if (isOfTransaction) request.TransactionalId = null; // It needs no verification any more.
-                Add(request);
+                Check(request);
                 continue;
             }
             if (verified.Error == ErrorCode.NotEnoughReplicas) _refused.Add(request.Header, verified.Error, _environment.Now);
@@ -124,6 +153,7 @@ internal sealed class LeaderAppends
     {
         while (_unflushed.TryDequeue(out var append)) append.Request.Refused(error, message);
         foreach (var request in _transactions.TakeAll()) request.Refused(error, message);
+        foreach (var request in _conditions.TakeAll()) request.Refused(error, message);
     }
 
     /// <summary>Ends a transaction in this partition.</summary>
@@ -138,7 +168,7 @@ internal sealed class LeaderAppends
             return;
         }
         Stage(request);
-        foreach (var waiting in _transactions.TakeAtMarker(request.Header.ProducerId)) Add(waiting);
+        foreach (var waiting in _transactions.TakeAtMarker(request.Header.ProducerId)) Check(waiting);
     }
 
     /// <summary>The actor ends before it has written what is staged.</summary>
@@ -160,8 +190,9 @@ internal sealed class LeaderAppends
         return error != ErrorCode.None;
     }
 
-    /// <summary>A duplicate gets the same answer as the first batch, at the same time.</summary>
-    private void AnswerDuplicate(in Append append)
+    /// <summary>A duplicate is answered together with the first batch. A conflict is answered when the records that cause it are as safe as
+    /// the client's acks demand: a failover can't undo it then, and the client can read them.</summary>
+    private void AnswerAfter(in Append append)
     {
         if (append.End > _leader.LogEnd) Add(append); // Not yet written or flushed.
         else AnswerOrDelay(append);
@@ -202,6 +233,7 @@ internal sealed class LeaderAppends
     {
         var end = PartitionLog.IsOffline ? Offset.Zero : PartitionLog.LogEndOffset;
         _stagedBytes = 0;
+        ForgetKeys(); // The log lacks batches whose sequence numbers were counted.
         for (var left = _staged.Count; left > 0; left--)
         {
             var append = _staged.Dequeue();
@@ -225,7 +257,8 @@ internal sealed class LeaderAppends
 
     private void Answer(in Append append, ErrorCode error)
     {
-        if (error == ErrorCode.None) append.Request.Appended(append.BaseOffset, _leader.LogStart);
-        else append.Request.Refused(error);
+        if (error != ErrorCode.None) append.Request.Refused(error);
+        else if (append.Conflict is { } conflict) append.Request.Refused(new(ErrorCode.InvalidRecord, conflict.Message, [conflict]));
+        else append.Request.Appended(append.BaseOffset, _leader.LogStart);
     }
 }

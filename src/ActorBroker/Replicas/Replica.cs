@@ -43,6 +43,7 @@ internal static class Replica
     public sealed record StorageFailed(Exception Cause);
 
     /// <summary>The broker has read a damaged batch of this leader, and another replica is in sync. The replica goes offline.</summary>
+    /// <param name="At">None: the key index has found it, and has logged its position.</param>
     public sealed record DamageFound(Epoch LeaderEpoch, Offset At);
 
     /// <summary>A leader checks which followers are in sync.</summary>

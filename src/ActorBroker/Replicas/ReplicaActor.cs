@@ -2,6 +2,7 @@ using ActorBroker.Core.Replication;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas.Fetching;
 using Akka.Actor;
 
@@ -10,7 +11,7 @@ namespace ActorBroker.Replicas;
 /// <summary>
 /// One replica of one partition. It runs <see cref="ReplicaState"/> on a log, whose only owner it is, and passes each message to
 /// the type that handles it: <see cref="LeaderAppends"/>, <see cref="IsrProposer"/>, <see cref="FollowerAppends"/>,
-/// <see cref="ReplicaReads"/>, <see cref="OffsetLookup"/>, <see cref="ReplicaDisk"/>.
+/// <see cref="ReplicaReads"/>, <see cref="OffsetLookup"/>, <see cref="KeyLookup"/>, <see cref="ReplicaDisk"/>.
 /// </summary>
 /// <remarks>
 /// It runs on <c>partition-dispatcher</c>, mostly on threads of connections, so it only writes to the page cache. Work that may wait
@@ -52,6 +53,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private ReplicaState? _state;
     private ReplicaReads? _reads;
     private OffsetLookup? _offsets;
+    private KeyLookup? _keys;
 
     // Null until the replica first has the role. Kept afterwards, without requests.
     private LeaderAppends? _leaderAppends;
@@ -123,7 +125,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case AppendRequest append: Append(append); break;
             case LeaderAppends.WriteStaged: _leaderAppends!.Write(); break;
             case TransactionVerifier.Verified verified: _leaderAppends!.Verified(verified); break;
+            case ConditionalAppends.Found found: _leaderAppends!.KeysFound(found); break;
             case ReadRequest read: Read(read); break;
+            case ReadKeyRequest read: ReadKey(read); break;
             case ReadRequest.DelayFetch delay: Delay(delay); break;
             case ReadRequest.EndFetchDelay delay: _reads?.EndDelay(_state!, delay.Request); break;
             case FetchedPartition fetched: Apply(fetched); break;
@@ -223,6 +227,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         else _offsets!.Find(_state, find, _asker);
     }
 
+    private void ReadKey(ReadKeyRequest read)
+    {
+        if (_state is null) _asker.Tell(new ReadKeyResponse(ErrorCode.KafkaStorageError), Self);
+        else _keys!.Read(_state, read, _asker);
+    }
+
     private void HandleIsr(object message)
     {
         if (_state is not LeaderState) return;
@@ -236,6 +246,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (WritesInBackground(assign)) return;
         if (_assigned is { } before && assign.Image.Leader == _environment.Broker)
             _environment.Replicas.IsrChanges.Add(before.Image, assign.Image);
+        // While a topic has no key index, its leader does not count sequence numbers.
+        if (!assign.Rules.HasKeyIndex) _leaderAppends?.ForgetKeys();
         _assigned = assign;
         // An earlier actor of this replica may have reported it offline, and a new registration of the broker ends all reports.
         _isReportedOffline = assign.Image.Offline.Contains(_environment.Broker);
@@ -259,6 +271,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _state = new OfflineState(_environment.Broker, log.LogStartOffset, log.LogEndOffset, log.HighWatermark);
             _reads = new ReplicaReads(_environment, _replica!, _disk);
             _offsets = new OffsetLookup(_environment, _replica!, _disk);
+            _keys = new KeyLookup(_environment, _replica!, _disk);
             TakeRole(_state);
         }
         else if (!_disk.TakesOffline(failure))
@@ -301,6 +314,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         var (log, image) = (_disk!.PartitionLog!, _assigned!.Image);
         _reads!.ThrottlesFollowers = _assigned.Throttle.HasFlag(ReplicaThrottle.Leader);
         if (log.IsOffline) return;
+        _keys!.CatchUp(isMaintenance: true);
         if (!state.ChangesRole(image))
         {
             if (state is LeaderState known)
@@ -323,7 +337,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void Lead(LeaderState leader)
     {
         StopFetching();
-        _leaderAppends = new LeaderAppends(_environment, Self, leader, _disk!, _refused);
+        _leaderAppends = new LeaderAppends(_environment, Self, leader, _disk!, _refused, new ConditionalAppends(_replica!, _disk!, _keys!));
         _isr = new IsrProposer(_environment, _replica!, leader, Timers);
         try
         {
@@ -360,6 +374,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     {
         if (_state is null or OfflineState || _isStopping) return;
         _disk!.FlushIfDue();
+        _keys!.CatchUp(isMaintenance: true);
         if (WritesInBackground(Replica.Maintain.Instance)) return;
         PublishOffsets(_state); // Retention deletes no records above it.
         var log = _disk.PartitionLog!;
@@ -471,7 +486,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (_state is not LeaderState { IsrCount: > 1 } leader || leader.LeaderEpoch != damage.LeaderEpoch) return;
         _disk!.GoOffline(new LogStorageException(
             LogStorageFailure.Inaccessible, $"{_replica!.Partition}",
-            $"The batch at offset {damage.At} is damaged. "
+            (damage.At.IsNone ? "A batch is damaged. " : $"The batch at offset {damage.At} is damaged. ")
             + "Delete the partition's folder while this broker is stopped, and the broker copies the log again."));
     }
 
@@ -521,6 +536,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             }
         }
         PublishOffsets(state);
+        _keys!.CatchUp(isMaintenance: false);
         _replica!.Waiting = (_leaderAppends?.UncommittedCount ?? 0, _reads!.DelayedCount, _deferred.Count);
         SetExpiry(state.NextDeadline);
     }

@@ -1,6 +1,7 @@
 using ActorBroker.Coordinators;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Shares;
 using Akka.Actor;
@@ -40,6 +41,7 @@ internal sealed class UndeliveredRequests : ReceiveActor
             case ShareRequest request: request.Refuse(error); break;
             case Replica.DescribeProducers: sender.Tell(new Replica.ProducersDescribed(error, []), ActorRefs.NoSender); break;
             case Replica.FindOffset: sender.Tell(Replica.OffsetFound.Refused(error), ActorRefs.NoSender); break;
+            case ReadKeyRequest: sender.Tell(new ReadKeyResponse(error), ActorRefs.NoSender); break;
             case Replica.FindEpochEnd: sender.Tell(new Replica.EpochEndFound(error, EpochEnd.Unknown), ActorRefs.NoSender); break;
             case Replica.DeleteRecords: sender.Tell(new Replica.RecordsDeleted(error, Offset.None), ActorRefs.NoSender); break;
             case Replica.ReplaceSegments replace:

@@ -101,6 +101,7 @@ internal static class Codecs
         .. Of<RemoveRaftVoterRequest, RaftVoterResponse>(),
         .. Of<UnregisterBrokerRequest, UnregisterBrokerResponse>(),
         .. Of<DescribeGroupHistoryRequest, DescribeGroupHistoryResponse>(),
+        .. Of<ReadKeyRequest, ReadKeyResponse>(),
         .. Of<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(),
         .. Of<OffsetDeleteRequest, OffsetDeleteResponse>(),
         .. Of<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(),

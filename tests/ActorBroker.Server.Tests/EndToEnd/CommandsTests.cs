@@ -36,13 +36,13 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     public async Task A_new_broker_has_the_highest_metadata_version_and_no_feature_can_be_lowered()
     {
         Assert.Contains(
-            "Feature: metadata.version\tSupportedMinVersion: 1\tSupportedMaxVersion: 2\tFinalizedVersionLevel: 2\tEpoch: 2",
+            "Feature: metadata.version\tSupportedMinVersion: 1\tSupportedMaxVersion: 3\tFinalizedVersionLevel: 3\tEpoch: 3",
             (await broker.RunAsync("kafka-features.sh describe")).Lines);
-        Assert.Equal(["metadata.version was upgraded to 2."], (await broker.RunAsync("cluster upgrade")).Lines);
+        Assert.Equal(["metadata.version was upgraded to 3."], (await broker.RunAsync("cluster upgrade")).Lines);
         await broker.RunAsync("kafka-features.sh upgrade --feature transaction.version=2 --dry-run");
         foreach (var (flags, reason) in new[]
         {
-            ("downgrade --metadata 1", "can't be lowered"), ("upgrade --feature metadata.version=25", "supports metadata.version 1 to 2"),
+            ("downgrade --metadata 1", "can't be lowered"), ("upgrade --feature metadata.version=25", "supports metadata.version 1 to 3"),
             ("disable --feature share.version", "share.version=1"), ("upgrade --metadata 2 --feature metadata.version=2", "twice"),
         }) Assert.Contains(reason, await broker.FailAsync($"kafka-features.sh {flags}"), StringComparison.Ordinal);
     }
@@ -130,6 +130,17 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
         await broker.RunAsync("topics create by-key --partitions 3");
         await broker.RunAsync("produce by-key --key-separator :", "alice:3 apples\nbob:2 pears\nalice:1 plum\n");
         Assert.Equal("3 apples\n1 plum\n", (await broker.RunAsync("consume by-key --from-beginning --key alice --max-messages 2")).Out);
+    }
+
+    [Fact]
+    public async Task With_a_key_index_the_stored_records_of_a_key_are_followed_by_the_new_ones()
+    {
+        await broker.RunAsync("topics create indexed --partitions 3 --config key.index.enable=true");
+        await broker.RunAsync("produce indexed --key-separator :", "alice:1\nbob:2\nalice:3\n");
+        Assert.Equal("1\n", (await broker.RunAsync("consume indexed --from-beginning --key alice --max-messages 1")).Out);
+        var consuming = broker.RunAsync("consume indexed --from-beginning --key alice --max-messages 3");
+        await broker.RunAsync("produce indexed --key-separator :", "bob:4\nalice:5\n");
+        Assert.Equal("1\n3\n5\n", (await consuming).Out);
     }
 
     [Fact]

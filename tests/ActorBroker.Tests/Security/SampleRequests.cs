@@ -118,6 +118,7 @@ internal static class SampleRequests
         ApiKey.AddRaftVoter => FirstError(client, new AddRaftVoterRequest(null, 10_000, new(99), TopicId.None, [])),
         ApiKey.RemoveRaftVoter => FirstError(client, new RemoveRaftVoterRequest(null, new(99), TopicId.None)),
         ApiKey.UnregisterBroker => FirstError(client, new UnregisterBrokerRequest(new(99))),
+        ApiKey.ReadKey => FirstError(client, new ReadKeyRequest("t", 0, [1])),
         ApiKey.ActForUser => FirstError(client, new ActForUserRequest(User: null, "127.0.0.1")),
         ApiKey.DescribeGroupHistory => FirstError(client, new DescribeGroupHistoryRequest("g")),
         _ => throw new ArgumentOutOfRangeException(nameof(key), key, "Add a request of this API here."),

@@ -113,8 +113,8 @@ internal sealed class RecordPages(KafkaClient client)
     {
         while (from < end && take > 0 && !page.IsFull && page.Elapsed < SearchTime)
         {
-            using var fetched = await RecordTimes.FetchAsync(
-                client, id, new(from), page.FetchBytes, cancellation, IsolationLevel.ReadCommitted);
+            using var fetched = await FindKeyAsync(id, new(from), query, page, cancellation)
+                ?? await RecordTimes.FetchAsync(client, id, new(from), page.FetchBytes, cancellation, IsolationLevel.ReadCommitted);
             if (fetched is null) return from; // Retention has deleted the records meanwhile.
             await Decoding.WaitAsync(cancellation);
             try
@@ -136,10 +136,26 @@ internal sealed class RecordPages(KafkaClient client)
             {
                 Decoding.Release();
             }
-            if (fetched.Accepted.Value <= from) return from;
-            from = fetched.Accepted.Value;
+            var next = (fetched.IsAtEnd ? Offset.Max(fetched.Accepted, fetched.End) : fetched.Accepted).Value;
+            if (next <= from) return from;
+            from = next;
         }
         return from;
+    }
+
+    /// <returns>Null: the query has no key, or the topic has no key index.</returns>
+    private async Task<FetchedRecords?> FindKeyAsync(TopicPartition id, Offset from, Query query, Page page, CancellationToken cancellation)
+    {
+        if (query.KeyBytes is not { } key || page.LacksKeyIndex) return null;
+        var request = new ReadKeyRequest(id.Topic, id.Partition, key)
+        {
+            FromOffset = from,
+            MaxBytes = page.FetchBytes,
+            IsolationLevel = IsolationLevel.ReadCommitted,
+        };
+        var response = await KeyReads.TryReadAsync(client, request, cancellation);
+        page.LacksKeyIndex = response is null;
+        return response is null ? null : KeyReads.Open(request, response);
     }
 
     private static PageRows.Record RowOf(TopicPartition id, RecordView record, int maxBytes) => new(
@@ -173,6 +189,8 @@ internal sealed class RecordPages(KafkaClient client)
         private int _characters;
 
         public int FetchBytes => fetchBytes;
+
+        public bool LacksKeyIndex { get; set; }
 
         public List<PageRows.Record> Rows { get; } = [];
 

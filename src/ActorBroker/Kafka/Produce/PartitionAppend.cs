@@ -16,6 +16,8 @@ internal sealed class PartitionAppend(PendingProduce request) : AppendRequest(Ap
 
     private int _index;
 
+    public override bool IsCopy => false;
+
     public void Start(int index)
     {
         Reset();

@@ -23,6 +23,8 @@ internal static class TopicRules
     [
         Produce,
         Fetch,
+        new ApiRule<ReadKeyRequest, ReadKeyResponse>().Request(
+            Read, Topic, static request => request.Topic, static (_, need) => new(need.Error)),
         new ApiRule<ListOffsetsRequest, ListOffsetsResponse>(none: new([])).Parts(
             Describe, Topic, static request => request.Topics, static (topic, _) => topic.Name,
             static (request, topics) => request with { Topics = topics },

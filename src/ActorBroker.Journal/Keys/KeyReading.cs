@@ -1,0 +1,66 @@
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Journal.Keys;
+
+/// <summary>Finds keys in a <see cref="PartitionLog"/> by the indexes of its segments, on any thread that may wait for the disk.</summary>
+public static class KeyReading
+{
+    /// <summary>Returns whether <see cref="IndexKeys"/> has work. It does not touch the disk.</summary>
+    /// <param name="onlyNewest">Looks only at the segments that an append changes.</param>
+    public static bool KeysAreBehind(this PartitionLog log, bool onlyNewest) => Behind(log.Segments, onlyNewest) is not null;
+
+    /// <summary>Does a short step of the work that the next search would have to do.</summary>
+    /// <returns><c>false</c>: there was no work, or the log has changed meanwhile.</returns>
+    /// <exception cref="IOException">The disk fails or is full, or a batch is damaged.</exception>
+    public static bool IndexKeys(this PartitionLog log) => UnlessChanged(log, segments =>
+    {
+        var segment = Behind(segments, onlyNewest: false);
+        segment?.Keys.Advance(segment == segments.Active);
+        return segment;
+    }) is not null;
+
+    /// <summary>The last sequence number of each key in all written records, committed or not; 0: the key has none.</summary>
+    /// <returns><c>null</c>: the log has changed meanwhile, and the caller must ask again.</returns>
+    /// <exception cref="IOException">The disk fails, or a batch is damaged.</exception>
+    public static long[]? LastSequences(this PartitionLog log, UInt128[] keys) => UnlessChanged(log, segments => Array.ConvertAll(
+        keys, key => new KeySearch(segments, key, log.LogStartOffset, log.LogEndOffset).StateDownTo(long.MaxValue, out _).Last));
+
+    /// <summary>Answers a request for the records of a key before an offset.</summary>
+    /// <inheritdoc cref="LastSequences" path="/returns|/exception"/>
+    public static ReadKeyResponse? ReadKey(this PartitionLog log, ReadKeyRequest request, Offset end) => UnlessChanged(log, segments =>
+    {
+        using var read = new KeyRead(segments, request, log.LogStartOffset, end);
+        return read.Run();
+    });
+
+    private static LogSegment? Behind(SegmentList segments, bool onlyNewest)
+    {
+        for (var i = segments.Count - 1; i >= (onlyNewest ? Math.Max(segments.Count - 2, 0) : 0); i--)
+            if (segments.All[i].Keys.IsBehind(i == segments.Count - 1)) return segments.All[i];
+        return null;
+    }
+
+    /// <summary>Retention, compaction and truncation remove segments while other threads read them. That is no failure of the disk.</summary>
+    private static T? UnlessChanged<T>(PartitionLog log, Func<SegmentList, T?> read)
+        where T : class
+    {
+        var (truncations, segments) = (log.Truncations, log.Segments);
+        try
+        {
+            return read(segments);
+        }
+        catch (Exception e) when (e is IOException or ObjectDisposedException
+            && (log.IsClosed || log.Truncations != truncations || segments.All.Any(segment => segment.LogFile.IsDeleted)))
+        {
+            return null;
+        }
+        catch (RecordFormatException e)
+        {
+            throw new LogStorageException(LogStorageFailure.Damaged, log.Directory, $"{log.Directory} has a damaged batch: {e.Message}", e);
+        }
+    }
+}

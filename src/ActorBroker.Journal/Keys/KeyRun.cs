@@ -1,0 +1,125 @@
+using System.Buffers.Binary;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Journal.Keys;
+
+/// <summary>The end of the batches that a run covers. The last batch identifies them: logs with the same offset in the same leader epoch
+/// have the same records before it, and compaction changes the position.</summary>
+internal readonly record struct RunEnd(int Position, int LastBatchAt, Offset LastOffset, Epoch Epoch, uint Crc)
+{
+    public static RunEnd After(long position, in RecordBatchHeader batch) =>
+        new((int)(position + batch.TotalBytes), (int)position, batch.LastOffset, batch.LeaderEpoch, batch.Crc);
+}
+
+/// <summary>A part of a <c>.keyindex</c> file: the sorted entries for consecutive batches of a segment. Only its head is in memory.</summary>
+/// <remarks>
+/// The head has a CRC of its other bytes, the format's version, the number of entries, the filter's size and the <see cref="RunEnd"/>. Then
+/// it has the filter, and the upper half of each page's first key. Pages of 100 entries follow. The CRC of a page includes that of the head
+/// and the page's number. So the file needs no flush: what a power cut has damaged or mixed is noticed, and built again.
+/// </remarks>
+internal sealed class KeyRun
+{
+    private const int Version = 0;
+    private const int FixedBytes = 40;
+    private const int PageEntries = 100;
+    private const int PageBytes = sizeof(uint) + (PageEntries * KeyEntry.SizeBytes);
+
+    private readonly byte[] _head;
+    private readonly long _pagesAt;
+
+    private KeyRun(byte[] head, long position) => (_head, _pagesAt) = (head, position + head.Length);
+
+    public RunEnd End => new(
+        Int32At(16), Int32At(20), new(BinaryPrimitives.ReadInt64BigEndian(_head.AsSpan(24))), new(Int32At(32)), (uint)Int32At(36));
+
+    /// <summary>The position in the index file at which the next run starts.</summary>
+    public long FileEnd => _pagesAt + (sizeof(uint) * (long)PagesOf(Count)) + (KeyEntry.SizeBytes * (long)Count);
+
+    private int Count => Int32At(8);
+
+    private Span<byte> Filter => _head.AsSpan(FixedBytes, Int32At(12));
+
+    /// <returns><c>null</c>: there is no whole run at the position.</returns>
+    public static KeyRun? TryRead(ILogFile file, long position)
+    {
+        Span<byte> start = stackalloc byte[FixedBytes];
+        if (file.Read(start, position) < FixedBytes || BinaryPrimitives.ReadInt32BigEndian(start[4..]) != Version) return null;
+        var (count, filterBytes) = (BinaryPrimitives.ReadInt32BigEndian(start[8..]), BinaryPrimitives.ReadInt32BigEndian(start[12..]));
+        if (count < 0 || count > (file.LengthBytes - position) / KeyEntry.SizeBytes) return null;
+        if (filterBytes <= 0 || filterBytes > KeyFilter.SizeBytes(count)) return null;
+        var run = new KeyRun(new byte[HeadBytes(count, filterBytes)], position);
+        return file.Read(run._head, position) == run._head.Length && (uint)run.Int32At(0) == Crc32C.Compute(run._head.AsSpan(4))
+            && run.FileEnd <= file.LengthBytes ? run : null;
+    }
+
+    public static KeyRun Write(ILogFile file, long position, KeyTable table, RunEnd end)
+    {
+        var filterBytes = KeyFilter.SizeBytes(table.KeyCount);
+        var run = new KeyRun(new byte[HeadBytes(table.Count, filterBytes)], position);
+        var head = run._head.AsSpan();
+        ReadOnlySpan<int> numbers = [Version, table.Count, filterBytes, end.Position, end.LastBatchAt];
+        for (var i = 0; i < numbers.Length; i++) BinaryPrimitives.WriteInt32BigEndian(head[(4 + (4 * i))..], numbers[i]);
+        BinaryPrimitives.WriteInt64BigEndian(head[24..], end.LastOffset.Value);
+        BinaryPrimitives.WriteInt32BigEndian(head[32..], end.Epoch.Value);
+        BinaryPrimitives.WriteUInt32BigEndian(head[36..], end.Crc);
+
+        var pages = new byte[run.FileEnd - run._pagesAt];
+        var index = 0;
+        foreach (var entry in table.Sorted())
+        {
+            var (page, within) = Math.DivRem(index++, PageEntries);
+            if (within == 0) BinaryPrimitives.WriteUInt64BigEndian(run.FirstKeyOf(page), (ulong)(entry.Key >> 64));
+            KeyFilter.Add(run.Filter, entry.Key);
+            entry.Write(pages.AsSpan((page * PageBytes) + sizeof(uint) + (within * KeyEntry.SizeBytes)));
+        }
+        BinaryPrimitives.WriteUInt32BigEndian(head, Crc32C.Compute(head[4..]));
+        for (var page = 0; page < PagesOf(table.Count); page++)
+        {
+            var bytes = pages.AsSpan(page * PageBytes, run.SizeOf(page));
+            BinaryPrimitives.WriteUInt32BigEndian(bytes, run.CrcOf(page, bytes));
+        }
+        file.Write([run._head, pages], position);
+        return run;
+    }
+
+    /// <param name="file">Opens the index file. Most searches end at the filter, and do not call it.</param>
+    /// <exception cref="InvalidDataException">A page is damaged. The entries throw it too.</exception>
+    public KeyEntries Find(UInt128 key, Func<ILogFile> file)
+    {
+        if (!KeyFilter.MayContain(Filter, key)) return KeyEntries.None;
+        var (bytes, loaded) = (new byte[PageBytes], -1);
+        var pages = new KeyEntries(
+            PagesOf(Count), page => default(KeyEntry) with { Key = BinaryPrimitives.ReadUInt64BigEndian(FirstKeyOf(page)) });
+        var (from, to) = (pages.First(page => page.Key >= key >> 64) - 1, pages.First(page => page.Key > key >> 64));
+        var near = new KeyEntries(Count, EntryAt).Slice(Math.Max(from, 0) * PageEntries, Math.Min(to * PageEntries, Count));
+        return near.Slice(near.First(entry => entry.Key >= key), near.First(entry => entry.Key > key));
+
+        KeyEntry EntryAt(int index)
+        {
+            var (page, within) = Math.DivRem(index, PageEntries);
+            if (page != loaded)
+            {
+                var span = bytes.AsSpan(0, SizeOf(page));
+                if (file().Read(span, _pagesAt + ((long)page * PageBytes)) < span.Length
+                    || BinaryPrimitives.ReadUInt32BigEndian(span) != CrcOf(page, span))
+                    throw new InvalidDataException($"Page {page} of the run at position {_pagesAt - _head.Length} is damaged");
+                loaded = page;
+            }
+            return KeyEntry.Read(bytes.AsSpan(sizeof(uint) + (within * KeyEntry.SizeBytes)));
+        }
+    }
+
+    private static int PagesOf(int count) => (count + PageEntries - 1) / PageEntries;
+
+    private static int HeadBytes(int count, int filterBytes) => FixedBytes + filterBytes + (sizeof(ulong) * PagesOf(count));
+
+    private int Int32At(int position) => BinaryPrimitives.ReadInt32BigEndian(_head.AsSpan(position));
+
+    private Span<byte> FirstKeyOf(int page) => _head.AsSpan(FixedBytes + Filter.Length + (sizeof(ulong) * page), sizeof(ulong));
+
+    private int SizeOf(int page) => sizeof(uint) + (Math.Min(Count - (page * PageEntries), PageEntries) * KeyEntry.SizeBytes);
+
+    private uint CrcOf(int page, ReadOnlySpan<byte> bytes) => Crc32C.Append((uint)(Int32At(0) ^ page), bytes[sizeof(uint)..]);
+}

@@ -1,0 +1,101 @@
+using ActorBroker.Core.Replication;
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Keys;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+using Akka.Actor;
+
+namespace ActorBroker.Replicas;
+
+/// <summary>Uses the key index of one replica, always in the background: searches it, and keeps it up to date in each role, so that a new
+/// leader need not read its whole log.</summary>
+internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk)
+{
+    /// <summary>Background work reads the log's new batches.</summary>
+    private volatile bool _isIndexing;
+
+    /// <summary>Indexing has failed, so only the next maintenance tries again.</summary>
+    private volatile bool _hasFailed;
+
+    /// <param name="asker">Gets a <see cref="ReadKeyResponse"/>.</param>
+    public void Read(ReplicaState state, ReadKeyRequest request, IActorRef asker)
+    {
+        var log = disk.PartitionLog!;
+        // A new leader's high watermark may be below records that the last one has acknowledged.
+        var refusal = state.CheckRead(Epoch.None) is not ErrorCode.None and var role ? role : state.CheckLatestOffset();
+        if (refusal != ErrorCode.None || !log.Config.HasKeyIndex)
+        {
+            asker.Tell(
+                refusal != ErrorCode.None ? new ReadKeyResponse(refusal)
+                : new(ErrorCode.InvalidConfig, $"{replica.Partition.Topic} has no key index. Set key.index.enable=true."), replica.Actor);
+            return;
+        }
+        var end = request.IsolationLevel == IsolationLevel.ReadCommitted ? log.LastStableOffset(state.HighWatermark) : state.HighWatermark;
+        Run(
+            open => open.ReadKey(request, end),
+            (response, error) =>
+                asker.Tell(response ?? new(error.IsNone ? ErrorCode.OffsetNotAvailable : error.Code, error.Message), replica.Actor));
+    }
+
+    /// <summary>Searches the index on a thread that may wait for the disk.</summary>
+    /// <param name="done">Runs on that thread. Neither a result nor an error: the log has changed meanwhile.</param>
+    public void Run<T>(Func<PartitionLog, T?> search, Action<T?, BatchError> done)
+        where T : class
+    {
+        var log = disk.PartitionLog!;
+        disk.Read(() =>
+        {
+            var (result, error) = (default(T), default(BatchError));
+            try
+            {
+                result = search(log);
+            }
+            catch (Exception e) // Of any type: the caller needs an answer.
+            {
+                error = new(ErrorCode.KafkaStorageError, e.Message);
+                Report(log, e);
+            }
+            done(result, error);
+        });
+    }
+
+    /// <summary>Indexes the batches that the index lacks, in short steps between the other work of the disk.</summary>
+    /// <param name="isMaintenance">Looks at all segments, and tries again after a failure.</param>
+    public void CatchUp(bool isMaintenance)
+    {
+        var log = disk.PartitionLog!;
+        if (!log.Config.HasKeyIndex || _isIndexing || (_hasFailed && !isMaintenance) || disk.IsFull) return;
+        if (log.IsOffline || !log.KeysAreBehind(onlyNewest: !isMaintenance)) return;
+        (_isIndexing, _hasFailed) = (true, false);
+        disk.Read(Step);
+
+        void Step()
+        {
+            var goesOn = false;
+            try
+            {
+                goesOn = log.Config.HasKeyIndex && log.IndexKeys();
+            }
+            catch (Exception e) // Of any type: the replica works without the index, and searches report the failure to their clients.
+            {
+                _hasFailed = true;
+                Report(log, e);
+            }
+            if (goesOn) disk.Read(Step);
+            else _isIndexing = false;
+        }
+    }
+
+    private void Report(PartitionLog log, Exception failure)
+    {
+        Log.ReadFailed(environment.Log, failure, replica.Partition, Offset.None);
+        if (!LogStorageException.IsStorageError(failure)) return;
+        replica.Actor.Tell(
+            LogStorageException.KindOf(failure) == LogStorageFailure.Damaged
+                ? new Replica.DamageFound(log.Epochs.Latest, Offset.None)
+                : new Replica.StorageFailed(failure),
+            ActorRefs.NoSender);
+    }
+}
