@@ -41,6 +41,9 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     /// <summary>The <c>LocalStore</c> of the package for store and forward; null: <c>store.dir</c> is not set.</summary>
     internal IAsyncDisposable? Store { get; }
 
+    /// <summary>For parts of the program that need connections of their own.</summary>
+    internal ClientOptions Options => _client.Options;
+
     /// <summary>Connects a program that has no actors. Dispose the client at the end.</summary>
     /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas.</param>
     /// <param name="settings">Other configs; null: their defaults.</param>

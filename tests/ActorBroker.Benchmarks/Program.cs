@@ -4,6 +4,7 @@ using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Benchmarks.Groups;
 using ActorBroker.Benchmarks.Harness;
 using ActorBroker.Benchmarks.Local;
+using ActorBroker.Benchmarks.Persistence;
 using ActorBroker.Benchmarks.Sockets;
 using ActorBroker.Benchmarks.Web;
 
@@ -12,6 +13,7 @@ using ActorBroker.Benchmarks.Web;
 // dotnet run -c Release --project tests/ActorBroker.Benchmarks -- partitions BROKERS PARTITIONS
 // dotnet run -c Release --project tests/ActorBroker.Benchmarks -- rebalances [MEMBERS PARTITIONS]
 // dotnet run -c Release --project tests/ActorBroker.Benchmarks -- delayed [RECORDS]
+// dotnet run -c Release --project tests/ActorBroker.Benchmarks -- persistence [EVENTS]
 if (args is ["bare", var mode, var folder])
 {
     BareServer.Run(mode, folder);
@@ -34,6 +36,12 @@ if (args is ["rebalances", .. var sizes])
 {
     (int, int)[] all = [(10, 100), (10, 10_000), (100, 1000), (1000, 100), (1000, 10_000)];
     await Rebalances.RunAsync(Console.Out, sizes is [var members, var count] ? [(int.Parse(members), int.Parse(count))] : all);
+    return 0;
+}
+
+if (args is ["persistence", .. var stored])
+{
+    await Journals.RunAsync(Console.Out, stored is [var events] ? int.Parse(events) : 10_000_000);
     return 0;
 }
 

@@ -15,6 +15,9 @@ internal static class Repository
     public static string HistoryClient { get; } = Path.Combine(
         _root, "tests", "ActorBroker.HistoryClient", "bin", Configuration(), "net10.0", "ActorBroker.HistoryClient.dll");
 
+    public static string AccountsSample { get; } = Path.Combine(
+        _root, "docs", "samples", "Accounts", "bin", Configuration(), "net10.0", "Accounts.dll");
+
     /// <summary>The chaos test's program with stock Akka.Remote.</summary>
     public static string GatewayClient { get; } = Path.Combine(
         _root, "tests", "ActorBroker.GatewayClient", "bin", Configuration(), "net10.0", "ActorBroker.GatewayClient.dll");

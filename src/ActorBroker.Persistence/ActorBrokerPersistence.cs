@@ -1,0 +1,60 @@
+using System.Collections.Concurrent;
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Persistence.Topics;
+using Akka.Actor;
+using Akka.Configuration;
+
+namespace ActorBroker.Persistence;
+
+/// <summary>
+/// Akka.Persistence on ActorBroker. In <c>akka.extensions</c>, this extension adds the plugins' defaults to the configuration. Then set
+/// <c>akka.persistence.journal.plugin</c> to <see cref="JournalId"/> and <c>snapshot-store.plugin</c> to <see cref="SnapshotStoreId"/>.
+/// </summary>
+public sealed class ActorBrokerPersistence : IExtensionId
+{
+    public const string JournalId = "akka.persistence.journal.actorbroker";
+
+    public const string SnapshotStoreId = "akka.persistence.snapshot-store.actorbroker";
+
+    /// <summary>hocon/persistence.conf, which explains each key. Use it as a fallback instead of the extension if you like.</summary>
+    public static Config DefaultConfiguration { get; } = ConfigurationFactory.FromResource<ActorBrokerPersistence>("persistence.conf");
+
+    Type IExtensionId.ExtensionType => typeof(PluginTopics);
+
+    object IExtensionId.Apply(ActorSystem system) => system.WithExtension<PluginTopics>(typeof(ActorBrokerPersistence));
+
+    object IExtensionId.Get(ActorSystem system) => ((IExtensionId)this).Apply(system);
+
+    object IExtensionId.CreateExtension(ExtendedActorSystem system) => new PluginTopics(system);
+
+    /// <summary>The topic of a plugin. Journal and queries of an actor system share it.</summary>
+    internal static KeyedTopic TopicOf(ActorSystem system, TopicOptions options) =>
+        system.WithExtension<PluginTopics>(typeof(ActorBrokerPersistence)).Of(options);
+
+    private sealed class PluginTopics : IExtension
+    {
+        /// <summary>A leader whose machine has died gives no answer, and its successor is elected within seconds.</summary>
+        private static readonly TimeSpan MaxRequestTimeout = TimeSpan.FromSeconds(10);
+
+        private readonly ConcurrentDictionary<TopicOptions, Lazy<KeyedTopic>> _topics = new();
+        private readonly ActorSystem _system;
+
+        public PluginTopics(ActorSystem system)
+        {
+            _system = system;
+            system.Settings.InjectTopLevelFallback(DefaultConfiguration);
+        }
+
+        public KeyedTopic Of(TopicOptions options) => _topics.GetOrAdd(options, _ => new(() => Open(options))).Value;
+
+        private KeyedTopic Open(TopicOptions options)
+        {
+            var client = ActorBrokerClient.Get(_system).Options;
+            if (client.RequestTimeout > MaxRequestTimeout) client = client with { RequestTimeout = MaxRequestTimeout };
+            var topic = new KeyedTopic(new KafkaClient(client), options);
+            _system.RegisterOnTermination(() => _ = topic.DisposeAsync().AsTask());
+            return topic;
+        }
+    }
+}

@@ -1,0 +1,134 @@
+using System.Text;
+using ActorBroker.Persistence.Events;
+using ActorBroker.Persistence.Queries;
+using ActorBroker.Persistence.Snapshots;
+using ActorBroker.Persistence.Topics;
+using ActorBroker.Protocol.Records;
+using Akka;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
+
+namespace ActorBroker.Persistence;
+
+/// <summary>
+/// The queries of Akka.Persistence.Query: <c>system.ReadJournalFor&lt;ActorBrokerReadJournal&gt;(ActorBrokerReadJournal.Identifier)</c>. A query
+/// is a fetch of committed records, so it neither polls nor skips, and it goes on after a failover. A query whose name starts with Current
+/// ends with the events that were stored when it began to read. A stream fails with an <see cref="UnreadableRecordException"/> at an event
+/// that can't be deserialized.
+/// </summary>
+public sealed class ActorBrokerReadJournal
+    : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery,
+        IEventsByTagQuery, ICurrentEventsByTagQuery, IAllEventsQuery, ICurrentAllEventsQuery
+{
+    public const string Identifier = "akka.persistence.query.journal.actorbroker";
+
+    private readonly ExtendedActorSystem _system;
+    private readonly EventLog _events;
+    private readonly EventAdapters _adapters;
+
+    /// <summary>Null: the system's default snapshot store is another plugin.</summary>
+    private readonly KeyedTopic? _snapshots;
+
+    internal ActorBrokerReadJournal(ExtendedActorSystem system, Config config)
+    {
+        var (all, journal) = (system.Settings.Config, config.GetString("write-plugin", ActorBrokerPersistence.JournalId));
+        var section = all.HasPath(journal) ? all.GetConfig(journal) : throw new ConfigurationException($"write-plugin: there is no {journal}.");
+        (_system, _events) = (system, new(ActorBrokerPersistence.TopicOf(system, TopicOptions.OfJournal(section))));
+        _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(journal);
+        if (all.GetString("akka.persistence.journal.plugin") == journal
+            && all.GetString("akka.persistence.snapshot-store.plugin") == ActorBrokerPersistence.SnapshotStoreId)
+            _snapshots = ActorBrokerPersistence.TopicOf(system, TopicOptions.OfSnapshots(all.GetConfig(ActorBrokerPersistence.SnapshotStoreId)));
+    }
+
+    /// <summary>Akka.Persistence.Query calls it to find the defaults.</summary>
+    public static Config DefaultConfiguration() => ActorBrokerPersistence.DefaultConfiguration;
+
+    /// <summary>Each id that has or had events or snapshots, once, and then the new ones. It reads both topics from their start, and keeps
+    /// all ids in memory.</summary>
+    public Source<string, NotUsed> PersistenceIds() => Ids(isLive: true);
+
+    /// <inheritdoc cref="PersistenceIds"/>
+    public Source<string, NotUsed> CurrentPersistenceIds() => Ids(isLive: false);
+
+    /// <summary>The events of one id with the given sequence numbers, both included. The stream ends at the second number. The stored events
+    /// cost only their own reads; to wait for new ones, the query fetches all new records of the id's partition.</summary>
+    public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
+        OfEntity(persistenceId, fromSequenceNr, toSequenceNr, isLive: true);
+
+    /// <summary>The stored events of one id with the given sequence numbers, both included.</summary>
+    public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
+        OfEntity(persistenceId, fromSequenceNr, toSequenceNr, isLive: false);
+
+    /// <summary>The events with a tag after an offset. The query reads all events and filters them.</summary>
+    /// <param name="offset">None, or that of the last envelope that the program has processed.</param>
+    /// <exception cref="ArgumentException">The offset is not of this journal.</exception>
+    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset? offset = null) =>
+        OfJournal(tag ?? throw new ArgumentNullException(nameof(tag)), offset, isLive: true);
+
+    /// <inheritdoc cref="EventsByTag"/>
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset? offset = null) =>
+        OfJournal(tag ?? throw new ArgumentNullException(nameof(tag)), offset, isLive: false);
+
+    /// <summary>All events after an offset.</summary>
+    /// <inheritdoc cref="EventsByTag" path="/param|/exception"/>
+    public Source<EventEnvelope, NotUsed> AllEvents(Offset? offset = null) => OfJournal(tag: null, offset, isLive: true);
+
+    /// <inheritdoc cref="AllEvents"/>
+    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset? offset = null) => OfJournal(tag: null, offset, isLive: false);
+
+    private Source<EventEnvelope, NotUsed> OfEntity(string persistenceId, long from, long to, bool isLive) => QuerySource
+        .Of(() => new EntityEvents(_events, persistenceId, from, to, isLive))
+        .SelectMany(stored => EnvelopesOf(stored, new Sequence(stored.SequenceNr)));
+
+    private Source<EventEnvelope, NotUsed> OfJournal(string? tag, Offset? offset, bool isLive)
+    {
+        var partitions = _events.Topic.Options.Partitions;
+        var next = offset switch
+        {
+            null or NoOffset or Sequence { Value: 0 } => new long[partitions],
+            Sequence { Value: > 0 } sequence when partitions == 1 => [sequence.Value],
+            PartitionOffsets offsets when offsets.Next.Count == partitions && offsets.Next.Min() >= 0 => offsets.Next,
+            _ => throw new ArgumentException(
+                $"A journal with {partitions} partitions continues after a {(partitions == 1 ? nameof(Sequence) : nameof(PartitionOffsets))} "
+                + $"from one of its envelopes, not after the {offset.GetType().Name} {offset}.", nameof(offset)),
+        };
+        return QuerySource.Of(() => new JournalEvents(_events, next, tag, isLive)).SelectMany(each => EnvelopesOf(each.Event, each.Offset));
+    }
+
+    private IEnumerable<EventEnvelope> EnvelopesOf(StoredEvent stored, Offset offset)
+    {
+        var payload = stored.ToPersistent(_system).Payload;
+        return _adapters.Get(payload.GetType()).FromJournal(payload, stored.Manifest).Events
+            .Select(adapted => new EventEnvelope(offset, stored.PersistenceId, stored.SequenceNr, adapted, stored.Timestamp, stored.Tags));
+    }
+
+    private Source<string, NotUsed> Ids(bool isLive)
+    {
+        var ids = IdsIn(_events.Topic, isLive);
+        if (_snapshots is not null) ids = ids.Merge(IdsIn(_snapshots, isLive));
+        return ids.StatefulSelectMany<string, string, NotUsed>(static () =>
+        {
+            var seen = new HashSet<string>(StringComparer.Ordinal);
+            return id => seen.Add(id) ? [id] : [];
+        });
+    }
+
+    private static Source<string, NotUsed> IdsIn(KeyedTopic topic, bool isLive) => QuerySource
+        .Of(() => new TopicScan<string>(topic, Enumerable.Range(0, topic.Options.Partitions).ToDictionary(p => p, _ => 0L), isLive, IdOf))
+        .Select(static each => each.Value);
+
+    /// <summary>Events, deletion markers and the catalogs of snapshots have a persistence id as their key.</summary>
+    private static string? IdOf(in RecordView record) =>
+        record.Key is not [CatalogEntry.PartPrefix, ..] && KeyHeaders.TryRead(record, out var headers) && headers.NeedKey
+            ? Encoding.UTF8.GetString(record.Key)
+            : null;
+}
+
+/// <summary>Akka.Persistence.Query creates it by the configuration.</summary>
+public sealed class ActorBrokerReadJournalProvider(ExtendedActorSystem system, Config config) : IReadJournalProvider
+{
+    public IReadJournal GetReadJournal() => new ActorBrokerReadJournal(system, config);
+}

@@ -1,0 +1,74 @@
+using System.Text;
+using ActorBroker.Persistence.Topics;
+using ActorBroker.Protocol.Records;
+using Akka.Actor;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+
+namespace ActorBroker.Persistence.Events;
+
+/// <summary>An event as a record. The key is the persistence id, the value is what the serializer wrote, and headers have the rest.</summary>
+/// <param name="Manifest">The one of an event adapter.</param>
+internal sealed record StoredEvent(
+    string PersistenceId, long SequenceNr, long TimestampMs, string Writer, string Manifest, string[] Tags, Payload Payload)
+{
+    /// <summary>In ticks, as Akka's other journals have it.</summary>
+    public long Timestamp => RecordView.TimeOf(TimestampMs).UtcTicks;
+
+    /// <exception cref="Exception">What the serializer throws.</exception>
+    public static StoredEvent Of(IPersistentRepresentation persistent, ExtendedActorSystem system, string? serializer, long nowMs)
+    {
+        var (value, tags) = persistent.Payload is Tagged tagged ? (tagged.Payload, tagged.Tags.ToArray()) : (persistent.Payload, []);
+        return new(
+            persistent.PersistenceId, persistent.SequenceNr, nowMs, persistent.WriterGuid ?? "", persistent.Manifest ?? "", tags,
+            Payload.Of(system, value, serializer));
+    }
+
+    /// <returns>Null: the record has no sequence number, so it is a deletion marker or no part of the journal.</returns>
+    public static StoredEvent? Read(in RecordView record)
+    {
+        if (!record.HasKey || !KeyHeaders.TryRead(record, out var known) || known.Sequence == 0) return null;
+        var (writer, manifest, tags) = ("", "", default(List<string>));
+        foreach (var header in record.Headers)
+        {
+            if (header.Key.SequenceEqual("akka-writer"u8)) writer = Encoding.UTF8.GetString(header.Value);
+            else if (header.Key.SequenceEqual("akka-adapter-manifest"u8)) manifest = Encoding.UTF8.GetString(header.Value);
+            else if (header.Key.SequenceEqual("akka-tag"u8)) (tags ??= []).Add(Encoding.UTF8.GetString(header.Value));
+        }
+        return new(
+            Encoding.UTF8.GetString(record.Key), known.Sequence, record.TimestampMs, writer, manifest, tags?.ToArray() ?? [],
+            Payload.Read(record));
+    }
+
+    public static bool HasTag(in RecordView record, ReadOnlySpan<byte> tag)
+    {
+        foreach (var header in record.Headers)
+            if (header.Key.SequenceEqual("akka-tag"u8) && header.Value.SequenceEqual(tag)) return true;
+        return false;
+    }
+
+    /// <param name="expected">The key's last sequence number, without which the leader refuses the batch; null: the record has no such
+    /// condition, because it follows another one in its batch.</param>
+    public List<RecordHeader> Headers(long? expected)
+    {
+        List<RecordHeader> headers = [Payload.Header(KeyHeaders.SequenceName, SequenceNr)];
+        if (expected is { } last) headers.Add(Payload.Header(KeyHeaders.ExpectedSequenceName, last));
+        Payload.AddHeaders(headers);
+        if (Writer.Length > 0) headers.Add(Payload.Header("akka-writer", Writer));
+        if (Manifest.Length > 0) headers.Add(Payload.Header("akka-adapter-manifest", Manifest));
+        foreach (var tag in Tags) headers.Add(Payload.Header("akka-tag", tag));
+        return headers;
+    }
+
+    /// <summary>The event's record is at most this large.</summary>
+    public long MaxBytes =>
+        256 + Payload.Bytes.LongLength + BytesOf(PersistenceId) + BytesOf(Writer) + BytesOf(Manifest) + BytesOf(Payload.Manifest)
+        + Tags.Sum(static tag => 16L + BytesOf(tag));
+
+    /// <exception cref="UnreadableRecordException">The serializer is unknown, or has failed.</exception>
+    public Persistent ToPersistent(ExtendedActorSystem system) => new(
+        Payload.Deserialize(system, PersistenceId, SequenceNr, "event"), SequenceNr, PersistenceId, Manifest, isDeleted: false,
+        ActorRefs.NoSender, Writer, Timestamp);
+
+    private static int BytesOf(string text) => Encoding.UTF8.GetByteCount(text);
+}

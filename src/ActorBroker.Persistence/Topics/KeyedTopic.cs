@@ -1,0 +1,129 @@
+using System.Globalization;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Partitioning;
+using Akka.Configuration;
+using Akka.Persistence;
+
+namespace ActorBroker.Persistence.Topics;
+
+/// <summary>A topic with a key index, as the plugins use it. The first use creates it, or checks its configs. Thread-safe.</summary>
+internal sealed class KeyedTopic(KafkaClient client, TopicOptions options) : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _closing = new();
+    private readonly object _gate = new();
+    private Task<OpenTopic>? _opening;
+
+    public TopicOptions Options => options;
+
+    public ClientOptions ClientOptions => client.Options;
+
+    /// <summary>The partition that Kafka's Java producer would choose.</summary>
+    public int PartitionOf(ReadOnlySpan<byte> key) => Murmur2.PartitionOf(key, options.Partitions);
+
+    /// <exception cref="ConfigurationException">The topic exists with other partitions or configs than the plugin needs.</exception>
+    /// <exception cref="KafkaException">The client may not create the topic, or not describe its configs.</exception>
+    public Task<OpenTopic> OpenAsync(CancellationToken cancellation)
+    {
+        if (_opening is { IsCompletedSuccessfully: true } open) return open;
+        lock (_gate)
+        {
+            if (_opening is null or { IsFaulted: true }) _opening = Task.Run(FindOrCreateAsync, CancellationToken.None);
+            return _opening.WaitAsync(cancellation);
+        }
+    }
+
+    /// <summary>Prepares a request for a key. The key of a snapshot's part is in the partition of another key.</summary>
+    public ReadKeyRequest Request(byte[] key, int? partition = null) => new(options.Name, partition ?? PartitionOf(key), key);
+
+    public async Task<ReadKeyResponse> ReadAsync(ReadKeyRequest request, CancellationToken cancellation)
+    {
+        await OpenAsync(cancellation).ConfigureAwait(false);
+        return await KeyReads.ReadAsync(client, request, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Akka's own check asks the circuit breaker, which these plugins never open.</summary>
+    public async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            for (var partition = 0; partition < options.Partitions; partition++)
+                await ReadAsync(Request([], partition) with { MaxBytes = 0 }, cancellation).ConfigureAwait(false);
+            return new(PersistenceHealthStatus.Healthy);
+        }
+        catch (Exception e) // The result carries the cause.
+        {
+            return new(PersistenceHealthStatus.Unhealthy, $"{options.Name} can't be read: {e.Message}", e);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _closing.CancelAsync().ConfigureAwait(false);
+        await client.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task<OpenTopic> FindOrCreateAsync()
+    {
+        var (admin, closing) = (new TopicAdmin(client), _closing.Token);
+        var metadata = await admin.ListAsync([options.Name], closing);
+        if (metadata.Topic(options.Name) is { ErrorCode: ErrorCode.UnknownTopicOrPartition })
+            await CreateAsync(admin, options.ReplicationFactor > 0 ? options.ReplicationFactor : Math.Min(metadata.Brokers.Count, 3));
+        var (topic, configs) = await Retry.RunAsync(client.Options, DescribeAsync, closing);
+        if (topic.Partitions.Length != options.Partitions)
+            throw new ConfigurationException(
+                $"{options.Name} has {topic.Partitions.Length} partitions, but the plugin's configuration has {options.Partitions}. "
+                + "With another number, persistence ids would not find their records.");
+        foreach (var (name, value) in options.Required)
+            if ((configs.GetValueOrDefault(name) ?? (name == "compaction.strategy" ? "offset" : null)) != value)
+                throw new ConfigurationException($"{options.Name} needs the config {name}={value}. Set it, or choose a new topic.");
+        var maxBatchBytes = Math.Min(Number("max.message.bytes"), Number("segment.bytes"));
+        return new(
+            maxBatchBytes,
+            [.. topic.Partitions.Select(each => new PartitionWriter(client, new(options.Name, each.Index), topic.TopicId, closing))]);
+
+        int Number(string name) => int.Parse(configs[name]!, CultureInfo.InvariantCulture);
+    }
+
+    private async Task CreateAsync(TopicAdmin admin, int replicas)
+    {
+        try
+        {
+            await admin.CreateAsync(
+                new()
+                {
+                    Name = options.Name,
+                    NumPartitions = options.Partitions,
+                    ReplicationFactor = (short)replicas,
+                    Configs = [.. options.ConfigsFor(replicas).Select(config => new CreateTopicsRequest.Config(config.Key, config.Value))],
+                },
+                _closing.Token);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.TopicAlreadyExists)
+        {
+            // Another node of the program has created it meanwhile.
+        }
+    }
+
+    private async Task<(MetadataResponse.Topic, Dictionary<string, string?>)> DescribeAsync(CancellationToken cancellation)
+    {
+        var topic = (await client.RefreshAsync([options.Name], cancellation)).RequireTopic(options.Name);
+        try
+        {
+            var configs = await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Topic, options.Name, cancellation);
+            return (topic, configs.ToDictionary(config => config.Name, config => config.Value));
+        }
+        catch (TopicNotFoundException e)
+        {
+            throw new KafkaException(ErrorCode.UnknownTopicOrPartition, "This broker does not know the new topic yet.", e);
+        }
+    }
+}
+
+/// <param name="MaxBatchBytes">The size of the largest batch that the topic accepts.</param>
+/// <param name="Writers">One for each partition.</param>
+internal sealed record OpenTopic(int MaxBatchBytes, PartitionWriter[] Writers);

@@ -1,0 +1,104 @@
+using System.Threading.Channels;
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Persistence.Topics;
+
+/// <summary>
+/// Appends batches to one partition with acks=all. All batches that wait go into one Produce request, which names the partition once for
+/// each of them. So they share a write and a flush, but each has its own result.
+/// </summary>
+/// <remarks>It repeats a batch whose outcome is unknown. That stores nothing twice, because the batch's condition no longer holds then. The
+/// queue needs no limit of its own: each persistent actor has one write at a time.</remarks>
+internal sealed class PartitionWriter
+{
+    private const int MaxRequestBytes = 1 << 20;
+
+    private readonly Channel<Write> _queue = Channel.CreateUnbounded<Write>(new() { SingleReader = true });
+    private readonly KafkaClient _client;
+    private readonly TopicPartition _partition;
+
+    /// <summary>A new topic of the same name may lack the key index, and would then ignore the conditions.</summary>
+    private readonly TopicId _topic;
+
+    public PartitionWriter(KafkaClient client, TopicPartition partition, TopicId topic, CancellationToken closing)
+    {
+        (_client, _partition, _topic) = (client, partition, topic);
+        _ = RunAsync(closing);
+    }
+
+    /// <param name="cancellation">Ends the attempts. The batch may be stored all the same.</param>
+    /// <returns>Null: the batch is stored. Otherwise the reason why a condition does not hold.</returns>
+    /// <exception cref="KafkaException">The leader refuses the batch for another reason.</exception>
+    public Task<string?> AppendAsync(byte[] batch, CancellationToken cancellation)
+    {
+        var write = new Write(batch, cancellation);
+        if (!_queue.Writer.TryWrite(write)) write.SetException(new ObjectDisposedException(_partition.Topic));
+        return write.Task;
+    }
+
+    private async Task RunAsync(CancellationToken closing)
+    {
+        using var closed = closing.Register(() => _queue.Writer.Complete());
+        var writes = new List<Write>();
+        while (await _queue.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
+        {
+            for (var bytes = 0; bytes < MaxRequestBytes && _queue.Reader.TryRead(out var write); bytes += write.Batch.Length)
+                writes.Add(write);
+            try
+            {
+                var attempts = 0;
+                await Retry.RunAsync(_client.Options, token => SendAsync(writes, refreshes: attempts++ > 0, token), closing);
+            }
+            catch (Exception e) // The callers get it, and the next writes try again.
+            {
+                foreach (var write in writes) write.TrySetException(e);
+            }
+            writes.Clear();
+        }
+    }
+
+    /// <summary>Sends the writes that have no result yet.</summary>
+    /// <exception cref="Exception">Some still have none.</exception>
+    private async Task<bool> SendAsync(List<Write> writes, bool refreshes, CancellationToken closing)
+    {
+        foreach (var write in writes)
+            if (write.Cancellation.IsCancellationRequested) write.TrySetCanceled(write.Cancellation);
+        writes.RemoveAll(static write => write.Task.IsCompleted);
+        if (writes.Count == 0) return true;
+        if (refreshes || _client.Metadata.LeaderOf(_partition).IsNone)
+            if ((await _client.RefreshAsync([_partition.Topic], closing)).RequireTopic(_partition.Topic).TopicId != _topic)
+                throw new InvalidOperationException($"{_partition.Topic} was deleted and created again. Restart the program.");
+        var connection = await _client.BrokerAsync(_client.Metadata.LeaderOf(_partition), Purpose.Produce, closing);
+        var batches = writes.ConvertAll(write => new ProduceRequest.Partition(_partition.Partition, write.Batch));
+        var response = await connection.SendAsync(
+            new ProduceRequest
+            {
+                Acks = -1,
+                TimeoutMs = (int)(_client.Options.RequestTimeout.TotalMilliseconds / 2),
+                TopicData = [new(_partition.Topic, _topic, [.. batches])],
+            },
+            closing);
+        KafkaException? retriable = null;
+        var results = response.Responses[0].PartitionResponses;
+        for (var i = 0; i < writes.Count; i++)
+        {
+            var result = results[i];
+            if (result.ErrorCode == ErrorCode.None) writes[i].SetResult(null);
+            else if (result.ErrorCode == ErrorCode.InvalidRecord) writes[i].SetResult(result.ErrorMessage ?? "");
+            else if (ErrorTexts.IsRetriable(result.ErrorCode)) retriable ??= new(result.ErrorCode, result.ErrorMessage);
+            else writes[i].SetException(new KafkaException(result.ErrorCode, result.ErrorMessage));
+        }
+        return retriable is null ? true : throw retriable;
+    }
+
+    /// <summary>Continuations run on the writer's thread. They are short, and the next request is larger for it.</summary>
+    private sealed class Write(byte[] batch, CancellationToken cancellation) : TaskCompletionSource<string?>
+    {
+        public byte[] Batch => batch;
+
+        public CancellationToken Cancellation => cancellation;
+    }
+}
