@@ -153,10 +153,11 @@ public class ConfigRulesTests
     public void Each_topic_config_has_a_broker_config_with_the_same_type_and_values()
     {
         // These are for one topic at a time: throttles, the permission to use a topic for dead letters, a delay, what a queue deletes,
-        // and the bindings of an exchange. Keys that are only accepted from Kafka have a fixed default.
+        // the bindings of an exchange, and a key index. Keys that are only accepted from Kafka have a fixed default.
         foreach (var key in TopicConfigs.All.Where(
             k => k.Default is null && !k.Name.EndsWith(".throttled.replicas", StringComparison.Ordinal)
             && k.Name is not (TopicConfigs.AcceptsDeadLetters or TopicConfigs.DeliveryDelay or TopicConfigs.RetentionConsumed)
+            && k.Name is not (TopicConfigs.KeyIndex or TopicConfigs.CompactionStrategy)
             && !k.Name.StartsWith("exchange.", StringComparison.Ordinal)))
         {
             Assert.NotEmpty(key.Synonyms);
