@@ -29,7 +29,7 @@ public sealed class ActorBrokerJournal : AsyncWriteJournal
     /// <param name="config">The plugin's section.</param>
     public ActorBrokerJournal(Config config)
     {
-        _events = new(ActorBrokerPersistence.TopicOf(_system, TopicOptions.OfJournal(config)));
+        _events = new(ActorBrokerPersistence.TopicOf(_system, PluginTopic.OfJournal(config)));
         _serializer = config.GetString("serializer");
     }
 

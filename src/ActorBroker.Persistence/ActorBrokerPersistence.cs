@@ -20,35 +20,35 @@ public sealed class ActorBrokerPersistence : IExtensionId
     /// <summary>hocon/persistence.conf, which explains each key. Use it as a fallback instead of the extension if you like.</summary>
     public static Config DefaultConfiguration { get; } = ConfigurationFactory.FromResource<ActorBrokerPersistence>("persistence.conf");
 
-    Type IExtensionId.ExtensionType => typeof(PluginTopics);
+    Type IExtensionId.ExtensionType => typeof(OpenTopics);
 
-    object IExtensionId.Apply(ActorSystem system) => system.WithExtension<PluginTopics>(typeof(ActorBrokerPersistence));
+    object IExtensionId.Apply(ActorSystem system) => system.WithExtension<OpenTopics>(typeof(ActorBrokerPersistence));
 
     object IExtensionId.Get(ActorSystem system) => ((IExtensionId)this).Apply(system);
 
-    object IExtensionId.CreateExtension(ExtendedActorSystem system) => new PluginTopics(system);
+    object IExtensionId.CreateExtension(ExtendedActorSystem system) => new OpenTopics(system);
 
     /// <summary>The topic of a plugin. Journal and queries of an actor system share it.</summary>
-    internal static KeyedTopic TopicOf(ActorSystem system, TopicOptions options) =>
-        system.WithExtension<PluginTopics>(typeof(ActorBrokerPersistence)).Of(options);
+    internal static KeyedTopic TopicOf(ActorSystem system, PluginTopic options) =>
+        system.WithExtension<OpenTopics>(typeof(ActorBrokerPersistence)).Of(options);
 
-    private sealed class PluginTopics : IExtension
+    private sealed class OpenTopics : IExtension
     {
         /// <summary>A leader whose machine has died gives no answer, and its successor is elected within seconds.</summary>
         private static readonly TimeSpan MaxRequestTimeout = TimeSpan.FromSeconds(10);
 
-        private readonly ConcurrentDictionary<TopicOptions, Lazy<KeyedTopic>> _topics = new();
+        private readonly ConcurrentDictionary<PluginTopic, Lazy<KeyedTopic>> _topics = new();
         private readonly ActorSystem _system;
 
-        public PluginTopics(ActorSystem system)
+        public OpenTopics(ActorSystem system)
         {
             _system = system;
             system.Settings.InjectTopLevelFallback(DefaultConfiguration);
         }
 
-        public KeyedTopic Of(TopicOptions options) => _topics.GetOrAdd(options, _ => new(() => Open(options))).Value;
+        public KeyedTopic Of(PluginTopic options) => _topics.GetOrAdd(options, _ => new(() => Open(options))).Value;
 
-        private KeyedTopic Open(TopicOptions options)
+        private KeyedTopic Open(PluginTopic options)
         {
             var client = ActorBrokerClient.Get(_system).Options;
             if (client.RequestTimeout > MaxRequestTimeout) client = client with { RequestTimeout = MaxRequestTimeout };

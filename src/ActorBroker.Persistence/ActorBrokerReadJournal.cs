@@ -36,11 +36,11 @@ public sealed class ActorBrokerReadJournal
     {
         var (all, journal) = (system.Settings.Config, config.GetString("write-plugin", ActorBrokerPersistence.JournalId));
         var section = all.HasPath(journal) ? all.GetConfig(journal) : throw new ConfigurationException($"write-plugin: there is no {journal}.");
-        (_system, _events) = (system, new(ActorBrokerPersistence.TopicOf(system, TopicOptions.OfJournal(section))));
+        (_system, _events) = (system, new(ActorBrokerPersistence.TopicOf(system, PluginTopic.OfJournal(section))));
         _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(journal);
         if (all.GetString("akka.persistence.journal.plugin") == journal
             && all.GetString("akka.persistence.snapshot-store.plugin") == ActorBrokerPersistence.SnapshotStoreId)
-            _snapshots = ActorBrokerPersistence.TopicOf(system, TopicOptions.OfSnapshots(all.GetConfig(ActorBrokerPersistence.SnapshotStoreId)));
+            _snapshots = ActorBrokerPersistence.TopicOf(system, PluginTopic.OfSnapshots(all.GetConfig(ActorBrokerPersistence.SnapshotStoreId)));
     }
 
     /// <summary>Akka.Persistence.Query calls it to find the defaults.</summary>

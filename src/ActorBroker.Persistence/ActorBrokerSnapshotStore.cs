@@ -21,7 +21,7 @@ public sealed class ActorBrokerSnapshotStore : SnapshotStore
     /// <param name="config">The plugin's section.</param>
     public ActorBrokerSnapshotStore(Config config)
     {
-        _topic = ActorBrokerPersistence.TopicOf(_system, TopicOptions.OfSnapshots(config));
+        _topic = ActorBrokerPersistence.TopicOf(_system, PluginTopic.OfSnapshots(config));
         _snapshots = new(_topic);
         _serializer = config.GetString("serializer");
         _limit = config.GetInt("max-snapshots-per-id", 1000) is >= 1 and <= 10_000 and var limit

@@ -12,13 +12,13 @@ using Akka.Persistence;
 namespace ActorBroker.Persistence.Topics;
 
 /// <summary>A topic with a key index, as the plugins use it. The first use creates it, or checks its configs. Thread-safe.</summary>
-internal sealed class KeyedTopic(KafkaClient client, TopicOptions options) : IAsyncDisposable
+internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsyncDisposable
 {
     private readonly CancellationTokenSource _closing = new();
     private readonly object _gate = new();
     private Task<OpenTopic>? _opening;
 
-    public TopicOptions Options => options;
+    public PluginTopic Options => options;
 
     public ClientOptions ClientOptions => client.Options;
 

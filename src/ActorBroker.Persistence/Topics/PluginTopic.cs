@@ -5,7 +5,7 @@ namespace ActorBroker.Persistence.Topics;
 /// <summary>The topic of a plugin, from the plugin's section of the configuration. hocon/persistence.conf explains the keys.</summary>
 /// <param name="Strategy">The topic's <c>compaction.strategy</c>.</param>
 /// <param name="Configs">The value of <c>topic-configs</c>, one on each line.</param>
-internal sealed record TopicOptions(string Name, int Partitions, short ReplicationFactor, string Strategy, string Configs)
+internal sealed record PluginTopic(string Name, int Partitions, short ReplicationFactor, string Strategy, string Configs)
 {
     /// <summary>The configs without which the plugin would lose events or accept two writers.</summary>
     public Dictionary<string, string> Required => new()
@@ -16,10 +16,10 @@ internal sealed record TopicOptions(string Name, int Partitions, short Replicati
     };
 
     /// <exception cref="ConfigurationException">A value is not allowed.</exception>
-    public static TopicOptions OfJournal(Config plugin) => From(plugin, ActorBrokerPersistence.JournalId, "sequence");
+    public static PluginTopic OfJournal(Config plugin) => From(plugin, ActorBrokerPersistence.JournalId, "sequence");
 
     /// <inheritdoc cref="OfJournal"/>
-    public static TopicOptions OfSnapshots(Config plugin) => From(plugin, ActorBrokerPersistence.SnapshotStoreId, "offset");
+    public static PluginTopic OfSnapshots(Config plugin) => From(plugin, ActorBrokerPersistence.SnapshotStoreId, "offset");
 
     /// <summary>All configs of a new topic.</summary>
     public Dictionary<string, string> ConfigsFor(int replicas)
@@ -32,14 +32,14 @@ internal sealed record TopicOptions(string Name, int Partitions, short Replicati
         return all;
     }
 
-    private static TopicOptions From(Config plugin, string defaults, string strategy)
+    private static PluginTopic From(Config plugin, string defaults, string strategy)
     {
         plugin = plugin.WithFallback(ActorBrokerPersistence.DefaultConfiguration.GetConfig(defaults));
         var (partitions, replicas) = (plugin.GetInt("partitions"), plugin.GetInt("replication-factor"));
         if (partitions < 1 || replicas is < 0 or > short.MaxValue)
             throw new ConfigurationException($"{defaults}: partitions must be 1 or more, and replication-factor 0 or more.");
         var configs = plugin.GetStringList("topic-configs");
-        var options = new TopicOptions(plugin.GetString("topic"), partitions, (short)replicas, strategy, string.Join('\n', configs));
+        var options = new PluginTopic(plugin.GetString("topic"), partitions, (short)replicas, strategy, string.Join('\n', configs));
         if (configs.Any(config => !config.Contains('=', StringComparison.Ordinal)) || options.Required.Except(options.ConfigsFor(1)).Any())
             throw new ConfigurationException(
                 $"{defaults}: topic-configs is a list of \"NAME=VALUE\", and can't change {string.Join(", ", options.Required.Keys)}.");
