@@ -34,7 +34,9 @@ public sealed class DifferentialTests(PersistenceBroker broker) : PersistenceTes
         // Small segments and frequent compactions let the steps meet sorted runs and removed events.
         var ours = Start("""akka.persistence.journal.actorbroker.topic-configs = ["segment.bytes=2000", "min.cleanable.dirty.ratio=0"]""");
 
-        Assert.Equal(await RunAsync(sql, seed).ToListAsync(), await RunAsync(ours, seed).ToListAsync());
+        // The SQL plugin does not store the manifest of an event adapter.
+        var expected = RunAsync(sql, seed).Select(line => line.Replace("lost manifest: ", "", StringComparison.Ordinal));
+        Assert.Equal(await expected.ToListAsync(), await RunAsync(ours, seed).ToListAsync());
         await sql.System.Terminate();
         folder.Delete(recursive: true);
     }
@@ -76,7 +78,7 @@ public sealed class DifferentialTests(PersistenceBroker broker) : PersistenceTes
         // The SQL plugin hides events until its polling has seen that no sequence number is missing before them.
         await entities["a"].PersistAsync("red:last");
         var byTag = ((ICurrentEventsByTagQuery)node.AnyQueries).CurrentEventsByTag("red", Offset.NoOffset());
-        await UntilAsync(async () => (await node.EventsAsync(byTag)).Contains("red:last"));
+        await UntilAsync(async () => (await node.EventsAsync(byTag)).Exists(each => $"{each}".EndsWith("red:last", StringComparison.Ordinal)));
         yield return await TextAsync(byTag);
         yield return await TextAsync(((ICurrentAllEventsQuery)node.AnyQueries).CurrentAllEvents(Offset.NoOffset()));
 
