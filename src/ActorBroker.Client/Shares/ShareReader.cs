@@ -63,8 +63,8 @@ internal sealed class ShareReader : IAsyncDisposable
     /// <exception cref="KafkaException">A broker returned an error that can't be retried.</exception>
     public async Task<List<AcquiredRange>> PollAsync(int maxRecords, CancellationToken cancellation)
     {
-        foreach (var session in _sessions.Values)
-            if (session.Fetch is null) await TryAcknowledgeAsync(session, _stop.Token);
+        var idle = _sessions.Values.Where(session => session.Fetch is null);
+        await Task.WhenAll(idle.Select(session => TryAcknowledgeAsync(session, _stop.Token)));
         if (_membership.Running.IsCompleted) await _membership.Running;
         if (_sessions.Values.FirstOrDefault(session => session.Fetch is { IsCompleted: true }) is { } answered)
         {

@@ -106,6 +106,20 @@ public sealed class TopicEntitiesTests(ConsumerBroker broker) : IClassFixture<Co
     }
 
     [Fact]
+    [Trait("Category", "Process")]
+    public async Task An_entity_without_a_handler_for_its_deliveries_fails_at_once()
+    {
+        using var node = await StartNodeAsync<int, string>(new() { MaxAttempts = 1, DeadLetterTopic = $"{_name}-dead" }, (_, _) => null);
+        await JoinAsync(node, node);
+        await broker.ProduceAsync(_name, [1]);
+        await using var dead = broker.Consumer($"{_name}-readers");
+        dead.Subscribe($"{_name}-dead");
+        var reason = (await dead.ReadAsync(_limit).FirstAsync(_limit)).Headers.Single(h => h.Key == DeadLetterHeaders.ExceptionMessage);
+        Assert.Contains("no handler for ConsumerController.Delivery<Int32>", System.Text.Encoding.UTF8.GetString(reason.Value!));
+        await node.StopAsync(_limit);
+    }
+
+    [Fact]
     public async Task Deliveries_read_back_and_a_node_refuses_a_type_that_it_has_not_listed()
     {
         using var program = await broker.StartAsync(_ => { });

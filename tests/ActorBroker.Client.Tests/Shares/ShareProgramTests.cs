@@ -121,6 +121,27 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
         await program.StopAsync(_limit);
     }
 
+    [Fact]
+    [Trait("Category", "Process")]
+    public async Task Without_a_right_a_stream_fails_and_workers_wait_until_they_have_it()
+    {
+        await using var secured = await EmbeddedBroker.StartAsync(
+            new() { Configs = { ["authorizer.class.name"] = "acls", ["allow.everyone.if.no.acl.found"] = "true" } });
+        await using var client = await ActorBrokerClient.ConnectAsync(secured.BootstrapServers);
+        await client.CreateProducer<int>().SendAsync(new("jobs", null, 7), _limit);
+        await client.Admin.CreateAclsAsync(
+            [new(AclResourceType.Group, "workers", AclPatternType.Literal, "User:*", "*", AclOperation.Read, AclPermission.Deny)]);
+        using var program = await Programs.StartAsync(secured.BootstrapServers, akka => akka.WithShareWorkers<int>(
+            "jobs", "workers", _ => Worker(delivery => delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance))));
+        var system = program.Services.GetRequiredService<ActorSystem>();
+        var error = await Assert.ThrowsAsync<KafkaException>(() => ActorBroker.Client.Topics.ShareSource<int>(system, "jobs", "workers")
+            .RunForeach(record => record.Accept(), system.Materializer()).WaitAsync(_limit));
+        Assert.Equal(Protocol.ErrorCode.GroupAuthorizationFailed, error.Code);
+        await client.Admin.DeleteAclsAsync(AclFilter.All);
+        await UntilAsync(() => _seen.Contains(7));
+        await program.StopAsync(_limit);
+    }
+
     [Theory]
     [InlineData("earliest", "latest")]
     [InlineData("latest", null)]
