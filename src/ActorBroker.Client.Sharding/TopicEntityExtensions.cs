@@ -13,9 +13,9 @@ public static class TopicEntityExtensions
     /// <summary>Sends each record of a topic to the entity whose id is the record's key, on whichever node the entity runs. Call it on each
     /// node that has entities, because it also adds the serializer of the deliveries.</summary>
     /// <remarks>
-    /// <para>An entity gets <see cref="ConsumerController.Delivery{T}"/> and answers it, as a worker of <c>WithTopicWorkers</c> does. It gets
-    /// the next record of its key after it has confirmed the last one. Between nodes, the value has the serializer that Akka.NET binds to
-    /// its type.</para>
+    /// <para>An entity gets <see cref="ConsumerController.Delivery{T}"/> and answers it, as a worker of <c>WithTopicWorkers</c> does. It
+    /// gets the next record of its key after it has confirmed the last one. Between nodes, the value has the serializer that Akka.NET
+    /// binds to its type.</para>
     /// <para>A message is lost if its node ends, its shard moves or its entity throws. So a record is sent again until it is confirmed, and
     /// an entity may get it twice. It recognizes that by <c>ProducerId</c> and <c>SeqNr</c>, which are partition and offset, and confirms
     /// again. Only a <see cref="Status.Failure"/> or the <see cref="DeliveryOptions.ConfirmTimeout"/> counts as a failed attempt.</para>

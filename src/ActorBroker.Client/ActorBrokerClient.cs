@@ -128,7 +128,8 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     /// <exception cref="KafkaException">For example, another instance with the same transactional id has taken over.</exception>
     public async Task TransformAsync<T>(
         string topic, string? group, Func<Record<T>, Transaction, Task> handler, string? transactionalId = null,
-        Func<ConsumerOptions, ConsumerOptions>? configure = null, IAsyncSerializer<T>? serializer = null, CancellationToken cancellation = default)
+        Func<ConsumerOptions, ConsumerOptions>? configure = null, IAsyncSerializer<T>? serializer = null,
+        CancellationToken cancellation = default)
     {
         var producer = CreateTransactionalProducer(transactionalId);
         await using var closing = producer.ConfigureAwait(false);

@@ -38,7 +38,8 @@ public sealed partial class AdminClient
         try
         {
             await ShareGroupOffsets.ChangeAsync(
-                new(_client, group), offsets.ToDictionary(each => each.Key, each => new Offset(each.Value)), cancellation).ConfigureAwait(false);
+                new(_client, group), offsets.ToDictionary(each => each.Key, each => new Offset(each.Value)),
+                cancellation).ConfigureAwait(false);
         }
         catch (KafkaException e) when (e.Code == ErrorCode.UnknownMemberId) // A consumer group accepts commits only from its members.
         {

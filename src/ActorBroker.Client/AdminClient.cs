@@ -19,7 +19,8 @@ public sealed partial class AdminClient
     private readonly AclAdmin _acls;
 
     internal AdminClient(KafkaClient client) =>
-        (_client, _topics, _configs, _groups, _exchanges, _acls) = (client, new(client), new(client), new(client), new(client), new(client));
+        (_client, _topics, _configs, _groups, _exchanges, _acls) =
+            (client, new(client), new(client), new(client), new(client), new(client));
 
     /// <summary>The names of the topics that the user may describe, sorted, without the broker's internal topics.</summary>
     public async Task<IReadOnlyList<string>> ListTopicsAsync(CancellationToken cancellation = default) =>
@@ -82,7 +83,8 @@ public sealed partial class AdminClient
     /// <returns><c>false</c>: an exchange of this name and type exists, and stays as it is.</returns>
     /// <exception cref="InvalidDataException">The name is that of a plain topic, or of an exchange of another type.</exception>
     public async Task<bool> CreateExchangeAsync(
-        string exchange, ExchangeType type, string? alternate = null, TopicOptions? options = null, CancellationToken cancellation = default)
+        string exchange, ExchangeType type, string? alternate = null, TopicOptions? options = null,
+        CancellationToken cancellation = default)
     {
         if (await IsNewAsync(_exchanges.CreateAsync(exchange, type, alternate, options ?? new(), cancellation)).ConfigureAwait(false))
             return true;

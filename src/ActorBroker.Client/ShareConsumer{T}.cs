@@ -13,7 +13,8 @@ public sealed class ShareConsumer<T> : IAsyncDisposable
     private readonly IAsyncSerializer<T> _serializer;
 
     /// <param name="client">The consumer disposes it. It has connections of its own, because its requests wait for records.</param>
-    internal ShareConsumer(KafkaClient client, ConsumerOptions options, IReadOnlyCollection<string> topics, IAsyncSerializer<T> serializer) =>
+    internal ShareConsumer(
+        KafkaClient client, ConsumerOptions options, IReadOnlyCollection<string> topics, IAsyncSerializer<T> serializer) =>
         (_client, _reader, _serializer) = (client, new(client, options, topics), serializer);
 
     /// <summary>Sends the answers for the last records, and waits for at least one further record. If a broker refuses an answer, the

@@ -92,13 +92,15 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
 
         var assemblies = AssembliesOf("ActorBroker.Client");
         output.WriteLine($"{assemblies.Count} assemblies: {string.Join(", ", assemblies)}");
-        Assert.Equal(["ActorBroker.Client", "ActorBroker.Protocol"], assemblies.Where(name => name.StartsWith("Actor", StringComparison.Ordinal)));
+        Assert.Equal(
+            ["ActorBroker.Client", "ActorBroker.Protocol"], assemblies.Where(name => name.StartsWith("Actor", StringComparison.Ordinal)));
         Assert.Empty(assemblies.Intersect(["Akka.Remote", "Akka.Cluster", "Akka.Persistence"]));
         Assert.InRange(assemblies.Count, 0, MaxAssemblies);
 
         await _feed.RunAsync(
             "dotnet", $"tool install ActorBroker.Server --version {Feed.Version} --tool-path tool --add-source \"{Feed.Source}\"");
-        using var broker = _feed.Start(_feed.PathOf("tool/actorbroker"), "serve --data data --no-http --listen 127.0.0.1:0 --log-level Error");
+        using var broker = _feed.Start(
+            _feed.PathOf("tool/actorbroker"), "serve --data data --no-http --listen 127.0.0.1:0 --log-level Error");
         try
         {
             var errors = broker.StandardError.ReadToEndAsync();

@@ -67,7 +67,8 @@ public sealed partial class ReadmeTests : IDisposable
             """;
     }
 
-    internal static Dictionary<string, string> Versions() => XDocument.Load(InRoot("Directory.Packages.props")).Descendants("PackageVersion")
+    internal static Dictionary<string, string> Versions() =>
+        XDocument.Load(InRoot("Directory.Packages.props")).Descendants("PackageVersion")
         .ToDictionary(p => p.Attribute("Include")!.Value, p => p.Attribute("Version")!.Value);
 
     private static string InRoot(string file)

@@ -57,7 +57,8 @@ internal sealed class ExchangeAdmin(KafkaClient client)
             throw new KafkaException(ErrorCode.InvalidConfig, $"{name} has the type {Exchange.TypeNames[(int)found.Type]}, "
                 + $"so its bindings have no {(found.Type == ExchangeType.Headers ? "key" : "headers")}");
         if (binding.Target.AsSpan().ContainsAny(',', '?'))
-            throw new KafkaException(ErrorCode.InvalidConfig, $"'{binding.Target}' is neither the name of a topic nor the path of an actor");
+            throw new KafkaException(
+                ErrorCode.InvalidConfig, $"'{binding.Target}' is neither the name of a topic nor the path of an actor");
         var text = binding.ToText(found.Type);
         if (!isBound && !found.Bindings.Any(each => each.ToText(found.Type) == text)) return false;
         await new ConfigAdmin(client).AlterAsync(

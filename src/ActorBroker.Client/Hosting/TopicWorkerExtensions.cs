@@ -40,7 +40,8 @@ public static class TopicWorkerExtensions
 
     /// <param name="worker">Creates the worker of a key, whose constructor can have services of the host: <c>(key, services) =>
     /// services.Props&lt;MailWorker&gt;(key)</c>.</param>
-    /// <inheritdoc cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, IAsyncSerializer{T}?)"/>
+    /// <inheritdoc
+    /// cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, IAsyncSerializer{T}?)"/>
     public static AkkaConfigurationBuilder WithTopicWorkers<T>(
         this AkkaConfigurationBuilder builder, string topic, string group, Func<string, IDependencyResolver, Props> worker,
         WorkerOptions? options = null, IAsyncSerializer<T>? serializer = null) =>
@@ -49,7 +50,8 @@ public static class TopicWorkerExtensions
     /// <summary>Processes the records of a topic whose keys are not text by actors, one for each key.</summary>
     /// <param name="keys">Deserializes the keys. A record fails if its key is refused.</param>
     /// <param name="worker">Creates the worker of a key. For records without a key it gets the default of the type.</param>
-    /// <inheritdoc cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, IAsyncSerializer{T}?)"/>
+    /// <inheritdoc
+    /// cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, IAsyncSerializer{T}?)"/>
     public static AkkaConfigurationBuilder WithTopicWorkers<TKey, T>(
         this AkkaConfigurationBuilder builder, string topic, string group, ISerializer<TKey> keys,
         Func<TKey?, IDependencyResolver, Props> worker, WorkerOptions? options = null, IAsyncSerializer<T>? serializer = null) =>

@@ -19,7 +19,8 @@ internal sealed class PreparedSends(KafkaClient client, RecordProducer producer,
     private readonly ConcurrentDictionary<string, (Task<bool> Check, long StartedAt)> _delaying = new();
     private readonly Lock _lock = new();
 
-    /// <summary>For each topic with waiting records, a task that ends when the producer has the last of them, or that one has failed.</summary>
+    /// <summary>For each topic with waiting records, a task that ends when the producer has the last of them, or that one has
+    /// failed.</summary>
     private readonly Dictionary<string, Task> _last = [];
 
     /// <summary>Ends when the producer has all records that wait now.</summary>
@@ -78,7 +79,8 @@ internal sealed class PreparedSends(KafkaClient client, RecordProducer producer,
         catch (TimeoutException) when (!work.IsFaulted)
         {
             throw new KafkaException(
-                ErrorCode.RequestTimedOut, $"A record for {topic} waited for {maxBlock.TotalSeconds:0.#} s (max.block.ms), because {reason}");
+                ErrorCode.RequestTimedOut,
+                $"A record for {topic} waited for {maxBlock.TotalSeconds:0.#} s (max.block.ms), because {reason}");
         }
     }
 

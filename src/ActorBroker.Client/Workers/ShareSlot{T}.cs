@@ -68,7 +68,8 @@ internal sealed class ShareSlot<T>(ShareFlow flow, IAsyncSerializer<T> serialize
             case Terminated:
                 var thrown = _thrown;
                 (_worker, _thrown) = (null, null);
-                if (_current is not null) Fail(thrown ?? new InvalidOperationException("The worker stopped before it confirmed the record"));
+                if (_current is not null)
+                    Fail(thrown ?? new InvalidOperationException("The worker stopped before it confirmed the record"));
                 break;
             case BackedOff(var failed):
                 flow.Answer(failed, AcknowledgeType.Release);

@@ -29,9 +29,11 @@ public readonly record struct DueTime(long DueMs, bool Cancels = false, ErrorCod
             }
             var isAfter = header.Key.SequenceEqual("ab-deliver-after"u8);
             if (!isAfter && !header.Key.SequenceEqual("ab-deliver-at"u8)) continue;
-            if (given is not null) return Invalid($"A record has one of the headers {DeliveryHeaders.At} and {DeliveryHeaders.After}, once.");
+            if (given is not null)
+                return Invalid($"A record has one of the headers {DeliveryHeaders.At} and {DeliveryHeaders.After}, once.");
             if (!long.TryParse(header.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var ms))
-                return Invalid($"The header {(isAfter ? DeliveryHeaders.After : DeliveryHeaders.At)} must be a number of milliseconds as text.");
+                return Invalid(
+                    $"The header {(isAfter ? DeliveryHeaders.After : DeliveryHeaders.At)} must be a number of milliseconds as text.");
             given = isAfter ? Math.Min(ms, long.MaxValue - nowMs) + nowMs : ms;
         }
         if (cancels)

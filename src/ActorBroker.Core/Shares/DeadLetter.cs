@@ -56,5 +56,6 @@ public sealed class DeadLetter(string group, TopicPartition source, string topic
 
     /// <summary>A letter has no headers of an earlier failure. It does not expire, and only its topic's own delay applies to it.</summary>
     private static bool IsKept(string header) =>
-        !header.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal) && header != DeliveryHeaders.ExpiresAfter && !DeliveryHeaders.IsDelay(header);
+        !header.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal) && header != DeliveryHeaders.ExpiresAfter
+        && !DeliveryHeaders.IsDelay(header);
 }

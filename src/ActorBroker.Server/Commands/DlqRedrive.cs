@@ -118,7 +118,8 @@ internal static class DlqRedrive
                 || !HasCopy(record))
                 continue;
             var headers = Array.FindAll(
-                record.Headers, h => !h.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal) && !DeliveryHeaders.IsDelay(h.Key));
+                record.Headers,
+                h => !h.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal) && !DeliveryHeaders.IsDelay(h.Key));
             await producer.SendAsync((record with { Key = KeyOf(record) }).To(origin) with { Headers = headers }, cancellation);
         }
         await producer.FlushAsync(cancellation);

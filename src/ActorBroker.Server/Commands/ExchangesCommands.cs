@@ -102,7 +102,8 @@ internal static class ExchangesCommands
                     + (found.Type switch { ExchangeType.Headers => $"give {header.Name}", ExchangeType.Fanout => "it needs no headers", _ => $"give {key.Name}" }));
             var binding = new Binding(
                 target, parsed.GetValue(key) ?? "",
-                [.. headers.Select(h => h.Split('=', 2)).Select(h => new HeaderCondition(h[0], h.ElementAtOrDefault(1)))], parsed.GetValue(any));
+                [.. headers.Select(h => h.Split('=', 2)).Select(h => new HeaderCondition(h[0], h.ElementAtOrDefault(1)))],
+                parsed.GetValue(any));
             if (!await exchanges.ChangeAsync(name, found, binding, isBound, cancellation))
             {
                 io.Fail($"{name} has no such binding. See: actorbroker exchanges list");

@@ -45,7 +45,8 @@ public sealed class PreparedSendsTests(ConsumerBroker broker) : IClassFixture<Co
     public async Task A_serializer_that_never_returns_fails_only_its_record()
     {
         await using var client = new ActorBrokerClient(broker.Options with { Settings = new() { ["max.block.ms"] = "1000" } });
-        var producer = client.CreateProducer(new Registry(value => value == "hangs" ? new TaskCompletionSource().Task : Task.CompletedTask));
+        var producer = client.CreateProducer(
+            new Registry(value => value == "hangs" ? new TaskCompletionSource().Task : Task.CompletedTask));
         var error = await Assert.ThrowsAsync<KafkaException>(() => producer.SendAsync(new(_name, null, "hangs"), _limit));
         Assert.Contains("its serializer did not return", error.Message);
         await producer.FlushAsync(_limit);
@@ -77,7 +78,8 @@ public sealed class PreparedSendsTests(ConsumerBroker broker) : IClassFixture<Co
             _name, $"{_name}-workers",
             _ => Handler<ConsumerController.Delivery<Record<string>>>.Props(delivery =>
             {
-                if (delivery.Message is { Key.Text: "key", Timestamp: not null, Headers: [{ Key: "schema" }] } record) got.Enqueue(record.Value);
+                if (delivery.Message is { Key.Text: "key", Timestamp: not null, Headers: [{ Key: "schema" }] } record)
+                    got.Enqueue(record.Value);
                 delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance);
             }),
             new() { DeliversRecords = true }, new Registry()));
@@ -97,10 +99,12 @@ public sealed class PreparedSendsTests(ConsumerBroker broker) : IClassFixture<Co
 
         await using var consumer = _client.CreateConsumer(_name, serializer: Types);
         consumer.Subscribe(_name);
-        Assert.Equal([new Paid(500), new Shipped("ship")], await consumer.ReadAsync(_limit).Take(2).Select(r => r.Value).ToListAsync(_limit));
+        Assert.Equal(
+            [new Paid(500), new Shipped("ship")], await consumer.ReadAsync(_limit).Take(2).Select(r => r.Value).ToListAsync(_limit));
         var error = await Assert.ThrowsAsync<DeserializationException>(async () => await consumer.ReadAsync(_limit).FirstAsync(_limit));
         Assert.Contains("is none of the message types", error.Message);
-        Assert.Equal(new Paid(0), await Types.WithOthers(Serializers.Default<Paid>()).DeserializeAsync(error.Value, _name, [named], _limit));
+        Assert.Equal(
+            new Paid(0), await Types.WithOthers(Serializers.Default<Paid>()).DeserializeAsync(error.Value, _name, [named], _limit));
         Assert.Throws<ArgumentException>(() => Types.With<Unlisted>("paid"));
     }
 
@@ -114,7 +118,8 @@ public sealed class PreparedSendsTests(ConsumerBroker broker) : IClassFixture<Co
         await Assert.ThrowsAsync<ArgumentException>(() => producer.SendAsync(record with { CancelsDelayed = true }, _limit));
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => producer.SendAsync(record with { Delay = -record.Delay }, _limit));
 
-        await _client.Admin.AlterConfigsAsync(Protocol.Kafka.ConfigResourceType.Topic, _name, new() { ["delivery.delay.ms"] = "0" }, _limit);
+        await _client.Admin.AlterConfigsAsync(
+            Protocol.Kafka.ConfigResourceType.Topic, _name, new() { ["delivery.delay.ms"] = "0" }, _limit);
         var sentAt = DateTimeOffset.UtcNow;
         await producer.SendAsync(new(_name, "paid", "never") { DeliverAt = sentAt.AddHours(1) }, _limit);
         await producer.SendAsync(new(_name, "paid", "cancels") { CancelsDelayed = true }, _limit);

@@ -72,7 +72,8 @@ public sealed class TopicEntitiesTests(ConsumerBroker broker) : IClassFixture<Co
         await UntilAsync(() => seen.DistinctBy(each => each.Cents).Count() == sent);
         await UntilAsync(async () => (await _client.Admin.ListGroupOffsetsAsync(_name, _limit)).Values.Sum() == sent);
 
-        foreach (var values in seen.GroupBy(each => each.Key, each => each.Cents)) Assert.Equal(values.Distinct().Order(), values.Distinct());
+        foreach (var values in seen.GroupBy(each => each.Key, each => each.Cents))
+            Assert.Equal(values.Distinct().Order(), values.Distinct());
         await first.StopAsync(_limit);
     }
 

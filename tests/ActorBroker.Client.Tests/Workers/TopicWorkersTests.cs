@@ -235,7 +235,8 @@ public sealed class TopicWorkersTests() : TestKit("""akka.scheduler.implementati
         _source.Send("a", "a1");
         await DeliveryAsync("a1");
         await LaterAsync(() => warnings.HasMessages);
-        Assert.Contains("orders-0 at offset 0 is not confirmed after 30", $"{(await warnings.ExpectMsgAsync<Akka.Event.Warning>()).Message}");
+        Assert.Contains(
+            "orders-0 at offset 0 is not confirmed after 30", $"{(await warnings.ExpectMsgAsync<Akka.Event.Warning>()).Message}");
     }
 
     private IActorRef Start(WorkerOptions? options = null, ISerializer<string>? serializer = null)

@@ -236,14 +236,17 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
     public async Task A_member_of_a_share_group_gets_again_what_it_has_released_or_not_answered()
     {
         const string group = "/api/share-groups/queue", poll = $"{group}/poll?topic=queue&waitMs=30000";
-        await PostAsync("/api/topics/queue/records", $"[{string.Join(',', "abcd".Select(v => $$"""{ "value": "{{v}}", "partition": 0 }"""))}]");
+        await PostAsync(
+            "/api/topics/queue/records", $"[{string.Join(',', "abcd".Select(v => $$"""{ "value": "{{v}}", "partition": 0 }"""))}]");
         Assert.Equal(HttpStatusCode.NotFound, await AcknowledgeAsync("[]"));
         Assert.Equal(["a", "b", "c", "d"], ValuesOf(await PostAsync(poll, "")));
-        Assert.Equal(HttpStatusCode.Conflict, await AcknowledgeAsync("""[{ "partition": 0, "offset": 3 }, { "partition": 0, "offset": 4 }]"""));
+        Assert.Equal(
+            HttpStatusCode.Conflict, await AcknowledgeAsync("""[{ "partition": 0, "offset": 3 }, { "partition": 0, "offset": 4 }]"""));
         foreach (var wrong in new[] { "[null]", "[{}]", "{", """[{ "partition": 0, "offset": 3, "type": "gap" }]""" })
             Assert.Equal(HttpStatusCode.BadRequest, await AcknowledgeAsync(wrong));
         Assert.Equal(HttpStatusCode.NoContent, await AcknowledgeAsync("""
-            [{ "partition": 0, "offset": 0 }, { "partition": 0, "offset": 1, "type": "reject" }, { "partition": 0, "offset": 2, "type": "release" }]
+            [{ "partition": 0, "offset": 0 }, { "partition": 0, "offset": 1, "type": "reject" },
+             { "partition": 0, "offset": 2, "type": "release" }]
             """));
         var again = await PostAsync(poll, "");
         Assert.Equal(["c", "d"], ValuesOf(again));
@@ -256,7 +259,8 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
 
         async Task<HttpStatusCode> AcknowledgeAsync(string json)
         {
-            using var response = await web.Http.PostAsync($"{group}/acknowledge", new StringContent(json, Encoding.UTF8, "application/json"));
+            using var response = await web.Http.PostAsync(
+                $"{group}/acknowledge", new StringContent(json, Encoding.UTF8, "application/json"));
             return response.StatusCode;
         }
     }

@@ -74,7 +74,8 @@ internal sealed class TargetAssigner(GroupContext context, ConsumerMembers membe
 
         List<MemberSubscription> subscriptions = [.. members.Select(SubscriptionOf)];
         _subscribed = [.. subscriptions.SelectMany(member => member.Topics)];
-        var assigned = AssignorList.OfConsumerGroup(ChooseAssignor()).Assign(AssignableTopics.Of(subscriptions, context.Metadata), subscriptions);
+        var assigned = AssignorList.OfConsumerGroup(ChooseAssignor())
+            .Assign(AssignableTopics.Of(subscriptions, context.Metadata), subscriptions);
         foreach (var member in members) members.Owners.SetTarget(member, assigned[member.Id].WithIds(context.Metadata));
         Patterns.Keep(members.Select(member => member.Metadata.TopicRegex).OfType<string>().ToHashSet());
     }

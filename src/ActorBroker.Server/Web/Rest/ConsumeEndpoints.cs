@@ -76,7 +76,8 @@ internal static class ConsumeEndpoints
         return new([.. records.Select(RecordJson.Of)], ReadPosition.Next(positions));
     }
 
-    public static int CheckMax(int max) => max is > 0 and <= MaxRecords ? max : throw new BadHttpRequestException($"max: 1 to {MaxRecords}");
+    public static int CheckMax(int max) =>
+        max is > 0 and <= MaxRecords ? max : throw new BadHttpRequestException($"max: 1 to {MaxRecords}");
 
     public static TimeSpan Wait(int ms) => ms >= 0 && ms <= MaxWait.TotalMilliseconds
         ? TimeSpan.FromMilliseconds(ms)

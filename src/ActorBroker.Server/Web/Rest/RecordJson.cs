@@ -20,8 +20,8 @@ namespace ActorBroker.Server.Web.Rest;
 /// <param name="DeliveryCount">Only in records of a share group: their deliveries, including this one.</param>
 internal sealed record RecordJson(
     string? Key = null, JsonElement? Value = null, string? KeyBase64 = null, string? ValueBase64 = null,
-    Dictionary<string, string?>? Headers = null, HeaderBase64[]? HeadersBase64 = null, int? Partition = null, long? Timestamp = null, long? Offset = null,
-    int? DeliveryCount = null)
+    Dictionary<string, string?>? Headers = null, HeaderBase64[]? HeadersBase64 = null, int? Partition = null, long? Timestamp = null,
+    long? Offset = null, int? DeliveryCount = null)
 {
     /// <summary>Common parsers, and the writer of the answer, accept 64 levels. The answer needs some of them itself.</summary>
     private const int MaxDepth = 56;

@@ -112,12 +112,14 @@ internal sealed class RestMembers : IAsyncDisposable
         await Task.WhenAll(_sessions.Keys.Select(RemoveAsync));
     }
 
-    private async Task PollAsync<TReader>(RestMember member, string topic, Func<Session, TReader, Task> poll, CancellationToken cancellation)
+    private async Task PollAsync<TReader>(
+        RestMember member, string topic, Func<Session, TReader, Task> poll, CancellationToken cancellation)
     {
         if (Volatile.Read(ref _all) >= (_sessions.Count < FewMembers ? 2 * MaxMembers : MaxMembers) && !_sessions.ContainsKey(member))
             throw new BadHttpRequestException($"{MaxMembers} members read over HTTP already", StatusCodes.Status429TooManyRequests);
         var session = _sessions.GetOrAdd(member, _ => new(topic, () => CreateReader(member, topic), _client.Options.Time));
-        if (session.Topic != topic) throw new BadHttpRequestException($"This member reads {session.Topic}. Use another name of a member for {topic}.");
+        if (session.Topic != topic)
+            throw new BadHttpRequestException($"This member reads {session.Topic}. Use another name of a member for {topic}.");
         try
         {
             await session.UseAsync<TReader>(reader => poll(session, reader), cancellation);

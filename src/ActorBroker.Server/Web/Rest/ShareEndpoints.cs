@@ -34,7 +34,7 @@ internal static class ShareEndpoints
         {
             await members.AcknowledgeAsync(new(group, member, IsShare: true), reader => Answer(reader, records), cancellation);
             return Results.NoContent();
-        }).WithSummary("Accepts, releases, rejects or renews records of the member's last poll. After an error they may be delivered again.");
+        }).WithSummary("Accepts, releases, rejects or renews records of the member's last poll. After an error they may come again.");
         api.MapDelete("/share-groups/{group}/members/{member}", async (string group, string member, RestMembers members) =>
         {
             await members.RemoveAsync(new(group, member, IsShare: true));

@@ -40,7 +40,8 @@ public sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, bool 
 
     private static SaslUser? UserOf(BrokerSettings settings, SaslOptions sasl)
     {
-        var mechanism = settings["sasl.mechanism.inter.broker.protocol"] ?? sasl.Mechanisms.FirstOrDefault(m => m != OAuthBearerClient.Mechanism);
+        var mechanism = settings["sasl.mechanism.inter.broker.protocol"]
+            ?? sasl.Mechanisms.FirstOrDefault(m => m != OAuthBearerClient.Mechanism);
         if (mechanism is null) return null;
         if (settings[UserKey] is { } name) return sasl.Passwords.TryGetValue(name, out var known) ? new(mechanism, name, known) : null;
         if ((settings[$"{mechanism.ToLowerInvariant()}.sasl.jaas.config"] ?? settings["sasl.jaas.config"]) is not { } text) return null;

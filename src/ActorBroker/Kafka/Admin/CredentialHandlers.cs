@@ -46,7 +46,9 @@ internal sealed class AlterUserScramCredentialsHandler(IController controller, B
         ];
         var random = RandomNumberGenerator.GetBytes(32);
         var answer = await controller.AskAsync(
-            context, new ControllerCommand.AlterCredentials(changes, ScramCredential.OfSalted(ScramMechanism.Sha256, random, random, ScramHash.MinIterations)),
+            context,
+            new ControllerCommand.AlterCredentials(
+                changes, ScramCredential.OfSalted(ScramMechanism.Sha256, random, random, ScramHash.MinIterations)),
             timeoutMs: 0,
             verdict => new ControllerCommand.AlterCredentials.Answer(
                 [.. changes.Select(static change => change.User).Distinct().Select(user => new UserResult(user, verdict))])).ConfigureAwait(false);
