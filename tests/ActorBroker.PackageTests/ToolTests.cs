@@ -12,8 +12,10 @@ public sealed class ToolTests : IDisposable
     {
         await _feed.RunAsync(
             "dotnet", $"tool install ActorBroker.Server --version {Feed.Version} --tool-path tool --add-source \"{Feed.Source}\"");
-        Assert.Empty(Directory.GetFiles(_feed.PathOf("tool"), "*kafka*", SearchOption.AllDirectories)
-            .Where(file => Path.GetExtension(file) is ".dll" or ".so" or ".dylib")); // Neither librdkafka nor Confluent.Kafka.
+        // The package has neither librdkafka nor Confluent.Kafka.
+        Assert.DoesNotContain(
+            Directory.GetFiles(_feed.PathOf("tool"), "*.*", SearchOption.AllDirectories).Select(Path.GetFileName),
+            name => name!.StartsWith("librdkafka", StringComparison.Ordinal) || name.StartsWith("Confluent", StringComparison.Ordinal));
         var command = _feed.PathOf("tool/actorbroker");
         using var broker = _feed.Start(command, "serve --config hocon/standalone.conf --listen 127.0.0.1:0 --log-level Error");
         try
