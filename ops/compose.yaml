@@ -1,6 +1,6 @@
 # Three brokers, all of them voters: docker compose -f ops/compose.yaml up
 # Clients on this machine connect to 127.0.0.1:19092,127.0.0.1:29092,127.0.0.1:39092, other containers of the network to broker1:9092
-# (.NET programs with ActorBroker.Client: broker1:9192).
+# (programs with Akka.Remote: broker1:9192).
 # The dashboard is at http://127.0.0.1:18080.
 name: actorbroker
 

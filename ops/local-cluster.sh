@@ -4,7 +4,7 @@ set -euo pipefail
 
 usage() {
     cat <<'END'
-local-cluster.sh start N      start brokers 1 to N on the ports 9092, 9093, ... (.NET programs: 9192, 9193, ...);
+local-cluster.sh start N      start brokers 1 to N on the ports 9092, 9093, ... (Akka.Remote: 9192, 9193, ...);
                               their dashboards on 8080, 8081, ...; the first three are the voters of the controller's journal
 local-cluster.sh stop         stop all brokers, one after the other
 local-cluster.sh status       show the processes and `cluster status`, with its exit code

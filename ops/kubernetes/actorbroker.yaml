@@ -1,5 +1,5 @@
 # Three brokers: kubectl apply -f ops/kubernetes/actorbroker.yaml. Build the image with ops/Dockerfile and push it to your registry.
-# Clients in the cluster connect to actorbroker.NAMESPACE.svc:9092, .NET programs with ActorBroker.Client to port 9192. They need no login,
+# Clients in the cluster connect to actorbroker.NAMESPACE.svc:9092, programs with Akka.Remote to port 9192. They need no login,
 # so the NetworkPolicy below decides which pods may connect. For logins and TLS, see ops/security.md.
 # Dashboard: kubectl port-forward actorbroker-0 8080, then http://127.0.0.1:8080. Prometheus scrapes /metrics of each pod on port 8080.
 # For more brokers, increase replicas. The voters are the first three (ops/voters.md).

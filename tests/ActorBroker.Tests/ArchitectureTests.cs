@@ -32,6 +32,7 @@ public class ArchitectureTests
             ["ActorBroker"] = ["ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol", "Hocon",
                 "ActorBroker.Messages"],
             ["ActorBroker.Messages"] = [],
+            ["ActorBroker.Aspire"] = [],
             ["ActorBroker.Client"] = ["ActorBroker.Protocol"],
             ["ActorBroker.Client.Sharding"] = ["ActorBroker.Client"],
             ["ActorBroker.Client.StoreAndForward"] = ["ActorBroker.Client", "ActorBroker.Journal"],

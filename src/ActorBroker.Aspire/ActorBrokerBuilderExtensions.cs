@@ -1,0 +1,110 @@
+using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Aspire.Hosting;
+
+/// <summary>Adds ActorBroker to an app host.</summary>
+public static class ActorBrokerBuilderExtensions
+{
+    /// <summary>Aspire and <see cref="WithDataDirectory"/> decide these configs.</summary>
+    private static readonly string[] OwnKeys = ["listeners", "advertised.listeners", "log.dir", "log.dirs"];
+
+    /// <summary>Adds a broker for development and tests, which listens only on this machine and needs no login. It is not
+    /// published.</summary>
+    /// <param name="name">The name of the resource, and of its connection string.</param>
+    /// <param name="port">The port for Kafka clients; null: any free one.</param>
+    /// <param name="executable">The path of <c>actorbroker</c>; null: the .NET tool ActorBroker.Server, on the PATH or installed for this
+    /// user.</param>
+    /// <exception cref="FileNotFoundException">The app host is about to run, and there is no such executable.</exception>
+    public static IResourceBuilder<ActorBrokerResource> AddActorBroker(
+        this IDistributedApplicationBuilder builder, [ResourceName] string name, int? port = null, string? executable = null)
+    {
+        var command = builder.ExecutionContext.IsRunMode ? BrokerCommand.Find(executable, builder.AppHostDirectory) : BrokerCommand.Name;
+        var broker = new ActorBrokerResource(name, command, builder.AppHostDirectory);
+        builder.Services.AddKeyedSingleton(broker, static (_, _) => new TemporaryDirectory());
+        // Resources that wait for the broker also wait for this handler, so they find the topics.
+        builder.Eventing.Subscribe<ResourceReadyEvent>(broker, (_, cancellation) => CreateTopicsAsync(broker, cancellation));
+        return builder.AddResource(broker)
+            .WithEndpoint(port, name: ActorBrokerResource.KafkaName, scheme: "tcp", env: "ASPIRE_KAFKA_PORT")
+            .WithEndpoint(name: ActorBrokerResource.AkkaName, scheme: "tcp", env: "ASPIRE_AKKA_PORT")
+            .WithHttpEndpoint(name: ActorBrokerResource.HttpName, env: "ASPIRE_HTTP_PORT")
+            .WithArgs(context => AddArguments(broker, context))
+            .WithHttpHealthCheck("/healthz/ready", endpointName: ActorBrokerResource.HttpName)
+            .WithUrlForEndpoint(ActorBrokerResource.HttpName, url => url.DisplayText = "Dashboard")
+            .ExcludeFromManifest();
+    }
+
+    /// <summary>Creates a topic before the resources start that wait for the broker. If the broker refuses it, they do not start. A topic
+    /// that the data directory has already stays as it is.</summary>
+    /// <param name="configs">Configs of the topic, such as <c>cleanup.policy</c>.</param>
+    /// <exception cref="ArgumentException">The broker has been given this topic before.</exception>
+    public static IResourceBuilder<ActorBrokerResource> WithTopic(
+        this IResourceBuilder<ActorBrokerResource> broker, string topic, int partitions = 1, IReadOnlyDictionary<string, string>? configs = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(partitions);
+        broker.Resource.Topics.Add(
+            topic, [$"--topic={topic}", $"--partitions={partitions}", .. configs?.Select(config => $"--config={config.Key}={config.Value}") ?? []]);
+        return broker;
+    }
+
+    /// <summary>Sets a config of the broker, such as <c>auto.create.topics.enable</c>. The broker does not start with an unknown key, and
+    /// its log names it.</summary>
+    /// <exception cref="ArgumentException">The key is one of the listeners or of the data directory.</exception>
+    public static IResourceBuilder<ActorBrokerResource> WithConfig(this IResourceBuilder<ActorBrokerResource> broker, string key, string value) =>
+        OwnKeys.Contains(key)
+            ? throw new ArgumentException($"{key} is set by AddActorBroker and WithDataDirectory.", nameof(key))
+            : broker.WithArgs("--set", $"{key}={value}");
+
+    /// <summary>Keeps the records between runs of the app host. Without it they are in a temporary folder.</summary>
+    /// <param name="path">A relative path starts at the app host's project.</param>
+    public static IResourceBuilder<ActorBrokerResource> WithDataDirectory(this IResourceBuilder<ActorBrokerResource> broker, string path)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(path);
+        broker.Resource.DataDirectory = Path.GetFullPath(path, broker.ApplicationBuilder.AppHostDirectory);
+        return broker;
+    }
+
+    /// <summary>The broker listens on the ports behind Aspire's proxies, and tells clients the address of the proxy.</summary>
+    private static void AddArguments(ActorBrokerResource broker, CommandLineArgsCallbackContext context)
+    {
+        var data = broker.DataDirectory ?? context.ExecutionContext.Services.GetRequiredKeyedService<TemporaryDirectory>(broker).Path;
+        var (kafka, akka, http) = (PortOf(broker.KafkaEndpoint), PortOf(broker.AkkaEndpoint), PortOf(broker.HttpEndpoint));
+        object[] arguments =
+        [
+            "serve", "--data", data,
+            "--http", ReferenceExpression.Create($"127.0.0.1:{http}"),
+            "--set", ReferenceExpression.Create($"listeners=PLAINTEXT://127.0.0.1:{kafka},AKKA://127.0.0.1:{akka}"),
+            "--set", ReferenceExpression.Create($"advertised.listeners=PLAINTEXT://{broker.KafkaEndpoint.Property(EndpointProperty.HostAndPort)}"),
+        ];
+        foreach (var argument in arguments) context.Args.Add(argument);
+
+        static EndpointReferenceExpression PortOf(EndpointReference endpoint) => endpoint.Property(EndpointProperty.TargetPort);
+    }
+
+    private static async Task CreateTopicsAsync(ActorBrokerResource broker, CancellationToken cancellation)
+    {
+        var address = await broker.ConnectionStringExpression.GetValueAsync(cancellation).ConfigureAwait(false);
+        foreach (var topic in broker.Topics.Values)
+            await BrokerCommand.RunAsync(broker.Command, ["topics", "create", .. topic, "--if-not-exists", "-b", address!], cancellation)
+                .ConfigureAwait(false);
+    }
+
+    /// <summary>The app host's services dispose it after they have stopped the broker.</summary>
+    private sealed class TemporaryDirectory : IDisposable
+    {
+        public string Path { get; } = Directory.CreateTempSubdirectory("actorbroker-aspire-").FullName;
+
+        public void Dispose()
+        {
+            try
+            {
+                Directory.Delete(Path, recursive: true);
+            }
+            catch (IOException)
+            {
+                // The broker is still stopping. The folder stays among the temporary files, which must not fail the app host.
+            }
+        }
+    }
+}

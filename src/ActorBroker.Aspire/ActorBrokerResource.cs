@@ -1,0 +1,34 @@
+using Aspire.Hosting.ApplicationModel;
+
+namespace Aspire.Hosting;
+
+/// <summary>A single broker that runs as a process on this machine. Its connection string is <c>HOST:PORT</c>, which Kafka clients and
+/// ActorBroker.Client take as <c>bootstrap.servers</c>.</summary>
+public sealed class ActorBrokerResource : ExecutableResource, IResourceWithConnectionString
+{
+    internal const string KafkaName = "kafka", AkkaName = "akka", HttpName = "http";
+
+    internal ActorBrokerResource(string name, string command, string workingDirectory) : base(name, command, workingDirectory)
+    {
+    }
+
+    public EndpointReference KafkaEndpoint => new(this, KafkaName);
+
+    /// <summary>The dashboard, metrics, health checks and REST.</summary>
+    public EndpointReference HttpEndpoint => new(this, HttpName);
+
+    public ReferenceExpression ConnectionStringExpression =>
+        ReferenceExpression.Create($"{KafkaEndpoint.Property(EndpointProperty.HostAndPort)}");
+
+    /// <summary>The path of the gateway for a program with Akka.Remote, for example as the value of <c>WithEnvironment</c>.</summary>
+    public ReferenceExpression GatewayPath =>
+        ReferenceExpression.Create($"akka.tcp://actorbroker@{AkkaEndpoint.Property(EndpointProperty.HostAndPort)}/user/gateway");
+
+    internal EndpointReference AkkaEndpoint => new(this, AkkaName);
+
+    /// <summary>Null: the records are deleted when the app host ends.</summary>
+    internal string? DataDirectory { get; set; }
+
+    /// <summary>The arguments of <c>actorbroker topics create</c> for each topic.</summary>
+    internal Dictionary<string, string[]> Topics { get; } = [];
+}
