@@ -39,19 +39,21 @@ public static class ActorBrokerBuilderExtensions
     /// <param name="configs">Configs of the topic, such as <c>cleanup.policy</c>.</param>
     /// <exception cref="ArgumentException">The broker has been given this topic before.</exception>
     public static IResourceBuilder<ActorBrokerResource> WithTopic(
-        this IResourceBuilder<ActorBrokerResource> broker, string topic, int partitions = 1, IReadOnlyDictionary<string, string>? configs = null)
+        this IResourceBuilder<ActorBrokerResource> broker, string topic, int partitions = 1,
+            IReadOnlyDictionary<string, string>? configs = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(partitions);
-        broker.Resource.Topics.Add(
-            topic, [$"--topic={topic}", $"--partitions={partitions}", .. configs?.Select(config => $"--config={config.Key}={config.Value}") ?? []]);
+        var options = configs?.Select(config => $"--config={config.Key}={config.Value}") ?? [];
+        broker.Resource.Topics.Add(topic, [$"--topic={topic}", $"--partitions={partitions}", .. options]);
         return broker;
     }
 
     /// <summary>Sets a config of the broker, such as <c>auto.create.topics.enable</c>. The broker does not start with an unknown key, and
     /// its log names it.</summary>
     /// <exception cref="ArgumentException">The key is one of the listeners or of the data directory.</exception>
-    public static IResourceBuilder<ActorBrokerResource> WithConfig(this IResourceBuilder<ActorBrokerResource> broker, string key, string value) =>
+    public static IResourceBuilder<ActorBrokerResource> WithConfig(
+        this IResourceBuilder<ActorBrokerResource> broker, string key, string value) =>
         OwnKeys.Contains(key)
             ? throw new ArgumentException($"{key} is set by AddActorBroker and WithDataDirectory.", nameof(key))
             : broker.WithArgs("--set", $"{key}={value}");
@@ -75,7 +77,8 @@ public static class ActorBrokerBuilderExtensions
             "serve", "--data", data,
             "--http", ReferenceExpression.Create($"127.0.0.1:{http}"),
             "--set", ReferenceExpression.Create($"listeners=PLAINTEXT://127.0.0.1:{kafka},AKKA://127.0.0.1:{akka}"),
-            "--set", ReferenceExpression.Create($"advertised.listeners=PLAINTEXT://{broker.KafkaEndpoint.Property(EndpointProperty.HostAndPort)}"),
+            "--set", ReferenceExpression.Create(
+                $"advertised.listeners=PLAINTEXT://{broker.KafkaEndpoint.Property(EndpointProperty.HostAndPort)}"),
         ];
         foreach (var argument in arguments) context.Args.Add(argument);
 

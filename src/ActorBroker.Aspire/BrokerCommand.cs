@@ -20,17 +20,21 @@ internal static class BrokerCommand
                 .Append(tools).Select(folder => Path.Combine(folder, file));
         return candidates.Select(candidate => Path.GetFullPath(candidate, directory)).FirstOrDefault(File.Exists)
             ?? throw new FileNotFoundException(
-                $"There is no {path ?? file}. Install it by `dotnet tool install --global ActorBroker.Server`, or pass its path to AddActorBroker.");
+                $"There is no {path ?? file}. Install it by `dotnet tool install --global ActorBroker.Server`, "
+                + "or pass its path to AddActorBroker.");
     }
 
     /// <exception cref="DistributedApplicationException">The command has failed. The message has its error.</exception>
     public static async Task RunAsync(string executable, string[] arguments, CancellationToken cancellation)
     {
-        using var process = Process.Start(new ProcessStartInfo(executable, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var process = Process.Start(
+            new ProcessStartInfo(executable, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         using var stop = cancellation.Register(process.Kill);
-        var output = await Task.WhenAll(process.StandardError.ReadToEndAsync(cancellation), process.StandardOutput.ReadToEndAsync(cancellation))
+        var output = await Task.WhenAll(
+            process.StandardError.ReadToEndAsync(cancellation), process.StandardOutput.ReadToEndAsync(cancellation))
             .ConfigureAwait(false);
         await process.WaitForExitAsync(cancellation).ConfigureAwait(false);
-        if (process.ExitCode != 0) throw new DistributedApplicationException($"{Name} {string.Join(' ', arguments)}: {string.Concat(output).Trim()}");
+        if (process.ExitCode != 0)
+            throw new DistributedApplicationException($"{Name} {string.Join(' ', arguments)}: {string.Concat(output).Trim()}");
     }
 }

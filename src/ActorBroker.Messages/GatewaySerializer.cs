@@ -34,7 +34,9 @@ public sealed class GatewaySerializer : SerializerWithStringManifest
     {
         try
         {
-            return MessageCodec.IsEvent(manifest) ? MessageCodec.ReadEvent(manifest, bytes) : MessageCodec.ReadRequest(manifest, bytes, out _);
+            return MessageCodec.IsEvent(manifest)
+                ? MessageCodec.ReadEvent(manifest, bytes)
+                : MessageCodec.ReadRequest(manifest, bytes, out _);
         }
         catch (GatewayException e)
         {

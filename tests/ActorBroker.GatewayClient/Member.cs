@@ -23,7 +23,8 @@ internal sealed class Member : ReceiveActor, IWithTimers
         Receive<Delivery>(delivery =>
         {
             var record = delivery.Record;
-            Events.Print(new { @event = "record", partition = record.Partition, offset = record.Offset, value = record.Value?.Text, at = Events.Now });
+            var (partition, offset) = (record.Partition, record.Offset);
+            Events.Print(new { @event = "record", partition, offset, value = record.Value?.Text, at = Events.Now });
             Sender.Tell(delivery.Confirm());
         });
         Receive<SubscriptionEnded>(ended => Events.Print(new { @event = "error", value = ended.Reason }));

@@ -40,10 +40,12 @@ internal sealed class Producing(ActorSelection[] gateways, Dictionary<string, st
             var batch = new List<(NewRecord Record, long SentAt)>();
             while (batch.Count < Produce.MaxRecords && queue.TryRead(out var next)) batch.Add(next);
             var produced = await AskAsync<Produced>(
-                new Produce(options["topic"], batch.ConvertAll(each => each.Record)) { Partition = partition, Sequence = new(producer, stored) });
+                new Produce(
+                    options["topic"], batch.ConvertAll(each => each.Record)) { Partition = partition, Sequence = new(producer, stored) });
             stored += batch.Count;
             foreach (var ((record, sentAt), position) in batch.Zip(produced.Positions))
-                Events.Print(new { @event = "acked", value = record.Value!.Text, partition, offset = position.Offset, sentAt, at = Events.Now });
+                Events.Print(
+                    new { @event = "acked", value = record.Value!.Text, partition, offset = position.Offset, sentAt, at = Events.Now });
         }
     }
 

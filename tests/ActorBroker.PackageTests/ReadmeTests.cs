@@ -38,14 +38,16 @@ public sealed partial class ReadmeTests : IDisposable
         var (address, akka) = ($"127.0.0.1:{Ports.Free()}", $"localhost:{Ports.Free()}");
         foreach (var (name, text) in texts)
             _feed.Write(
-                $"{name}.cs", text.Replace(Address, address, StringComparison.Ordinal).Replace(AkkaAddress, akka, StringComparison.Ordinal));
+                $"{name}.cs",
+                text.Replace(Address, address, StringComparison.Ordinal).Replace(AkkaAddress, akka, StringComparison.Ordinal));
         _feed.Write("nuget.config", Sources());
         var versions = Versions();
 
         // Those that only use the client have no other package of this repository.
         var clients = texts.Where(p => p.Text.StartsWith("using ActorBroker.Client;", StringComparison.Ordinal)).Select(p => p.Name).ToArray();
         await BuildAsync("clients", ["ActorBroker.Client"], clients, versions);
-        var remote = texts.Where(p => p.Text.StartsWith("using ActorBroker.Messages;", StringComparison.Ordinal)).Select(p => p.Name).ToArray();
+        var remote = texts.Where(p => p.Text.StartsWith("using ActorBroker.Messages;", StringComparison.Ordinal))
+            .Select(p => p.Name).ToArray();
         Assert.NotEmpty(remote);
         await BuildAsync("remote", ["ActorBroker.Messages"], remote, versions, others: ["Akka.Remote"]);
         var names = texts.Select(p => p.Name).ToArray();
@@ -87,7 +89,8 @@ public sealed partial class ReadmeTests : IDisposable
         var document = XDocument.Load(InRoot("Directory.Packages.props"));
         var akka = document.Descendants("AkkaVersion").Single().Value;
         return document.Descendants("PackageVersion").ToDictionary(
-            p => p.Attribute("Include")!.Value, p => p.Attribute("Version")!.Value.Replace("$(AkkaVersion)", akka, StringComparison.Ordinal));
+            p => p.Attribute("Include")!.Value,
+            p => p.Attribute("Version")!.Value.Replace("$(AkkaVersion)", akka, StringComparison.Ordinal));
     }
 
     private static string InRoot(string file)
@@ -105,7 +108,8 @@ public sealed partial class ReadmeTests : IDisposable
         await _feed.RunAsync("dotnet", $"msbuild {project}.csproj -restore -t:BuildAll -v:minimal");
     }
 
-    private static string Project(string name, string[] packages, string[] others, string[] programs, Dictionary<string, string> versions) => $"""
+    private static string Project(
+        string name, string[] packages, string[] others, string[] programs, Dictionary<string, string> versions) => $"""
         <Project Sdk="Microsoft.NET.Sdk">
           <PropertyGroup>
             <OutputType>Exe</OutputType>

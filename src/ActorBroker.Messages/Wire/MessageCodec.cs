@@ -55,7 +55,8 @@ internal static class MessageCodec
                     + "raise akka.remote.dot-netty.tcp.maximum-frame-size of the sender, to at most 4 MiB.");
             return Requests.TryGetValue(manifest, out var format)
                 ? (Request)format.Read(reader, id)
-                : throw new GatewayException(id, GatewayError.UnsupportedVersion, "This release knows no such request, or not its version.");
+                : throw new GatewayException(
+                    id, GatewayError.UnsupportedVersion, "This release knows no such request, or not its version.");
         }
         catch (ArgumentException e)
         {
@@ -67,7 +68,8 @@ internal static class MessageCodec
         new(id, GatewayError.InvalidRequest, $"The message can't be read: {cause.Message}");
 
     private static Format FormatOf(object message) =>
-        ByType.GetValueOrDefault(message.GetType()) ?? throw new SerializationException($"{message.GetType()} is no message of the gateway");
+        ByType.GetValueOrDefault(message.GetType())
+            ?? throw new SerializationException($"{message.GetType()} is no message of the gateway");
 }
 
 /// <summary>How one type of message is written and read.</summary>

@@ -39,12 +39,13 @@ internal sealed class AkkaListener : IClientListener
 
     /// <param name="limits">Decides whether a connection is accepted. It serves none.</param>
     /// <param name="tls">Null: the connections are not encrypted.</param>
-    /// <inheritdoc cref="PortListener(string, IPEndPoint, Hosting.Options.SocketOptions, TimeProvider, Microsoft.Extensions.Logging.ILogger)"/>
+    /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
     public AkkaListener(IPEndPoint address, GatewayParts parts, ClientConnections limits, ListenerTls? tls)
     {
         _port = new PortListener(parts.Listener.Name, address, parts.Options.Sockets, parts.Time, parts.Log);
-        (_parts, _limits, _tls, _slots) = (parts, limits, tls, new(parts.Time));
-        _system = CreateSystemAsync(BootstrapSetup.Create().WithConfig(parts.Options.Config.GetValue("akka-gateway").AtKey("akka"))
+        var config = parts.Options.Config.GetValue("akka-gateway").AtKey("akka");
+        (_parts, _limits, _tls, _slots) = (parts, limits, tls, new(config.GetTimeSpan("akka.remote.retry-gate-closed-for"), parts.Time));
+        _system = CreateSystemAsync(BootstrapSetup.Create().WithConfig(config)
             .And(new LoggingSetup(new ThrottledLogging(parts.Environment.Logging, parts.Time))).And(_transport));
     }
 
@@ -112,7 +113,7 @@ internal sealed class AkkaListener : IClientListener
         return true;
     }
 
-    /// <summary>Returns when the connection has ended and its work is done, so that the limits of connections bound that work too.</summary>
+    /// <summary>Returns when the connection has ended and its work is done, so that the limits of connections bound that too.</summary>
     private async Task ServeAsync(Socket socket, long id, IPEndPoint address, ActorSystem system, IAssociationEventListener associations)
     {
         await _parts.Environment.Pool.SwitchTo(); // The accepting loop must not read this peer's frames.

@@ -69,7 +69,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         }
         catch (GatewayException e)
         {
-            Refuse(sender, e.RequestId, e);
+            sender.Refuse(e.RequestId, e);
             _peer.Link.Release(message.Cost);
             return;
         }
@@ -83,7 +83,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         // These peers may lack the package with GatewayException.
         if (notice.Is(Encoded.Foreign))
             sender.Tell(new Status.Failure(new InvalidOperationException(
-                "The gateway reads only the requests of the package ActorBroker.Messages. The sender's actor system needs their serializer: "
+                "The gateway reads only the requests of the package ActorBroker.Messages. The sender's system needs their serializer: "
                 + "config.WithFallback(GatewaySerializer.Config).")));
         else if (notice.Is(Encoded.Misdirected))
             sender.Tell(new Status.Failure(new InvalidOperationException("A broker has only the actor /user/gateway.")));
@@ -100,7 +100,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         }
         catch (Exception e) // Each request gets an answer.
         {
-            Refuse(sender, request.Id, e);
+            sender.Refuse(request.Id, Explain(e));
         }
         _peer.Link.Release(cost);
     }
@@ -147,12 +147,6 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         return (
             new(clients, _parts.Outcomes, owner: _login.User is { } user ? $"User:{user}" : host),
             new(clients, _parts.Time, _parts.Environment.NewId, run => self.Tell(new Continuation(run), ActorRefs.NoSender), Explain));
-    }
-
-    private void Refuse(PeerRef sender, Guid id, Exception cause)
-    {
-        var known = Explain(cause);
-        sender.Tell(new Status.Failure(new GatewayException(id, known.Error, PeerRef.Reason(known.Message), known.IsRetriable)));
     }
 
     private GatewayException Explain(Exception cause)

@@ -20,7 +20,8 @@ internal sealed class PeerLogin(GatewayParts parts, Peer peer)
     public bool IsValid => parts.Logins is null || _session?.Allows(ApiKey.Produce) == true;
 
     public static GatewayException Required() => Failures.Of(
-        GatewayError.LoginRequired, "This connection has no login, or it has expired. Send Login, and repeat the request.", isRetriable: true);
+        GatewayError.LoginRequired, "This connection has no login, or it has expired. Send Login, and repeat the request.",
+        isRetriable: true);
 
     /// <summary>One call at a time. A failure leaves an earlier login valid.</summary>
     /// <param name="user">Null: the secret is a token.</param>
@@ -52,7 +53,8 @@ internal sealed class PeerLogin(GatewayParts parts, Peer peer)
             }
         }
         if (refusal is null)
-            throw Failures.Of(GatewayError.UnsupportedSaslMechanism, $"The listener has no login by {(user is null ? "token" : "password")}.");
+            throw Failures.Of(
+                GatewayError.UnsupportedSaslMechanism, $"The listener has no login by {(user is null ? "token" : "password")}.");
         _failures++;
         throw Failures.Of(GatewayError.SaslAuthenticationFailed, refusal);
     }

@@ -1,4 +1,3 @@
-using ActorBroker.Client;
 using ActorBroker.Gateway.Remoting;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Wire;
@@ -29,43 +28,21 @@ internal readonly record struct PeerRef(IPeerLink Link, IActorRef Actor, int Fra
     /// <summary>Sends one of Akka's own messages. The allow-list makes the gateway its sender.</summary>
     public void Tell(object message)
     {
-        if (!Link.IsClosed && Actor.Path.Address.HasGlobalScope) Actor.Tell(message, ActorRefs.NoSender);
+        if (Link.IsClosed || Actor.Path.Address.System != PeerPaths.PeerSystem) return; // Otherwise the request had no sender.
+        Link.CountSent();
+        Actor.Tell(message, ActorRefs.NoSender);
     }
 
-    /// <exception cref="GatewayException">No message for the peer can contain the record.</exception>
-    public void RequireRoomFor(StoredRecord record, long sizeBytes)
-    {
-        if (sizeBytes + EventFormats.HeadBytes > MaxMessageBytes)
-            throw TooLarge($"The record of {record.Topic}-{record.Partition} at offset {record.Offset}", sizeBytes + EventFormats.HeadBytes);
-    }
+    public void Refuse(Guid request, GatewayException why) =>
+        Tell(new Status.Failure(new GatewayException(request, why.Error, Reason(why.Message), why.IsRetriable)));
+
+    /// <returns>Why no message for the peer can contain the record; null if it fits.</returns>
+    public GatewayException? CheckRoomFor(StoredRecord record, long sizeBytes) => sizeBytes + EventFormats.HeadBytes > MaxMessageBytes
+        ? TooLarge($"The record of {record.Topic}-{record.Partition} at offset {record.Offset}", sizeBytes + EventFormats.HeadBytes)
+        : null;
 
     private GatewayException TooLarge(string what, long bytes) => Failures.Of(
         GatewayError.MessageTooLarge,
         $"{what} needs a frame of {bytes + Frames.EnvelopeBytes} bytes, and the receiver's akka.remote.dot-netty.tcp.maximum-frame-size "
         + $"allows {FrameBytes}. It can be raised to 4 MiB.");
-}
-
-/// <summary>The exceptions of the gateway, before they have the id of a request.</summary>
-internal static class Failures
-{
-    public static GatewayException Of(GatewayError error, string message, bool isRetriable = false) =>
-        new(Guid.Empty, error, message, isRetriable);
-
-    /// <exception cref="GatewayException">The condition does not hold.</exception>
-    public static void Require(bool condition, string otherwise)
-    {
-        if (!condition) throw Of(GatewayError.InvalidRequest, otherwise);
-    }
-
-    /// <returns>Null: the exception is a fault of the gateway.</returns>
-    public static GatewayException? From(Exception cause) => cause switch
-    {
-        GatewayException known => known,
-        KafkaException e => Of((GatewayError)e.Code, e.Message, e.IsRetriable),
-        CorruptRecordException => Of(GatewayError.CorruptMessage, cause.Message),
-        TimeoutException => Of(GatewayError.RequestTimedOut, cause.Message, isRetriable: true),
-        IOException or OperationCanceledException or ObjectDisposedException =>
-            Of(GatewayError.NetworkException, cause.Message, isRetriable: true),
-        _ => null,
-    };
 }

@@ -83,7 +83,8 @@ internal sealed class KafkaListeners : IKafkaListeners
             var between = Math.Max(0, options.Listeners.Select(listener => listener.Name).ToList().IndexOf(options.InterBroker.Listener));
             var inProcess = Connections(options.Listeners[between]);
             return all = new KafkaListeners(
-                bound.ToImmutable(), between, parts.System, inProcess, new MetadataAnnouncer(parts.Metadata, inProcess, environment.ClientTime));
+                bound.ToImmutable(), between, parts.System, inProcess,
+                new MetadataAnnouncer(parts.Metadata, inProcess, environment.ClientTime));
         }
         catch (Exception e) when (e is SocketException or CryptographicException or IOException or UnauthorizedAccessException)
         {
@@ -100,7 +101,8 @@ internal sealed class KafkaListeners : IKafkaListeners
             var address = new IPEndPoint(AddressOf(listener), listener.Port);
             return listener.IsAkka
                 ? new AkkaListener(
-                    address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes), Connections(listener), TlsOf(listener))
+                    address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes),
+                    Connections(listener), TlsOf(listener))
                 {
                     Failed = () => parts.System.StopAsync(CoordinatedShutdown.UnknownReason.Instance),
                 }

@@ -75,7 +75,8 @@ public sealed class AkkaListenerTests(GatewayFixture fixture)
 
     [Theory]
     [InlineData("SASL_AKKA", "authentication.timeout.ms", "200")]
-    [InlineData("AKKA", "akka-gateway.remote.transport-failure-detector", "{ heartbeat-interval = 100ms, acceptable-heartbeat-pause = 100ms }")]
+    [InlineData(
+        "AKKA", "akka-gateway.remote.transport-failure-detector", "{ heartbeat-interval = 100ms, acceptable-heartbeat-pause = 100ms }")]
     public async Task A_peer_without_a_login_or_without_heartbeats_loses_its_connection(string protocol, string key, string value)
     {
         var port = Ports.Free();
@@ -88,7 +89,8 @@ public sealed class AkkaListenerTests(GatewayFixture fixture)
     [Fact]
     public async Task The_broker_stops_if_the_actor_system_of_the_listener_fails()
     {
-        await using var broker = await StartAsync("AKKA://127.0.0.1:0", "akka-gateway.remote.gateway-tcp.transport-class", "No.Such.Transport");
+        await using var broker = await StartAsync(
+            "AKKA://127.0.0.1:0", "akka-gateway.remote.gateway-tcp.transport-class", "No.Such.Transport");
         await broker.Stopped.WaitAsync(StockPeer.Patience);
     }
 

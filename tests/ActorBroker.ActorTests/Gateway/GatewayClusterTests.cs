@@ -9,13 +9,14 @@ using Akka.Actor;
 
 namespace ActorBroker.ActorTests.Gateway;
 
-/// <summary>Two brokers with ACLs. Peers have only certificates, with which they could not log in at the listener between brokers.</summary>
+/// <summary>Two brokers with ACLs. Peers have only certificates, which could not log in at the listener between brokers.</summary>
 [Trait("Category", "Process")]
 public sealed class GatewayClusterTests : IAsyncLifetime, IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("gateway").FullName;
     private readonly Certificates _certificates = new();
-    private readonly int[] _voters = [Ports.Free(), Ports.Free()], _gateways = [Ports.Free(), Ports.Free()], _others = [Ports.Free(), Ports.Free()];
+    private readonly int[] _voters = [Ports.Free(), Ports.Free()], _gateways = [Ports.Free(), Ports.Free()];
+    private readonly int[] _others = [Ports.Free(), Ports.Free()];
     private EmbeddedBroker[] _brokers = [];
 
     public async Task InitializeAsync() =>
@@ -73,14 +74,16 @@ public sealed class GatewayClusterTests : IAsyncLifetime, IDisposable
             for (var i = 0; i < 4; i++) await alice.AskAsync<Confirmed>(subscriber.ExpectMsg<Messages.Delivery>().Confirm());
             await alice.AskAsync<Committed>(new Commit(id));
             bob.Gateway.Tell(request, bob.TestActor);
-            Assert.Equal(GatewayError.GroupAuthorizationFailed, Assert.IsType<GatewayException>(bob.ExpectMsg<Status.Failure>().Cause).Error);
+            Assert.Equal(
+                GatewayError.GroupAuthorizationFailed, Assert.IsType<GatewayException>(bob.ExpectMsg<Status.Failure>().Cause).Error);
         }
 
         // Only a user that could give itself any right acts for another one, and only at the listener between brokers.
         foreach (var (user, address) in new[] { ("carol", _brokers[1].BootstrapServers), ("broker", $"127.0.0.1:{_others[1]}") })
         {
             await using var client = ClientOf(user, address);
-            Assert.Equal(ErrorCode.ClusterAuthorizationFailed, (await AskAsync(client, new ActForUserRequest("alice", "127.0.0.1"))).ErrorCode);
+            Assert.Equal(
+                ErrorCode.ClusterAuthorizationFailed, (await AskAsync(client, new ActForUserRequest("alice", "127.0.0.1"))).ErrorCode);
         }
     }
 

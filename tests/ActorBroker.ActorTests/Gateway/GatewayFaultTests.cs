@@ -90,6 +90,26 @@ public sealed class GatewayFaultTests
     }
 
     [Fact]
+    public async Task New_connections_get_the_addresses_of_those_that_were_closed_or_fell_silent()
+    {
+        await using var broker = await StartAsync("AKKA", configs: new()
+        {
+            ["akka-gateway.remote.retry-gate-closed-for"] = "100ms",
+            ["akka-gateway.remote.transport-failure-detector"] = "{ heartbeat-interval = 500ms, acceptable-heartbeat-pause = 3s }",
+        });
+        for (var round = 0; round < 3; round++)
+        {
+            await Task.WhenAll(Enumerable.Range(0, 10).Select(async i =>
+            {
+                using var peer = await RawPeer.ConnectAsync(_port, RawPeer.Hello, RawPeer.Tell(new DescribeTopic($"missing-{round}-{i}")));
+                Assert.True(await RawPeer.ReceivesAsync(peer, $"missing-{round}-{i}"));
+                if (round == 1) Assert.False(await RawPeer.ReceivesAsync(peer, "the end of the connection"));
+            }));
+            if (round < 2) await Task.Delay(TimeSpan.FromSeconds(3)); // The addresses rest for 1.2 s.
+        }
+    }
+
+    [Fact]
     public async Task A_peer_logs_in_by_a_token()
     {
         using var provider = new IdentityProvider();

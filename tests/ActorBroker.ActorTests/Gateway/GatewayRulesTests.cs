@@ -16,7 +16,8 @@ public sealed class GatewayRulesTests
     private static readonly IGatewayMessage[] Samples =
     [
         new Login("u", "p"), new LoginWithToken("t"), new InitProducer(), new DescribeTopic("t"), new Commit(Id), new Unsubscribe(Id),
-        new Produce("t", [new("k", null) { Headers = Stored.Headers, Timestamp = Stored.Timestamp }]) { Partition = 1, Sequence = new(2, 3) },
+        new Produce(
+            "t", [new("k", null) { Headers = Stored.Headers, Timestamp = Stored.Timestamp }]) { Partition = 1, Sequence = new(2, 3) },
         new Fetch("t", 1, 2) { MaxRecords = 3, MaxWait = new(4) }, new Confirm(Id, 1, Outcome.Reject),
         new Subscribe("t", "g") { Credit = 1, ConfirmTimeout = new(2), Assignor = Assignor.Sticky, StartAt = StartAt.Latest },
         new SubscribeShared("t", "g") { Credit = 1, ConfirmTimeout = new(2) },
@@ -32,7 +33,8 @@ public sealed class GatewayRulesTests
         var types = typeof(Request).Assembly.GetTypes().Where(type => !type.IsAbstract && type.IsAssignableTo(typeof(IGatewayMessage)));
         Assert.Empty(types.Except(Samples.Select(sample => sample.GetType())));
         foreach (var sample in Samples)
-            Assert.Equal(JsonSerializer.Serialize<object>(sample), JsonSerializer.Serialize<object>(Read(sample, [.. Write(sample), 1, 2])));
+            Assert.Equal(
+                JsonSerializer.Serialize<object>(sample), JsonSerializer.Serialize<object>(Read(sample, [.. Write(sample), 1, 2])));
     }
 
     /// <summary>Programs with an older package must stay able to use a newer broker.</summary>

@@ -22,14 +22,17 @@ internal static class RawPeer
         ["Kill for the gateway"] = Tell(MiscSerializer, "K", []),
         ["a failure that names a type"] = Tell(MiscSerializer, "STF", Field(1, Field(1, "secret System.Data.DataSet"u8))),
         ["a nested configuration"] = Tell(MiscSerializer, "ID", Field(1, PayloadOf(MiscSerializer, "CF", "secret=${b}"u8))),
-        ["an identity with a nested configuration"] = Tell(MiscSerializer, "AID", Field(1, PayloadOf(MiscSerializer, "CF", "secret=${b}"u8))),
+        ["an identity with a nested configuration"] =
+            Tell(MiscSerializer, "AID", Field(1, PayloadOf(MiscSerializer, "CF", "secret=${b}"u8))),
         ["JSON"] = Tell(1, "", "{\"$type\":\"secret\"}"u8),
         ["a serializer with a negative id"] = Tell(-5, "", "secret"u8),
         ["a selection in a selection"] = Tell(SelectionSerializer, "", Field(1, PayloadOf(SelectionSerializer, "", "secret"u8))),
         ["a remote deployment"] = Tell(3, "", "secret"u8, to: "akka.tcp://actorbroker@mapped:1234/remote"),
         ["a notice of the allow-list"] = Tell(GatewaySerializer.Id, "!closed", "secret"u8),
-        ["the actor of another connection"] = Tell(GatewaySerializer.Id, "init1", "secret"u8, "akka.tcp://actorbroker@gateway:1/user/peer-2"),
-        ["a system message"] = Framed(Field(1, Field(2, [.. Field(1, Field(1, Utf8(Gateway))), .. Field(2, PayloadOf(22, "", "secret"u8))]))),
+        ["the actor of another connection"] =
+            Tell(GatewaySerializer.Id, "init1", "secret"u8, "akka.tcp://actorbroker@gateway:1/user/peer-2"),
+        ["a system message"] =
+            Framed(Field(1, Field(2, [.. Field(1, Field(1, Utf8(Gateway))), .. Field(2, PayloadOf(22, "", "secret"u8))]))),
         ["an acknowledgement"] = Acknowledgement(5),
     };
 

@@ -15,10 +15,12 @@ public sealed class RequestTests(GatewayFixture fixture)
     [Fact]
     public async Task A_record_is_fetched_as_it_was_produced()
     {
-        var (topic, time) = (await fixture.TopicAsync(), DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 60));
+        var (topic, time) =
+            (await fixture.TopicAsync(), DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() - 60));
         Header[] headers = [new("a", "1"), new("a", null)];
         var probe = _peer.CreateTestProbe();
-        var produce = new Produce(topic, [new("key", new byte[] { 0xFF }) { Headers = headers, Timestamp = time }, new(null, null), new("", "")]);
+        var produce = new Produce(
+            topic, [new("key", new byte[] { 0xFF }) { Headers = headers, Timestamp = time }, new(null, null), new("", "")]);
         _peer.Gateway.Tell(produce, probe);
         var produced = probe.ExpectMsg<Produced>();
         Assert.Equal(produce.Id, produced.RequestId);
@@ -68,7 +70,8 @@ public sealed class RequestTests(GatewayFixture fixture)
     public async Task The_partition_recognizes_a_repeated_sequence_and_refuses_a_gap()
     {
         var producer = (await _peer.AskAsync<ProducerInitialized>(new InitProducer())).ProducerId;
-        var request = new Produce(await fixture.TopicAsync(), [new(null, "a"), new(null, "b")]) { Partition = 0, Sequence = new(producer, 0) };
+        var request =
+            new Produce(await fixture.TopicAsync(), [new(null, "a"), new(null, "b")]) { Partition = 0, Sequence = new(producer, 0) };
         Assert.Equal([new(0, 0), new(0, 1)], (await _peer.AskAsync<Produced>(request)).Positions);
         Assert.Equal(0, (await _peer.AskAsync<Produced>(request with { Id = Guid.NewGuid() })).Offset);
         await _peer.RefusedAsync(request with { Sequence = new(producer, 3) }, GatewayError.OutOfOrderSequenceNumber);
@@ -106,7 +109,8 @@ public sealed class RequestTests(GatewayFixture fixture)
     public async Task No_message_exceeds_the_frame_of_its_receiver()
     {
         var topic = await fixture.TopicAsync();
-        foreach (var size in new[] { 10_000, 10_000, 10_000, 100_000 }) await _peer.AskAsync<Produced>(new Produce(topic, null, new byte[size]));
+        foreach (var size in new[] { 10_000, 10_000, 10_000, 100_000 })
+            await _peer.AskAsync<Produced>(new Produce(topic, null, new byte[size]));
         await _peer.RefusedAsync(new Produce(topic, null, new byte[128_000]), GatewayError.MessageTooLarge);
 
         using var small = new StockPeer(fixture.Port, "maximum-frame-size = 32000b");
@@ -121,6 +125,24 @@ public sealed class RequestTests(GatewayFixture fixture)
         var (subscriber, _) = small.Subscribe(new Subscribe(topic, topic) { StartAt = StartAt.Earliest });
         for (var offset = 0; offset < 3; offset++) Assert.Equal(offset, subscriber.ExpectMsg<Messages.Delivery>().Record.Offset);
         Assert.Equal(GatewayError.MessageTooLarge, subscriber.ExpectMsg<SubscriptionEnded>().Error);
+
+        await _peer.AskAsync<Produced>(new Produce(topic, null, "after the large record"));
+        (subscriber, _) = small.Subscribe(new SubscribeShared(topic, $"shared-{topic}"));
+        for (var offset = 0; offset < 3; offset++) subscriber.ExpectMsg<Messages.Delivery>();
+        Assert.Equal(GatewayError.MessageTooLarge, Assert.IsType<GatewayException>(subscriber.ExpectMsg<Status.Failure>().Cause).Error);
+        Assert.Equal(4, subscriber.ExpectMsg<Messages.Delivery>().Record.Offset);
+    }
+
+    [Fact]
+    public async Task A_peer_with_large_frames_has_only_the_limit_of_the_topic()
+    {
+        using var large = new StockPeer(fixture.Port, "maximum-frame-size = 30MiB");
+        var configs = new Dictionary<string, string> { ["max.message.bytes"] = "5000000" };
+        await large.AskAsync<TopicCreated>(new CreateTopic("large") { Configs = configs });
+        await large.AskAsync<Produced>(new Produce("large", null, new byte[4_000_000]));
+        Assert.Equal(4_000_000, (await large.AskAsync<Fetched>(new Fetch("large", 0, 0))).Records[0].Value!.Memory.Length);
+        await large.RefusedAsync(new Produce("large", null, new byte[4_500_000]), GatewayError.MessageTooLarge);
+        await large.RefusedAsync(new Produce(await fixture.TopicAsync(), null, new byte[2_000_000]), GatewayError.MessageTooLarge);
     }
 
     [Fact]
@@ -131,7 +153,8 @@ public sealed class RequestTests(GatewayFixture fixture)
         await _peer.RefusedAsync(create, GatewayError.TopicAlreadyExists);
         var partitions = (await _peer.AskAsync<TopicDescribed>(new DescribeTopic("described"))).Partitions;
         Assert.Equal(3, partitions.Count);
-        Assert.All(partitions, partition => Assert.Equal((0, 0, 0), (partition.Leader, partition.Replicas.Single(), partition.InSyncReplicas.Single())));
+        Assert.All(partitions,
+            partition => Assert.Equal((0, 0, 0), (partition.Leader, partition.Replicas.Single(), partition.InSyncReplicas.Single())));
         await _peer.RefusedAsync(new Produce("described", key: null, "a compacted topic needs keys"), GatewayError.InvalidRecord);
     }
 
@@ -143,6 +166,7 @@ public sealed class RequestTests(GatewayFixture fixture)
         [
             (new Produce(topic, []), GatewayError.InvalidRequest),
             (new Produce(topic, [null!]), GatewayError.InvalidRequest),
+            (new Produce(topic, [new("k", "v") { Timestamp = DateTimeOffset.MinValue }]), GatewayError.InvalidRequest),
             (new Produce(null!, "k", "v"), GatewayError.InvalidRequest),
             (new Produce("\ud800", "k", "v"), GatewayError.InvalidRequest),
             (new Produce("no topic!", "k", "v"), GatewayError.InvalidTopic),

@@ -14,7 +14,8 @@ public sealed class StockPeer : TestKit
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     /// <param name="hocon">Settings within <c>akka.remote.dot-netty.tcp</c>.</param>
-    public StockPeer(int port, string hocon = "", DotNettySslSetup? tls = null, bool hasSerializer = true) : base(SetupOf(hocon, tls, hasSerializer), "shop") =>
+    public StockPeer(int port, string hocon = "", DotNettySslSetup? tls = null, bool hasSerializer = true)
+        : base(SetupOf(hocon, tls, hasSerializer), "shop") =>
         Gateway = Sys.ActorSelection($"akka.{(tls is null ? "" : "ssl.")}tcp://actorbroker@localhost:{port}/user/gateway");
 
     public ActorSelection Gateway { get; }
@@ -60,7 +61,8 @@ public sealed class StockPeer : TestKit
               }
             }
             """);
-        var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(hasSerializer ? config.WithFallback(GatewaySerializer.Config) : config));
+        var setup = ActorSystemSetup.Create(
+            BootstrapSetup.Create().WithConfig(hasSerializer ? config.WithFallback(GatewaySerializer.Config) : config));
         return tls is null ? setup : setup.And(tls);
     }
 }

@@ -156,7 +156,8 @@ public sealed class SubscriptionTests(GatewayFixture fixture)
         await _peer.AskAsync<Unsubscribed>(new Unsubscribe(id));
     }
 
-    private static Delivery[] Receive(TestProbe subscriber, int count) => [.. Enumerable.Range(0, count).Select(_ => subscriber.ExpectMsg<Delivery>())];
+    private static Delivery[] Receive(TestProbe subscriber, int count) =>
+        [.. Enumerable.Range(0, count).Select(_ => subscriber.ExpectMsg<Delivery>())];
 
     private async Task<DescribedGroup<ConsumerGroupDescribeResponse.Member>> GroupAsync(string group)
     {

@@ -23,7 +23,8 @@ internal static class ThroughGateway
         using var broker = ServerProcess.Broker(
             "num.partitions=1", "group.share.auto.offset.reset=earliest", $"listeners=PLAINTEXT://127.0.0.1:0,AKKA://127.0.0.1:{port}");
         using var system = ActorSystem.Create("bench", ConfigurationFactory.ParseString(
-            "akka { loglevel = OFF, stdout-loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = localhost, port = 0 } }")
+            "akka { loglevel = OFF, stdout-loglevel = OFF, "
+            + "actor.provider = remote, remote.dot-netty.tcp { hostname = localhost, port = 0 } }")
             .WithFallback(GatewaySerializer.Config));
         var gateway = await system.ActorSelection($"akka.tcp://actorbroker@127.0.0.1:{port}/user/gateway").ResolveOne(Patience);
         var batch = Enumerable.Repeat(Record, PerBatch).ToArray();
@@ -35,7 +36,8 @@ internal static class ThroughGateway
                 round => ProduceAsync(gateway, $"many-{round}", batch, Batched / PerBatch, window: 8)),
             ("Fetch", Batched, round => FetchAsync(gateway, $"many-{round}")),
             ("Subscribe, each record confirmed", Single,
-                round => ReadAsync(system, gateway, new Subscribe($"one-{round}", $"g-{round}") { Credit = Credit, StartAt = StartAt.Earliest })),
+                round => ReadAsync(
+                    system, gateway, new Subscribe($"one-{round}", $"g-{round}") { Credit = Credit, StartAt = StartAt.Earliest })),
             ("SubscribeShared, each record confirmed", Single,
                 round => ReadAsync(system, gateway, new SubscribeShared($"one-{round}", $"s-{round}") { Credit = Credit })),
         ];
@@ -47,9 +49,11 @@ internal static class ThroughGateway
             {
                 var (cpu, started) = (broker.CpuSeconds, Stopwatch.GetTimestamp());
                 await run(round);
-                if (round > 0) results.Add((records / Stopwatch.GetElapsedTime(started).TotalMilliseconds, (broker.CpuSeconds - cpu) * 1e6 / records));
+                if (round > 0)
+                    results.Add((records / Stopwatch.GetElapsedTime(started).TotalMilliseconds, (broker.CpuSeconds - cpu) * 1e6 / records));
             }
-            output.WriteLine($"  {name,-45} {new Spread(results.Select(each => each.Rate))}   {new Spread(results.Select(each => each.Cpu))}");
+            output.WriteLine(
+                $"  {name,-45} {new Spread(results.Select(each => each.Rate))}   {new Spread(results.Select(each => each.Cpu))}");
         }
     }
 

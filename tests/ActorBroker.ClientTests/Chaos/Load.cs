@@ -34,7 +34,8 @@ internal sealed class Load : IAsyncDisposable
             ],
         };
         if (gateways is not null)
-            groups["akka-remote"] = [.. Enumerable.Range(0, 2).Select(_ => HistoryClient.Join(gateways, topic, "akka-remote", ClientKind.AkkaRemote))];
+            groups["akka-remote"] =
+                [.. Enumerable.Range(0, 2).Select(_ => HistoryClient.Join(gateways, topic, "akka-remote", ClientKind.AkkaRemote))];
         Groups = groups;
     }
 

@@ -129,7 +129,8 @@ internal sealed partial class AkkaAllowList(PeerPaths paths, ulong uid)
         }
         if (path == WatcherPath && payload.Is(MiscSerializer, "RWHB"u8))
             return Reply(
-                sender, new(Number(1, uid), MiscSerializer, "RWHR"u8), [.. _gateway[..^GatewayPath.Length], .. Encoding.UTF8.GetBytes(path)]);
+                sender, new(Number(1, uid), MiscSerializer, "RWHR"u8),
+                [.. _gateway[..^GatewayPath.Length], .. Encoding.UTF8.GetBytes(path)]);
         if (path != GatewayPath) return Notice(Encoded.Misdirected, sender);
         if (payload.Is(MiscSerializer, "AID"u8))
         {
@@ -137,7 +138,7 @@ internal sealed partial class AkkaAllowList(PeerPaths paths, ulong uid)
             var id = identity.Message(1).Bytes(1);
             if (id.Length == sizeof(long)) return Notice(identity.Bytes(2).IsEmpty ? Encoded.Gone : Encoded.Alive, content: id);
         }
-        return payload is { Serializer: GatewaySerializer.Id, Manifest: [>= (byte)'a' and <= (byte)'z', ..] and { Length: <= MaxManifestBytes } }
+        return payload is { Serializer: GatewaySerializer.Id, Manifest: [not (byte)'!', ..], Manifest.Length: <= MaxManifestBytes }
             ? Notice(payload.Manifest, sender, payload.Content)
             : Notice(Encoded.Foreign, sender);
     }

@@ -62,6 +62,9 @@ internal static class AkkaFrames
 
     private const int VarintType = 0, Fixed64Type = 1, BytesType = 2;
 
+    /// <param name="frame">A frame without its size.</param>
+    public static bool HasMessage(ReadOnlySpan<byte> frame) => new ProtobufFields(frame).Has(1);
+
     public static byte[] Command(int command) => Framed(Field(2, Number(1, (ulong)command)));
 
     public static byte[] Handshake(string system, string host, int port, string protocol, ulong uid)

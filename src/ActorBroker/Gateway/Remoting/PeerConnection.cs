@@ -17,6 +17,9 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     /// <summary>The limit for the cost of unanswered requests.</summary>
     private const int WindowBytes = 4 << 20;
 
+    /// <summary>The limit for messages that Akka.Remote has not serialized yet.</summary>
+    private const int MaxUnwritten = 4096;
+
     private const int ReadBytes = 16 << 10;
 
     /// <summary>The thread that completes a receive also polls other sockets, so the loop leaves it after this many frames.</summary>
@@ -38,6 +41,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     private readonly ITimer _loginLimit;
     private IHandleEventListener? _akka;
     private long _cost;
+    private int _unwritten;
     private long _heartbeatAt;
     private volatile bool _isLoggedIn;
     private Exception? _refusal;
@@ -94,6 +98,8 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         _changed.Set();
     }
 
+    public void CountSent() => Interlocked.Increment(ref _unwritten);
+
     public void Release(int cost)
     {
         // The reader is woken when half of the window is free, so that it reads many requests at a time.
@@ -109,6 +115,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     /// <summary>Called by Akka. It never refuses a frame, because Akka would keep it in a buffer without a limit.</summary>
     public override bool Write(ByteString payload)
     {
+        if (AkkaFrames.HasMessage(payload.Span)) Interlocked.Decrement(ref _unwritten);
         if (_allowList.Readdress(payload.Span) is { } frame) Send(frame);
         return true;
     }
@@ -126,7 +133,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     /// <summary>Before its login, a peer gets little memory.</summary>
     private int Window => _isLoggedIn ? WindowBytes : Frames.DefaultBytes;
 
-    private bool HasRoom => Volatile.Read(ref _cost) < Window && !_output.IsFull;
+    private bool HasRoom => Volatile.Read(ref _cost) < Window && Volatile.Read(ref _unwritten) < MaxUnwritten && !_output.IsFull;
 
     private async ValueTask<Admission> ReadAsync(Stream input, byte[] size)
     {
@@ -210,6 +217,9 @@ internal interface IPeerLink
 
     /// <summary>The peer has logged in, or needs no login.</summary>
     void ConfirmLogin();
+
+    /// <summary>A message for the peer is about to enter the mailboxes of Akka.Remote.</summary>
+    void CountSent();
 
     /// <summary>A received message is answered, so its <see cref="Encoded.Cost"/> is free for the next ones.</summary>
     void Release(int cost);

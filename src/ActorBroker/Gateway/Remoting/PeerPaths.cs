@@ -52,5 +52,6 @@ internal sealed class PeerPaths
     }
 
     /// <returns>The path that the peer has sent; null if it was another connection.</returns>
-    public byte[]? ToOuter(ReadOnlySpan<byte> inner) => inner.StartsWith(_prefix) ? Base64Url.DecodeFromUtf8(inner[_prefix.Length..]) : null;
+    public byte[]? ToOuter(ReadOnlySpan<byte> inner) =>
+        inner.StartsWith(_prefix) ? Base64Url.DecodeFromUtf8(inner[_prefix.Length..]) : null;
 }

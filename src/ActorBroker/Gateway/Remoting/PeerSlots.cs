@@ -2,10 +2,11 @@ namespace ActorBroker.Gateway.Remoting;
 
 /// <summary>Gives out the addresses of connections. Akka.Remote keeps some state for each address that it has ever seen, so addresses are
 /// used again. Thread-safe.</summary>
-internal sealed class PeerSlots(TimeProvider time)
+/// <param name="gate">Akka.Remote's <c>retry-gate-closed-for</c>.</param>
+internal sealed class PeerSlots(TimeSpan gate, TimeProvider time)
 {
-    /// <summary>After this time Akka.Remote has stopped the actors of a connection, and no longer gates its address.</summary>
-    private static readonly TimeSpan Rest = TimeSpan.FromMinutes(1);
+    /// <summary>After this time Akka.Remote has long stopped the actors of a connection, and no longer gates its address.</summary>
+    private readonly TimeSpan _rest = 12 * gate;
 
     private readonly Lock _lock = new();
     private readonly Queue<(int Slot, long Since)> _free = new();
@@ -13,7 +14,8 @@ internal sealed class PeerSlots(TimeProvider time)
 
     public int Take()
     {
-        lock (_lock) return _free.TryPeek(out var oldest) && time.GetElapsedTime(oldest.Since) >= Rest ? _free.Dequeue().Slot : _count++;
+        lock (_lock)
+            return _free.TryPeek(out var oldest) && time.GetElapsedTime(oldest.Since) >= _rest ? _free.Dequeue().Slot : _count++;
     }
 
     public void Return(int slot)

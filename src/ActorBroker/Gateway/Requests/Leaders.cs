@@ -30,7 +30,8 @@ internal static class Leaders
         return await Retry.RunAsync(client.Options, async token =>
         {
             var metadata = attempts++ == 0 ? client.Metadata : await client.RefreshAsync([partition.Topic], token).ConfigureAwait(false);
-            if (metadata.Topic(partition.Topic) is { ErrorCode: ErrorCode.UnknownTopicOrPartition or ErrorCode.TopicAuthorizationFailed } gone)
+            if (metadata.Topic(partition.Topic)
+                is { ErrorCode: ErrorCode.UnknownTopicOrPartition or ErrorCode.TopicAuthorizationFailed } gone)
                 throw Failures.Of((Messages.GatewayError)gone.ErrorCode, $"{partition.Topic} was deleted, or may no longer be used.");
             if (metadata.LeaderOf(partition) is not { IsNone: false } leader) throw new KafkaException(ErrorCode.LeaderNotAvailable);
             return await send(await client.BrokerAsync(leader, purpose, token).ConfigureAwait(false), token).ConfigureAwait(false);

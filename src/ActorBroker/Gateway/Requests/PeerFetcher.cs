@@ -36,7 +36,8 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients) : IAsyncDisposable
         if (!_idle.TryPop(out var client))
         {
             if (_all.Count == MaxFetches)
-                throw Failures.Of(GatewayError.TooManyRequests, $"A connection has at most {MaxFetches} fetches at a time.", isRetriable: true);
+                throw Failures.Of(
+                    GatewayError.TooManyRequests, $"A connection has at most {MaxFetches} fetches at a time.", isRetriable: true);
             _all.Add(client = clients());
         }
         try
@@ -67,7 +68,8 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients) : IAsyncDisposable
         {
             await client.RequireAsync(partition, cancellation).ConfigureAwait(false);
             var wanted = new Dictionary<TopicPartition, long> { [partition] = request.Offset };
-            from = (await OffsetQueries.ListAsync(client, wanted, cancellation, IsolationLevel.ReadCommitted).ConfigureAwait(false))[partition];
+            from = (await OffsetQueries.ListAsync(client, wanted, cancellation, IsolationLevel.ReadCommitted)
+                .ConfigureAwait(false))[partition];
         }
         var maxBytes = Math.Min(peer.MaxMessageBytes - EventFormats.HeadBytes, MaxAnswerBytes);
         var fetch = new FetchRequest
@@ -76,7 +78,8 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients) : IAsyncDisposable
             MinBytes = 1,
             MaxBytes = maxBytes,
             IsolationLevel = IsolationLevel.ReadCommitted,
-            Topics = [new(partition.Topic, TopicId.None, [new() { Index = partition.Partition, FetchOffset = from, PartitionMaxBytes = maxBytes }])],
+            Topics = [new(partition.Topic, TopicId.None,
+                [new() { Index = partition.Partition, FetchOffset = from, PartitionMaxBytes = maxBytes }])],
         };
         var answer = await client.AtLeaderAsync(partition, Purpose.Fetch, async (connection, token) =>
         {
@@ -103,8 +106,8 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients) : IAsyncDisposable
             {
                 var record = RecordOf(ConsumedRecord.Copy(fetched));
                 var size = EventFormats.SizeOf(record);
-                if (records.Count == 0) peer.RequireRoomFor(record, size);
-                else if (size > room) break;
+                if (records.Count > 0 && size > room) break;
+                if (peer.CheckRoomFor(record, size) is { } tooLarge) throw tooLarge;
                 room -= size;
                 records.Add(record);
                 fetched.Accept(new(record.Offset));

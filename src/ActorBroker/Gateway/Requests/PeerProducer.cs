@@ -22,21 +22,23 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
 
     private readonly RecordProducer _producer = new(client, Options);
 
-    /// <summary>Ends when the last request with a sequence has ended. The next one waits for it, so that it can't overtake.</summary>
-    private Task _sequenced = Task.CompletedTask;
+    /// <summary>The last requests with a sequence, by a hash of their partitions. The next one waits, so that it can't overtake.</summary>
+    private readonly Task[] _sequenced = [.. Enumerable.Repeat(Task.CompletedTask, 64)];
 
     public Task<Produced> ProduceAsync(Produce request)
     {
         Failures.Require(request.Records.Count is > 0 and <= Produce.MaxRecords, $"A request has 1 to {Produce.MaxRecords} records.");
         Failures.Require(request.Partition is null or >= 0, "A partition is not negative.");
         Failures.Require(request.Id != Guid.Empty, "Each request needs an id of its own.");
+        Failures.Require(request.Records.All(record => !(record.Timestamp < DateTimeOffset.UnixEpoch)), "A timestamp is before 1970.");
         if (request.Sequence is { } sequence)
         {
             Failures.Require(
                 request.Partition is not null && sequence is { ProducerId: >= 0, First: >= 0 },
                 "A request with a Sequence needs a Partition, the id of InitProducer, and a number from 0 on.");
-            var appended = AppendAsync(_sequenced, request, sequence);
-            _sequenced = appended;
+            var lane = (uint)(request.Topic.GetHashCode(StringComparison.Ordinal) + request.Partition!.Value) % _sequenced.Length;
+            var appended = AppendAsync(_sequenced[lane], request, sequence);
+            _sequenced[lane] = appended;
             return appended;
         }
         var outcome = new TaskCompletionSource<Produced>();
@@ -48,7 +50,7 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
     /// <summary>Waits for the records that were sent, because their requests may be repeated on another connection.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _sequenced.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Its request has got the failure.
+        await Task.WhenAll(_sequenced).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Their requests have got the failures.
         await _producer.FlushAsync(CancellationToken.None).ConfigureAwait(false);
         await _producer.DisposeAsync().ConfigureAwait(false);
     }
@@ -93,7 +95,7 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
         {
             return _producer.SendAsync(RecordOf(request, record), CancellationToken.None);
         }
-        catch (Exception e) when (e is KafkaException or ObjectDisposedException)
+        catch (Exception e) // The outcome of the request must be completed in any case.
         {
             return ValueTask.FromException<Client.Delivery>(e);
         }
@@ -120,7 +122,9 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
             KafkaException.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);
             return answer.BaseOffset;
         }, CancellationToken.None).ConfigureAwait(false);
-        return new(request.Id, [.. request.Records.Select((_, i) => new RecordPosition(partition.Partition, first.IsNone ? -1 : first.Value + i))]);
+        return new(
+            request.Id,
+            [.. request.Records.Select((_, i) => new RecordPosition(partition.Partition, first.IsNone ? -1 : first.Value + i))]);
     }
 
     private byte[] BatchOf(Produce request, ProducerSequence sequence)
@@ -136,6 +140,8 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
 
     private static ProducerRecord RecordOf(Produce request, NewRecord record) => new(
         request.Topic, record.Key?.Memory, record.Value?.Memory, request.Partition,
-        record.Headers.Count == 0 ? null : [.. record.Headers.Select(header => new RecordHeader(header.Name, header.Value?.Memory.ToArray()))],
+        record.Headers.Count == 0
+            ? null
+            : [.. record.Headers.Select(header => new RecordHeader(header.Name, header.Value?.Memory.ToArray()))],
         record.Timestamp?.ToUnixTimeMilliseconds());
 }

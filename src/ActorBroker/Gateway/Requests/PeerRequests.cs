@@ -28,7 +28,8 @@ internal sealed class PeerRequests : IAsyncDisposable
     public Task<ProducerInitialized> InitProducerAsync(InitProducer request) => Retry.RunAsync(_client.Options, async token =>
     {
         var connection = await _client.AnyAsync(token).ConfigureAwait(false);
-        var response = await connection.SendAsync(new InitProducerIdRequest(TransactionalId: null, int.MaxValue), token).ConfigureAwait(false);
+        var response = await connection.SendAsync(new InitProducerIdRequest(TransactionalId: null, int.MaxValue), token)
+            .ConfigureAwait(false);
         KafkaException.ThrowIfError(response.ErrorCode);
         return new ProducerInitialized(request.Id, response.ProducerId);
     }, _closed.Token);

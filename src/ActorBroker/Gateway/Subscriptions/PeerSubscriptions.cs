@@ -89,13 +89,16 @@ internal sealed class PeerSubscriptions(
         Failures.Require(request.Group.Length is > 0 and <= MaxGroupLength, $"The name of a group has 1 to {MaxGroupLength} characters.");
         Failures.Require(request.Credit is > 0 and <= SubscribeRequest.MaxCredit, $"Credit is 1 to {SubscribeRequest.MaxCredit}.");
         Failures.Require(
-            request.ConfirmTimeout >= MinConfirmTimeout && request.ConfirmTimeout <= MaxConfirmTimeout, "ConfirmTimeout is 100 ms to an hour.");
+            request.ConfirmTimeout >= MinConfirmTimeout && request.ConfirmTimeout <= MaxConfirmTimeout,
+            "ConfirmTimeout is 100 ms to an hour.");
         Failures.Require(
             request is not Subscribe plain || (Enum.IsDefined(plain.Assignor) && Enum.IsDefined(plain.StartAt)),
             "This release knows no such Assignor or StartAt.");
         if (_open.Count + _closing.Count >= MaxSubscriptions)
-            throw Failures.Of(GatewayError.TooManyRequests, $"A connection has at most {MaxSubscriptions} subscriptions.", isRetriable: true);
-        IRecordSource source = request is Subscribe subscribe ? new ConsumerSource(clients(), subscribe) : new ShareSource(clients(), request);
+            throw Failures.Of(
+                GatewayError.TooManyRequests, $"A connection has at most {MaxSubscriptions} subscriptions.", isRetriable: true);
+        IRecordSource source =
+            request is Subscribe subscribe ? new ConsumerSource(clients(), subscribe) : new ShareSource(clients(), request);
         var subscription = new Subscription(NewId(), _numbers++, request, subscriber, source, time, After);
         (_open[subscription.Id], _starting[subscription.Id]) = (subscription, new(TaskCreationOptions.RunContinuationsAsynchronously));
         After(subscription, subscription.JoinedAsync(JoinTimeout), () =>

@@ -56,7 +56,9 @@ internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) 
         await Acknowledge().WaitAsync(cancellation).ConfigureAwait(false);
         if (Interlocked.Exchange(ref _refusal, null) is not { } refusal) return;
         // A repetition of the commit would succeed without storing these answers.
-        throw Failures.From(refusal) is { } known ? Failures.Of(known.Error, $"{known.Message} The group delivers records again.") : refusal;
+        throw Failures.From(refusal) is { } known
+            ? Failures.Of(known.Error, $"{known.Message} The group delivers records again.")
+            : refusal;
     }
 
     public async ValueTask DisposeAsync()

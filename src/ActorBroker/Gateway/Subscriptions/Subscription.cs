@@ -8,7 +8,7 @@ namespace ActorBroker.Gateway.Subscriptions;
 
 /// <summary>Delivers the records of a source to one actor of a peer, as far as it has credit. Only the connection's actor calls
 /// it.</summary>
-/// <remarks>Akka's own Watch of a remote actor would need system messages from the peer, and ends in a quarantine. So the subscription sends
+/// <remarks>Akka's Watch of a remote actor would need system messages from the peer, and ends in a quarantine. So the subscription sends
 /// Identify, which a living actor answers from its mailbox, and the peer's system for an actor that has ended.</remarks>
 /// <param name="number">The id of its Identify messages.</param>
 /// <param name="after">Runs an action in the actor when a task has succeeded. A failure of either ends the subscription.</param>
@@ -117,7 +117,14 @@ internal sealed class Subscription(
     {
         var record = PeerFetcher.RecordOf(taken.Record);
         var size = EventFormats.SizeOf(record);
-        subscriber.RequireRoomFor(record, size); // The record stays unconfirmed, so the group does not skip it.
+        if (subscriber.CheckRoomFor(record, size) is { } tooLarge)
+        {
+            if (request is Subscribe) throw tooLarge; // The record stays unconfirmed, so the group does not skip it.
+            // Ending the subscription would use up the deliveries of the other acquired records too.
+            source.Settle(taken, Outcome.Release);
+            subscriber.Refuse(request.Id, tooLarge);
+            return;
+        }
         if (_window.Oldest == _window.Next) _oldestSince = time.GetTimestamp();
         subscriber.Send(new Delivery(id, _window.Add(taken, (int)size), record, taken.Acquired?.DeliveryCount ?? 1));
     }
