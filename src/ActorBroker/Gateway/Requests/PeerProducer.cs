@@ -59,7 +59,9 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
     {
         // All records are passed on before the first wait, so that those of the next request can't overtake them.
         var sent = new ValueTask<Client.Delivery>[request.Records.Count];
+#pragma warning disable CA2012 // The next loop awaits each of them once.
         for (var i = 0; i < sent.Length; i++) sent[i] = Send(request, request.Records[i]);
+#pragma warning restore CA2012
         var positions = new RecordPosition[sent.Length];
         var (mayBeStored, failure) = (false, (Exception?)null);
         for (var i = 0; i < sent.Length; i++)
