@@ -13,9 +13,11 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
 
     private const string Program = """
         using ActorBroker.Client;
+        using ActorBroker.Persistence;
         using Akka.Actor;
         using Akka.Delivery;
         using Akka.Hosting;
+        using Akka.Persistence;
         using Microsoft.Extensions.Hosting;
 
         Console.WriteLine($".NET {Environment.Version.Major}");
@@ -29,6 +31,7 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
         builder.Services.AddAkka("program", akka => akka
             .ConfigureLoggers(loggers => loggers.ClearLoggers().AddLoggerFactory())
             .WithActorBroker(args[0])
+            .WithActorBrokerPersistence()
             .WithTopicWorkers<Order>("orders", "workers", _ => Props.Create<Worker>()));
         using var host = builder.Build();
         await host.StartAsync();
@@ -46,15 +49,17 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
 
         record Order(int Id);
 
-        class Worker : ReceiveActor
+        class Worker : ReceivePersistentActor
         {
             public static readonly TaskCompletionSource<int> Got = new();
 
-            public Worker() => Receive<ConsumerController.Delivery<Order>>(delivery =>
+            public override string PersistenceId => "worker";
+
+            public Worker() => Command<ConsumerController.Delivery<Order>>(delivery => Persist(delivery.Message, order =>
             {
                 delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance);
-                Got.TrySetResult(delivery.Message.Id);
-            });
+                Got.TrySetResult(order.Id);
+            }));
         }
         """;
 
@@ -84,6 +89,7 @@ public sealed class OlderRuntimeTests(Xunit.Abstractions.ITestOutputHelper outpu
               <ItemGroup>
                 <Compile Include="Program.cs" />
                 <PackageReference Include="ActorBroker.Client" Version="{Feed.Version}" />
+                <PackageReference Include="ActorBroker.Persistence" Version="{Feed.Version}" />
                 <PackageReference Include="{Hosting}" Version="{ReadmeTests.Versions()[Hosting]}" />
               </ItemGroup>
             </Project>
