@@ -29,7 +29,7 @@ public sealed class AccountsSampleTests
             var leader = LeaderOfJournal(bootstrap);
             await DepositAsync(node: 0, during: () => KillBrokerAsync(leader));
             await DepositAsync(node: 0, during: () => KillNodeAsync(1));
-            await cluster.RepeatAsync("actorbroker cluster health -b $B");
+            await cluster.RepeatAsync("actorbroker cluster status -b $B");
             leader = LeaderOfJournal(bootstrap);
             await DepositAsync(node: 1, during: () => Task.WhenAll(KillNodeAsync(0), KillBrokerAsync(leader)));
 
