@@ -167,6 +167,7 @@ public sealed class LeaderAppendsTests : TestKit
     {
         var opened = new OfflineState(Self, Offset.Zero, Offset.Zero, Offset.Zero);
         var leader = (LeaderState)opened.ChangeRole(PartitionImage.New(0, [Self]), Offset.Zero, minInSync: 1, TimeSpan.Zero);
-        return new LeaderAppends(_environment, TestActor, leader, _disk, new RefusedBatches());
+        var conditions = new ConditionalAppends(_replica, _disk, new KeyLookup(_environment, _replica, _disk));
+        return new LeaderAppends(_environment, TestActor, leader, _disk, new RefusedBatches(), conditions);
     }
 }

@@ -87,7 +87,7 @@ internal static class Producers
         var done = new Task<long>[due.Length];
         await Latency.OnThread(() => Latency.SendOnTime(due, PerSecond, i => done[i] = TimedAsync(producer, value)));
         var arrived = await Task.WhenAll(done);
-        return new([.. due.Zip(arrived).Skip(WarmUp).Select(pair => (pair.Second - pair.First) * 1e6 / Stopwatch.Frequency)]);
+        return new([.. Enumerable.Zip(due, arrived).Skip(WarmUp).Select(pair => (pair.Second - pair.First) * 1e6 / Stopwatch.Frequency)]);
     }
 
     private static async Task<long> TimedAsync(IProducer producer, byte[] value)

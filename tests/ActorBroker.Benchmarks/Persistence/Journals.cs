@@ -9,6 +9,7 @@ using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Hosting;
 using Akka.Persistence;
 using Akka.Persistence.Query;
 using Akka.Persistence.Sql;
@@ -90,7 +91,7 @@ internal static class Journals
         for (var i = 0; i < count; i++)
         {
             var started = Stopwatch.GetTimestamp();
-            var stored = entity.Ask<long>(TimeSpan.Zero, Patience);
+            var stored = entity.Ask<long>(TimeSpan.FromTicks(1), Patience);
             await seen.PullAsync().WaitAsync(Patience);
             delays[i] = Stopwatch.GetElapsedTime(started).TotalMicroseconds;
             await stored;

@@ -114,7 +114,7 @@ internal static class Latency
     };
 
     private static Percentiles Measured(long[] due, long[] arrived) =>
-        new([.. due.Zip(arrived).Skip(WarmUp).Select(pair => (pair.Second - pair.First) * 1e6 / Stopwatch.Frequency)]);
+        new([.. Enumerable.Zip(due, arrived).Skip(WarmUp).Select(pair => (pair.Second - pair.First) * 1e6 / Stopwatch.Frequency)]);
 
     public static Task OnThread(Action action) =>
         Task.Factory.StartNew(action, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
