@@ -14,8 +14,8 @@ namespace ActorBroker.Persistence;
 
 /// <summary>
 /// Akka.Persistence's journal on a topic with a key index. Akka starts it; <see cref="ActorBrokerPersistence.JournalId"/> is its section of
-/// the configuration. An atomic write is rejected if it can't be serialized or exceeds the topic's <c>max.message.bytes</c>. It fails with a
-/// <see cref="ConcurrentWriterException"/> if another actor has stored events of its persistence id.
+/// the configuration. An atomic write is rejected if it can't be serialized or exceeds the topic's <c>max.message.bytes</c>. It fails with
+/// a <see cref="ConcurrentWriterException"/> if another actor has stored events of its persistence id.
 /// </summary>
 public sealed class ActorBrokerJournal : AsyncWriteJournal
 {
@@ -33,8 +33,10 @@ public sealed class ActorBrokerJournal : AsyncWriteJournal
         _serializer = config.GetString("serializer");
     }
 
-    public override async Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        (await _operations.RunAsync(persistenceId, () => _events.NumbersAsync(persistenceId, long.MaxValue, cancellationToken))).LastSequence;
+    public override async Task<long> ReadHighestSequenceNrAsync(
+        string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
+        (await _operations.RunAsync(persistenceId, () => _events.NumbersAsync(persistenceId, long.MaxValue, cancellationToken)))
+        .LastSequence;
 
     public override async Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
@@ -63,7 +65,8 @@ public sealed class ActorBrokerJournal : AsyncWriteJournal
         var writes = messages.Select(write => new PendingWrite(write, this)).ToList();
         if (writes.Count == 0) return null;
         var id = writes[0].Write.PersistenceId;
-        if (writes.TrueForAll(each => each.Write.PersistenceId == id)) await _operations.RunAsync(id, () => StoreAsync(writes, cancellationToken));
+        if (writes.TrueForAll(each => each.Write.PersistenceId == id))
+            await _operations.RunAsync(id, () => StoreAsync(writes, cancellationToken));
         else
             await Task.WhenAll(writes.GroupBy(each => each.Write.PersistenceId)
                 .Select(same => _operations.RunAsync(same.Key, () => StoreAsync([.. same], cancellationToken))));
@@ -123,7 +126,8 @@ public sealed class ActorBrokerJournal : AsyncWriteJournal
             Write = write;
             try
             {
-                Events = [.. EventsOf(write).Select(each => StoredEvent.Of(each, journal._system, journal._serializer, journal._events.NowMs))];
+                Events =
+                    [.. EventsOf(write).Select(each => StoredEvent.Of(each, journal._system, journal._serializer, journal._events.NowMs))];
                 Bytes = Events.Sum(static each => each.MaxBytes);
             }
             catch (Exception e) // A serializer may throw anything. The persistent actor gets it in OnPersistRejected.

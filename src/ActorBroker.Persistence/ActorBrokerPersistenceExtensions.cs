@@ -25,7 +25,8 @@ public static class ActorBrokerPersistenceExtensions
     {
         if (bootstrapServers is not null) builder.WithActorBroker(bootstrapServers);
         var hocon = new StringBuilder($"akka.persistence.snapshot-store.plugin = {ActorBrokerPersistence.SnapshotStoreId}\n");
-        (string Id, string Kind)[] plugins = [(ActorBrokerPersistence.JournalId, "events"), (ActorBrokerPersistence.SnapshotStoreId, "snapshots")];
+        (string Id, string Kind)[] plugins =
+            [(ActorBrokerPersistence.JournalId, "events"), (ActorBrokerPersistence.SnapshotStoreId, "snapshots")];
         foreach (var (id, kind) in plugins)
         {
             if (name is not null) hocon.AppendLine(CultureInfo.InvariantCulture, $"{id}.topic = {$"{name}-{kind}".ToHocon()}");

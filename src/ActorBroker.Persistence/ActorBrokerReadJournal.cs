@@ -14,10 +14,10 @@ using Akka.Streams.Dsl;
 namespace ActorBroker.Persistence;
 
 /// <summary>
-/// The queries of Akka.Persistence.Query: <c>system.ReadJournalFor&lt;ActorBrokerReadJournal&gt;(ActorBrokerReadJournal.Identifier)</c>. A query
-/// is a fetch of committed records, so it neither polls nor skips, and it goes on after a failover. A query whose name starts with Current
-/// ends with the events that were stored when it began to read. A stream fails with an <see cref="UnreadableRecordException"/> at an event
-/// that can't be deserialized.
+/// The queries of Akka.Persistence.Query: <c>system.ReadJournalFor&lt;ActorBrokerReadJournal&gt;(ActorBrokerReadJournal.Identifier)</c>. A
+/// query is a fetch of committed records, so it neither polls nor skips, and it goes on after a failover. A query whose name starts with
+/// Current ends with the events that were stored when it began to read. A stream fails with an <see cref="UnreadableRecordException"/> at
+/// an event that can't be deserialized.
 /// </summary>
 public sealed class ActorBrokerReadJournal
     : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery,
@@ -35,12 +35,14 @@ public sealed class ActorBrokerReadJournal
     internal ActorBrokerReadJournal(ExtendedActorSystem system, Config config)
     {
         var (all, journal) = (system.Settings.Config, config.GetString("write-plugin", ActorBrokerPersistence.JournalId));
-        var section = all.HasPath(journal) ? all.GetConfig(journal) : throw new ConfigurationException($"write-plugin: there is no {journal}.");
+        var section =
+            all.HasPath(journal) ? all.GetConfig(journal) : throw new ConfigurationException($"write-plugin: there is no {journal}.");
         (_system, _events) = (system, new(ActorBrokerPersistence.TopicOf(system, PluginTopic.OfJournal(section))));
         _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(journal);
         if (all.GetString("akka.persistence.journal.plugin") == journal
             && all.GetString("akka.persistence.snapshot-store.plugin") == ActorBrokerPersistence.SnapshotStoreId)
-            _snapshots = ActorBrokerPersistence.TopicOf(system, PluginTopic.OfSnapshots(all.GetConfig(ActorBrokerPersistence.SnapshotStoreId)));
+            _snapshots =
+                ActorBrokerPersistence.TopicOf(system, PluginTopic.OfSnapshots(all.GetConfig(ActorBrokerPersistence.SnapshotStoreId)));
     }
 
     /// <summary>Akka.Persistence.Query calls it to find the defaults.</summary>
@@ -53,8 +55,8 @@ public sealed class ActorBrokerReadJournal
     /// <inheritdoc cref="PersistenceIds"/>
     public Source<string, NotUsed> CurrentPersistenceIds() => Ids(isLive: false);
 
-    /// <summary>The events of one id with the given sequence numbers, both included. The stream ends at the second number. The stored events
-    /// cost only their own reads; to wait for new ones, the query fetches all new records of the id's partition.</summary>
+    /// <summary>The events of one id with the given sequence numbers, both included. The stream ends at the second number. The stored
+    /// events cost only their own reads; to wait for new ones, the query fetches all new records of the id's partition.</summary>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         OfEntity(persistenceId, fromSequenceNr, toSequenceNr, isLive: true);
 
@@ -92,8 +94,8 @@ public sealed class ActorBrokerReadJournal
             Sequence { Value: > 0 } sequence when partitions == 1 => [sequence.Value],
             PartitionOffsets offsets when offsets.Next.Count == partitions && offsets.Next.Min() >= 0 => offsets.Next,
             _ => throw new ArgumentException(
-                $"A journal with {partitions} partitions continues after a {(partitions == 1 ? nameof(Sequence) : nameof(PartitionOffsets))} "
-                + $"from one of its envelopes, not after the {offset.GetType().Name} {offset}.", nameof(offset)),
+                $"A journal with {partitions} partitions continues after the offset "
+                + $"of one of its envelopes, not after the {offset.GetType().Name} {offset}.", nameof(offset)),
         };
         return QuerySource.Of(() => new JournalEvents(_events, next, tag, isLive)).SelectMany(each => EnvelopesOf(each.Event, each.Offset));
     }

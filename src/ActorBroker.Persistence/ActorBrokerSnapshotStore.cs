@@ -7,8 +7,8 @@ using Akka.Persistence.Snapshot;
 
 namespace ActorBroker.Persistence;
 
-/// <summary>Akka.Persistence's snapshot store on a compacted topic with a key index. A snapshot may be larger than a record. Akka starts the
-/// store; <see cref="ActorBrokerPersistence.SnapshotStoreId"/> is its section of the configuration.</summary>
+/// <summary>Akka.Persistence's snapshot store on a compacted topic with a key index. A snapshot may be larger than a record. Akka starts
+/// the store; <see cref="ActorBrokerPersistence.SnapshotStoreId"/> is its section of the configuration.</summary>
 public sealed class ActorBrokerSnapshotStore : SnapshotStore
 {
     private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;
@@ -39,7 +39,8 @@ public sealed class ActorBrokerSnapshotStore : SnapshotStore
             persistenceId, () => _snapshots.LoadAsync(persistenceId, entry => Matches(criteria, entry), cancellationToken));
         if (found is not var (entry, payload)) return null;
         return new(
-            new(persistenceId, entry.SequenceNr, entry.Timestamp), payload.Deserialize(_system, persistenceId, entry.SequenceNr, "snapshot"));
+            new(persistenceId, entry.SequenceNr, entry.Timestamp),
+            payload.Deserialize(_system, persistenceId, entry.SequenceNr, "snapshot"));
     }
 
     protected override async Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
@@ -48,7 +49,8 @@ public sealed class ActorBrokerSnapshotStore : SnapshotStore
         await ChangeAsync(id, () => _snapshots.SaveAsync(id, metadata.SequenceNr, metadata.Timestamp, payload, _limit, cancellationToken));
     }
 
-    /// <summary>Without a timestamp, any snapshot with the sequence number is meant. A snapshot that is newer than the timestamp stays.</summary>
+    /// <summary>Without a timestamp, any snapshot with the sequence number is meant. A snapshot that is newer than the timestamp
+    /// stays.</summary>
     protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken) => DeleteAsync(
         metadata.PersistenceId,
         new(metadata.SequenceNr, metadata.Timestamp == DateTime.MinValue ? DateTime.MaxValue : metadata.Timestamp, metadata.SequenceNr),

@@ -8,10 +8,10 @@ using ActorBroker.Benchmarks.Persistence;
 using ActorBroker.Benchmarks.Sockets;
 using ActorBroker.Benchmarks.Web;
 
-// dotnet run -c Release --project tests/ActorBroker.Benchmarks [-- [--rounds N] startup assignors journal produce acls fetch latency clients gateway transactions tls consumers shares exchanges commits replication dashboards]
-// dotnet run -c Release --project tests/ActorBroker.Benchmarks -- failover [--kills N]
-// dotnet run -c Release --project tests/ActorBroker.Benchmarks -- partitions BROKERS PARTITIONS
-// dotnet run -c Release --project tests/ActorBroker.Benchmarks -- rebalances [MEMBERS PARTITIONS]
+// dotnet run -c Release --project tests/ActorBroker.Benchmarks [-- [--rounds N] startup assignors journal produce acls fetch latency
+// clients gateway transactions tls consumers shares exchanges commits replication dashboards] dotnet run -c Release --project
+// tests/ActorBroker.Benchmarks -- failover [--kills N] dotnet run -c Release --project tests/ActorBroker.Benchmarks -- partitions BROKERS
+// PARTITIONS dotnet run -c Release --project tests/ActorBroker.Benchmarks -- rebalances [MEMBERS PARTITIONS]
 // dotnet run -c Release --project tests/ActorBroker.Benchmarks -- delayed [RECORDS]
 // dotnet run -c Release --project tests/ActorBroker.Benchmarks -- persistence [EVENTS]
 if (args is ["bare", var mode, var folder])

@@ -88,7 +88,8 @@ internal sealed partial class ClusterRun
 
     private async Task StartEventWritersAsync(ClusterClient client, int number)
     {
-        await CreateTopicAsync(client, EventWriter.Topic, 1, [.. Compacted, ("key.index.enable", "true"), ("compaction.strategy", "sequence")]);
+        await CreateTopicAsync(
+            client, EventWriter.Topic, 1, [.. Compacted, ("key.index.enable", "true"), ("compaction.strategy", "sequence")]);
         for (var i = 0; i < 2; i++)
         {
             _eventWriters.Add(new(client, _recorder, _events, string.Create(CultureInfo.InvariantCulture, $"writer{number}{i}")));

@@ -80,7 +80,8 @@ internal sealed partial class ClusterRun : IDisposable
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"seed {Seed}: {World.Steps} steps in {World.Now.TotalSeconds:F1} s, {_recorder.AcknowledgedCount} of "
         + $"{_recorder.ProducedCount} records, {_recorder.ConsumedCount} consumed ({_recorder.FollowerReads} from followers), "
-        + $"{_recorder.CommitCount} offsets, {_recorder.DeliveryCount} deliveries, {_events.Values.Count} events ({_events.Refused.Count} refused), "
+        + $"{_recorder.CommitCount} offsets, {_recorder.DeliveryCount} deliveries, "
+        + $"{_events.Values.Count} events ({_events.Refused.Count} refused), "
         + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, {_leaders.Count} "
         + $"leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
 

@@ -7,7 +7,8 @@ namespace Accounts;
 /// <summary>The messages, events and snapshots of accounts. <see cref="JsonMessages"/> serializes them.</summary>
 public interface IAccountMessage;
 
-/// <summary>A command that is answered by a <see cref="Balance"/>. The sender repeats it until then, and the id makes that harmless.</summary>
+/// <summary>A command that is answered by a <see cref="Balance"/>. The sender repeats it until then, and the id makes that
+/// harmless.</summary>
 public sealed record Deposit(string Account, string Id, long Cents) : IAccountMessage;
 
 public sealed record GetBalance(string Account) : IAccountMessage;

@@ -4,11 +4,13 @@ using Akka.Serialization;
 
 namespace Accounts;
 
-/// <summary>Writes plain JSON, which a Kafka client in any language can read. The type's name is in the header <c>akka-manifest</c>.</summary>
+/// <summary>Writes plain JSON, which a Kafka client in any language can read. The type's name is in the header
+/// <c>akka-manifest</c>.</summary>
 public sealed class JsonMessages(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private static readonly Dictionary<string, Type> Types =
-        new[] { typeof(Deposit), typeof(GetBalance), typeof(Balance), typeof(Deposited), typeof(AccountState) }.ToDictionary(type => type.Name);
+        new[] { typeof(Deposit), typeof(GetBalance), typeof(Balance), typeof(Deposited), typeof(AccountState) }
+            .ToDictionary(type => type.Name);
 
     public override int Identifier => 1001;
 

@@ -29,7 +29,8 @@ builder.Services.AddAkka("bank", akka => akka
     .WithClustering(new() { SeedNodes = [.. seedPorts.DefaultIfEmpty(port).Select(seed => $"akka.tcp://bank@127.0.0.1:{seed}")] })
     // Of two nodes, neither is a majority. So none is downed until it starts again at its address.
     .AddHocon("akka.cluster { downing-provider-class = \"\", retry-unsuccessful-join-after = 1s }", HoconAddMode.Prepend)
-    .WithActorBrokerPersistence(brokers, name: "bank", journal: journal => journal.AddWriteEventAdapter<DepositTagger>("tags", [typeof(Deposited)]))
+    .WithActorBrokerPersistence(
+        brokers, name: "bank", journal: journal => journal.AddWriteEventAdapter<DepositTagger>("tags", [typeof(Deposited)]))
     .WithShardRegion<Account>(
         "accounts", name => Props.Create(() => new Account(name)),
         HashCodeMessageExtractor.Create(10, message => (message as Deposit)?.Account ?? (message as GetBalance)?.Account),
@@ -49,7 +50,8 @@ _ = system.ReadJournalFor<ActorBrokerReadJournal>(ActorBrokerReadJournal.Identif
 while (await Console.In.ReadLineAsync() is { } line)
     Console.WriteLine(line.Split(' ', StringSplitOptions.RemoveEmptyEntries) switch
     {
-        ["deposit", var account, var text, var id] when long.TryParse(text, out var cents) => await AskAsync(new Deposit(account, id, cents)),
+        ["deposit", var account, var text, var id] when long.TryParse(text, out var cents) =>
+            await AskAsync(new Deposit(account, id, cents)),
         ["balance", var account] => await AskAsync(new GetBalance(account)),
         ["total"] => Interlocked.Read(ref total).ToString(CultureInfo.InvariantCulture),
         _ => "Commands: deposit ACCOUNT CENTS ID, balance ACCOUNT, total",

@@ -36,8 +36,8 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
     /// <summary>Why no broker has answered at the last attempt; null: one did.</summary>
     public NoBrokerException? Outage => Volatile.Read(ref _outage);
 
-    /// <summary>A broker has announced other leaders, topics or brokers. Called on the thread of a connection, so it must not block. Only in
-    /// the broker's process.</summary>
+    /// <summary>A broker has announced other leaders, topics or brokers. Called on the thread of a connection, so it must not block. Only
+    /// in the broker's process.</summary>
     public event Action? MetadataChanged;
 
     /// <summary>Requests metadata of topics from any broker and updates <see cref="Metadata"/>.</summary>

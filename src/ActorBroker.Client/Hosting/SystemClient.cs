@@ -25,7 +25,8 @@ internal sealed class SystemClient : IExtension
         if (system.Settings.Config.GetConfig(ClientKeys.Section) is { } section) settings = settings.With(ClientKeys.Of(section));
         var setup = system.Settings.Setup.Get<ClientSetup>() is { HasValue: true, Value: var given } ? given : null;
         if (setup is not null) settings = settings.With(setup.Settings.Given);
-        var options = setup?.Gateway is { } gateway ? InProcessConnector.OptionsFor(gateway(system), settings) : new ClientOptions(settings);
+        var options =
+            setup?.Gateway is { } gateway ? InProcessConnector.OptionsFor(gateway(system), settings) : new ClientOptions(settings);
         Client = new ActorBrokerClient(options with { Logging = LoggingOf(system) });
         var shutdown = CoordinatedShutdown.Get(system);
         var isUnreachable = false;

@@ -21,7 +21,7 @@ internal static class KeyIndexRules
         if (keepsSequences && (!isIndexed || After("cleanup.policy") != "compact"))
             return new(
                 ErrorCode.InvalidConfig,
-                $"{TopicConfigs.CompactionStrategy}=sequence needs {TopicConfigs.KeyIndex}=true and cleanup.policy=compact in the same topic.");
+                $"{TopicConfigs.CompactionStrategy}=sequence needs {TopicConfigs.KeyIndex}=true and cleanup.policy=compact in the topic.");
         if (isIndexed && image.Topic(topic) is { IsInternal: true })
             return new(ErrorCode.InvalidConfig, $"'{topic}' is internal, and can't have a key index.");
         return isIndexed ? VersionGate.Needs(image, MetadataVersion.V3, "A key index") : Verdict.Ok;
@@ -34,6 +34,6 @@ internal static class KeyIndexRules
         image.ConfigsOf(ConfigResource.Topic(topic)).GetValueOrDefault(TopicConfigs.KeyIndex) == "true"
             ? new(
                 ErrorCode.InvalidPartitions,
-                $"'{topic}' has {TopicConfigs.KeyIndex}=true: with more partitions, its keys would lose their records and sequence numbers.")
+                $"'{topic}' has {TopicConfigs.KeyIndex}=true: with more partitions, its keys would lose their sequence numbers.")
             : Verdict.Ok;
 }

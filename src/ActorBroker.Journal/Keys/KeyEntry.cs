@@ -46,7 +46,8 @@ internal readonly record struct KeyEntries(int Count, Func<int, KeyEntry> At)
 {
     public static readonly KeyEntries None = new(0, static index => throw new ArgumentOutOfRangeException(nameof(index)));
 
-    /// <summary>The index of the first entry that meets a condition which all later ones meet too; <see cref="Count"/>: none does.</summary>
+    /// <summary>The index of the first entry that meets a condition which all later ones meet too; <see cref="Count"/>: none
+    /// does.</summary>
     public int First(Func<KeyEntry, bool> condition)
     {
         var low = 0;

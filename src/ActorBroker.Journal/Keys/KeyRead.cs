@@ -7,10 +7,12 @@ using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Journal.Keys;
 
-/// <summary>One answer to <see cref="ReadKeyRequest"/>: finds the key's batches by the index, and copies the key's records from them.</summary>
+/// <summary>One answer to <see cref="ReadKeyRequest"/>: finds the key's batches by the index, and copies the key's records from
+/// them.</summary>
 internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offset start, Offset end) : IDisposable
 {
-    /// <summary>A few records may lie in large batches. When an answer has cost this many bytes, the client must ask for the rest.</summary>
+    /// <summary>A few records may lie in large batches. When an answer has cost this many bytes, the client must ask for the
+    /// rest.</summary>
     private const int MaxScannedBytes = 16 << 20;
 
     /// <summary>Reading a batch costs at least as much as this many bytes.</summary>
@@ -107,6 +109,6 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
     {
         _scannedBytes += BatchCostBytes;
         return request.IsolationLevel == IsolationLevel.ReadCommitted
-            && LogReading.AbortedBetween(segments, batch.BaseOffset, batch.NextOffset).Any(aborted => aborted.ProducerId == batch.ProducerId);
+            && LogReading.AbortedBetween(segments, batch.BaseOffset, batch.NextOffset).Any(each => each.ProducerId == batch.ProducerId);
     }
 }

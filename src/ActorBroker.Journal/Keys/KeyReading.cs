@@ -44,7 +44,8 @@ public static class KeyReading
         return null;
     }
 
-    /// <summary>Retention, compaction and truncation remove segments while other threads read them. That is no failure of the disk.</summary>
+    /// <summary>Retention, compaction and truncation remove segments while other threads read them. That is no failure of the
+    /// disk.</summary>
     private static T? UnlessChanged<T>(PartitionLog log, Func<SegmentList, T?> read)
         where T : class
     {

@@ -13,7 +13,8 @@ internal readonly record struct RunEnd(int Position, int LastBatchAt, Offset Las
         new((int)(position + batch.TotalBytes), (int)position, batch.LastOffset, batch.LeaderEpoch, batch.Crc);
 }
 
-/// <summary>A part of a <c>.keyindex</c> file: the sorted entries for consecutive batches of a segment. Only its head is in memory.</summary>
+/// <summary>A part of a <c>.keyindex</c> file: the sorted entries for consecutive batches of a segment. Only its head is in
+/// memory.</summary>
 /// <remarks>
 /// The head has a CRC of its other bytes, the format's version, the number of entries, the filter's size and the <see cref="RunEnd"/>. Then
 /// it has the filter, and the upper half of each page's first key. Pages of 100 entries follow. The CRC of a page includes that of the head

@@ -38,7 +38,8 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
 
     /// <summary>Returns whether <see cref="Advance"/> has work. It takes no lock, so the answer is only a hint.</summary>
     /// <param name="isActive">The segment still grows. Then less than a chunk waits for the next search.</param>
-    public bool IsBehind(bool isActive) => segment.SizeBytes - _end.Position > (isActive ? ChunkBytes : 0) || (!isActive && _table.Count > 0);
+    public bool IsBehind(bool isActive) =>
+        segment.SizeBytes - _end.Position > (isActive ? ChunkBytes : 0) || (!isActive && _table.Count > 0);
 
     /// <summary>Indexes about a megabyte of batches. At the end of a segment that is not active, it writes the table to the file.</summary>
     /// <exception cref="IOException">The disk fails or is full, a batch is damaged, or the segment is no longer in its log.</exception>
@@ -55,7 +56,8 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
             }
     }
 
-    /// <summary>Calls a function with the number of runs, and with a way to get the key's entries in each. The oldest run has index 0.</summary>
+    /// <summary>Calls a function with the number of runs, and with a way to get the key's entries in each. The oldest run has index
+    /// 0.</summary>
     /// <param name="search">It is called again if the file turns out to be damaged.</param>
     /// <inheritdoc cref="Advance" path="/exception"/>
     public T Search<T>(UInt128 key, bool isActive, Func<(int Count, Func<int, KeyEntries> At), T> search)

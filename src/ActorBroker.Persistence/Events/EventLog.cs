@@ -41,7 +41,8 @@ internal sealed class EventLog(KeyedTopic topic)
 
     /// <summary>Appends events of one id and one writer as one batch, so all of them are stored or none.</summary>
     /// <param name="expected">The last stored sequence number that the writer knows.</param>
-    /// <param name="isBehind">Gets the journal's last number if that is lower. No other writer can cause this, so the append goes on.</param>
+    /// <param name="isBehind">Gets the journal's last number if that is lower. No other writer can cause this, so the append goes
+    /// on.</param>
     /// <exception cref="ConcurrentWriterException">The journal has a higher number, of another writer.</exception>
     public async Task AppendAsync(List<StoredEvent> events, long expected, Action<long> isBehind, CancellationToken cancellation)
     {
@@ -60,7 +61,8 @@ internal sealed class EventLog(KeyedTopic topic)
         }
     }
 
-    /// <summary>Appends a marker that hides events at once. Compaction removes them later, and the marker keeps their highest number.</summary>
+    /// <summary>Appends a marker that hides events at once. Compaction removes them later, and the marker keeps their highest
+    /// number.</summary>
     public async Task DeleteAsync(string persistenceId, long toSequenceNr, CancellationToken cancellation)
     {
         var numbers = await NumbersAsync(persistenceId, from: 1, cancellation).ConfigureAwait(false);
@@ -81,7 +83,8 @@ internal sealed class EventLog(KeyedTopic topic)
         using var batch = new RecordBatchBuilder();
         foreach (var each in events)
             batch.Append(
-                each.TimestampMs, key, each.Payload.Bytes, CollectionsMarshal.AsSpan(each.Headers(batch.RecordCount == 0 ? expected : null)));
+                each.TimestampMs, key, each.Payload.Bytes,
+                CollectionsMarshal.AsSpan(each.Headers(batch.RecordCount == 0 ? expected : null)));
         return batch.BuildInPlace().ToArray();
     }
 }

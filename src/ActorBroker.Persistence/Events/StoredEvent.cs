@@ -7,7 +7,8 @@ using Akka.Persistence.Journal;
 
 namespace ActorBroker.Persistence.Events;
 
-/// <summary>An event as a record. The key is the persistence id, the value is what the serializer wrote, and headers have the rest.</summary>
+/// <summary>An event as a record. The key is the persistence id, the value is what the serializer wrote, and headers have the
+/// rest.</summary>
 /// <param name="Manifest">The one of an event adapter.</param>
 internal sealed record StoredEvent(
     string PersistenceId, long SequenceNr, long TimestampMs, string Writer, string Manifest, string[] Tags, Payload Payload)

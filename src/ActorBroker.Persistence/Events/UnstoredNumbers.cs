@@ -1,8 +1,8 @@
 namespace ActorBroker.Persistence.Events;
 
 /// <summary>
-/// Knows the last stored sequence number of each writer whose latest write was rejected. Akka uses up the numbers of rejected events, so the
-/// number before that writer's next event may be one that another writer has stored. Thread-safe.
+/// Knows the last stored sequence number of each writer whose latest write was rejected. Akka uses up the numbers of rejected events, so
+/// the number before that writer's next event may be one that another writer has stored. Thread-safe.
 /// </summary>
 internal sealed class UnstoredNumbers
 {

@@ -24,7 +24,8 @@ internal sealed class EntityEvents(EventLog log, string persistenceId, long from
         _offset = response.NextOffset;
         if (_offset < response.EndOffset) return taken;
         _next = Math.Max(_next, response.LastSequence + 1); // The last events may be deleted.
-        if (_next <= _to) _newer = new(log.Topic, new Dictionary<int, long> { [log.Topic.PartitionOf(_key)] = _offset.Value }, true, OfEntity);
+        if (_next <= _to)
+            _newer = new(log.Topic, new Dictionary<int, long> { [log.Topic.PartitionOf(_key)] = _offset.Value }, true, OfEntity);
         return taken;
     }
 

@@ -36,7 +36,8 @@ internal sealed class JournalEvents : IQueryReader<(StoredEvent Event, Offset Of
         var unknown = scanned.Where(each => each.IsOld && !_deletedTo.ContainsKey(each.Value.PersistenceId)).Select(each => each.Value);
         foreach (var firsts in unknown.DistinctBy(static each => each.PersistenceId).Chunk(IdsAtOnce))
         {
-            var numbers = await Task.WhenAll(firsts.Select(first => _log.NumbersAsync(first.PersistenceId, first.SequenceNr, cancellation)));
+            var numbers =
+                await Task.WhenAll(firsts.Select(first => _log.NumbersAsync(first.PersistenceId, first.SequenceNr, cancellation)));
             for (var i = 0; i < firsts.Length; i++) _deletedTo[firsts[i].PersistenceId] = numbers[i].DeletedTo;
         }
         var results = new List<(StoredEvent, Offset)>(scanned.Count);

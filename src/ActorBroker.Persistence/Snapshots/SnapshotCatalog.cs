@@ -43,12 +43,13 @@ internal static class SnapshotCatalog
     /// <exception cref="InvalidDataException">The bytes are no catalog of this version.</exception>
     public static List<CatalogEntry> Read(ReadOnlySpan<byte> bytes)
     {
-        if (bytes is not [Version, ..] || bytes.Length % EntryBytes != 1) throw new InvalidDataException("The record is no list of snapshots.");
+        if (bytes is not [Version, ..] || bytes.Length % EntryBytes != 1)
+            throw new InvalidDataException("The record is no list of snapshots.");
         var entries = new List<CatalogEntry>();
         for (var at = bytes[1..]; !at.IsEmpty; at = at[EntryBytes..])
             entries.Add(new(
-                BinaryPrimitives.ReadInt64BigEndian(at), new(BinaryPrimitives.ReadInt64BigEndian(at[8..]), DateTimeKind.Utc), new(at[16..32]),
-                BinaryPrimitives.ReadInt32BigEndian(at[32..])));
+                BinaryPrimitives.ReadInt64BigEndian(at), new(BinaryPrimitives.ReadInt64BigEndian(at[8..]), DateTimeKind.Utc),
+                new(at[16..32]), BinaryPrimitives.ReadInt32BigEndian(at[32..])));
         return entries;
     }
 }

@@ -37,24 +37,28 @@ internal sealed class SnapshotLog(KeyedTopic topic)
     }
 
     /// <summary>Stores a snapshot. It replaces one with the same sequence number, and the oldest ones above a limit.</summary>
-    public async Task SaveAsync(string persistenceId, long sequenceNr, DateTime timestamp, Payload payload, int limit, CancellationToken cancellation)
+    public async Task SaveAsync(
+        string persistenceId, long sequenceNr, DateTime timestamp, Payload payload, int limit, CancellationToken cancellation)
     {
         var key = EventLog.KeyOf(persistenceId);
         var open = await topic.OpenAsync(cancellation);
         var partBytes = Math.Min(open.MaxBatchBytes, 1 << 20) - PartOverheadBytes - (3 * payload.Manifest.Length);
         if (partBytes <= 0) throw new KafkaException(ErrorCode.MessageTooLarge, $"max.message.bytes of {topic.Options.Name} is too low.");
-        var entry = new CatalogEntry(sequenceNr, timestamp, Guid.NewGuid(), Math.Max(1, (int)((payload.Bytes.LongLength + partBytes - 1) / partBytes)));
+        var entry = new CatalogEntry(
+            sequenceNr, timestamp, Guid.NewGuid(), Math.Max(1, (int)((payload.Bytes.LongLength + partBytes - 1) / partBytes)));
         var headers = new List<RecordHeader>();
         payload.AddHeaders(headers);
         for (var part = 0; part < entry.Parts; part++)
         {
             var bytes = payload.Bytes.AsMemory(part * partBytes, Math.Min(partBytes, payload.Bytes.Length - (part * partBytes)));
-            await AppendAsync(key, Batch(batch => batch.Append(NowMs, entry.KeyOf(part), bytes.Span, CollectionsMarshal.AsSpan(headers))), cancellation);
+            await AppendAsync(
+                key, Batch(batch => batch.Append(NowMs, entry.KeyOf(part), bytes.Span, CollectionsMarshal.AsSpan(headers))), cancellation);
         }
         await ChangeAsync(
             key,
             catalog => catalog.Contains(entry) ? catalog
-                : [.. catalog.Where(each => each.SequenceNr != sequenceNr).TakeLast(limit - 1).Append(entry).OrderBy(each => each.SequenceNr)],
+                : [.. catalog.Where(each => each.SequenceNr != sequenceNr).TakeLast(limit - 1).Append(entry)
+                    .OrderBy(each => each.SequenceNr)],
             cancellation);
     }
 
@@ -65,7 +69,8 @@ internal sealed class SnapshotLog(KeyedTopic topic)
 
     /// <summary>Replaces the catalog, and deletes the parts of the snapshots that leave it. As many of their tombstones as fit are in the
     /// catalog's batch, so that a crash leaves no parts behind.</summary>
-    /// <param name="change">It is applied again if another node was faster or an answer was lost, and must then change nothing twice.</param>
+    /// <param name="change">It is applied again if another node was faster or an answer was lost, and must then change nothing
+    /// twice.</param>
     private async Task ChangeAsync(byte[] key, Func<List<CatalogEntry>, List<CatalogEntry>> change, CancellationToken cancellation)
     {
         var open = await topic.OpenAsync(cancellation);
@@ -101,7 +106,8 @@ internal sealed class SnapshotLog(KeyedTopic topic)
     /// <summary>Appends a batch without a condition to the partition of a catalog. Storing it twice does no harm.</summary>
     private async Task AppendAsync(byte[] catalogKey, byte[] batch, CancellationToken cancellation)
     {
-        if (await (await topic.OpenAsync(cancellation)).Writers[topic.PartitionOf(catalogKey)].AppendAsync(batch, cancellation) is { } refusal)
+        var writer = (await topic.OpenAsync(cancellation)).Writers[topic.PartitionOf(catalogKey)];
+        if (await writer.AppendAsync(batch, cancellation) is { } refusal)
             throw new KafkaException(ErrorCode.InvalidRecord, refusal);
     }
 

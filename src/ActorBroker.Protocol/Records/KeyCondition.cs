@@ -40,7 +40,8 @@ public readonly record struct KeyCondition(int Index, UInt128 Key, KeyHeaders He
     {
         using var records = RecordBatchReader.Open(batch, rules.MaxDecompressedBytes);
         foreach (var record in records)
-            if (KeyHeaders.OfStored(record, records.Header) is var headers && Math.Max(headers.Sequence, headers.DeleteTo) is > 0 and var number)
+            if (KeyHeaders.OfStored(record, records.Header) is var headers
+                && Math.Max(headers.Sequence, headers.DeleteTo) is > 0 and var number)
                 conditions.Add(new(record.OffsetDelta, HashOf(record.Key), KeyHeaders.None with { DeleteTo = number }));
     }
 }

@@ -33,7 +33,8 @@ internal static class WebClients
     }
 
     /// <summary>Without a login, another broker would give the user the rights of any client, or of this broker.</summary>
-    private static Task<Protocol.Connections.DuplexStream> Refuse(HostAndPort address, CancellationToken cancellation) => throw new KafkaException(
+    private static Task<Protocol.Connections.DuplexStream> Refuse(HostAndPort address, CancellationToken cancellation) =>
+        throw new KafkaException(
         ErrorCode.SecurityDisabled,
         $"The broker at {address} can't be asked for a user of HTTP, because the listener between brokers has no login by password (SASL). Use super.users.");
 }

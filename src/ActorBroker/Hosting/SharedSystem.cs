@@ -103,7 +103,8 @@ internal sealed class SharedSystem : BrokerSystem
     /// <summary>If the system was terminated without its coordinated shutdown, its actors no longer answer.</summary>
     private Task UnlessTerminated(Task task) => Task.WhenAny(task, ActorSystem.WhenTerminated);
 
-    /// <summary>The broker's dispatchers, journal plugin and serializers. Its other Akka settings would change the program's actors.</summary>
+    /// <summary>The broker's dispatchers, journal plugin and serializers. Its other Akka settings would change the program's
+    /// actors.</summary>
     private static Config PartFor(Config config) =>
         ProgramsJson.WithFallback(config.GetValue(ReplicaDispatchers.Partition).AtKey(ReplicaDispatchers.Partition))
             .WithFallback(config.GetValue(ReplicaDispatchers.Log).AtKey(ReplicaDispatchers.Log))

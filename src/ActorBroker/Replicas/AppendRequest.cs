@@ -44,7 +44,8 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>The first batch of a transaction adds the partition to it (KIP-890). Otherwise the client has done so before.</summary>
     public bool AddsPartition { get; set; }
 
-    /// <summary>What the leader must check in a topic with a key index; null or empty: nothing. <see cref="LogAppender"/> sets it.</summary>
+    /// <summary>What the leader must check in a topic with a key index; null or empty: nothing. <see cref="LogAppender"/> sets
+    /// it.</summary>
     public List<KeyCondition>? Conditions { get; set; }
 
     /// <summary>The broker has copied the records from another topic, so their conditions concern that topic.</summary>

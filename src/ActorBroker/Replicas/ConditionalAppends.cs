@@ -8,8 +8,8 @@ using Akka.Actor;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// Runs <see cref="KeySequences"/> for a leader in one leader epoch. If an append names a key that is not known, the key index is searched in
-/// the background. That append and all later ones wait meanwhile, so they keep their order, and one search serves many of them.
+/// Runs <see cref="KeySequences"/> for a leader in one leader epoch. If an append names a key that is not known, the key index is searched
+/// in the background. That append and all later ones wait meanwhile, so they keep their order, and one search serves many of them.
 /// </summary>
 internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk, KeyLookup lookup)
 {

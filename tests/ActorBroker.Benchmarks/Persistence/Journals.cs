@@ -49,13 +49,14 @@ internal static class Journals
             SqlPersistence.DefaultQueryConfiguration.MoveTo("akka.persistence.query.journal.fast-sql")));
 
         output.WriteLine("Live query of all events, from the call of Persist:");
-        output.WriteLine($"  ActorBroker  {await DelayAsync(ours, ours.ReadJournalFor<ActorBrokerReadJournal>(ActorBrokerReadJournal.Identifier), 2000)}");
-        output.WriteLine($"  SQL          {await DelayAsync(sql, sql.ReadJournalFor<SqlReadJournal>(SqlReadJournal.Identifier), 6)}");
-        output.WriteLine($"  SQL, polls each 10 ms  {await DelayAsync(sql, sql.ReadJournalFor<SqlReadJournal>("akka.persistence.query.journal.fast-sql"), 200)}");
+        output.WriteLine($"  ActorBroker  {await DelayAsync<ActorBrokerReadJournal>(ours, ActorBrokerReadJournal.Identifier, 2000)}");
+        output.WriteLine($"  SQL          {await DelayAsync<SqlReadJournal>(sql, SqlReadJournal.Identifier, 6)}");
+        output.WriteLine($"  SQL, 10 ms   {await DelayAsync<SqlReadJournal>(sql, "akka.persistence.query.journal.fast-sql", 200)}");
 
         var pairs = new Pairs(output, rounds: 3);
         foreach (var count in new[] { 1, 1000 })
-            await pairs.RunAsync($"{count} entities (bare: SQL)", "events/s", 5, () => PersistAsync(ours, count), () => PersistAsync(sql, count));
+            await pairs.RunAsync(
+                $"{count} entities (bare: SQL)", "events/s", 5, () => PersistAsync(ours, count), () => PersistAsync(sql, count));
 
         var entities = storedEvents / EventsOfEntity;
         await FillAsync(ours, entities);
@@ -80,11 +81,12 @@ internal static class Journals
         return new(rate);
     }
 
-    private static async Task<Percentiles> DelayAsync(ActorSystem system, IAllEventsQuery queries, int count)
+    private static async Task<Percentiles> DelayAsync<TQueries>(ActorSystem system, string plugin, int count)
+        where TQueries : IAllEventsQuery
     {
         var id = $"{Guid.NewGuid()}";
         var entity = await StartAsync(system, id);
-        var events = queries.AllEvents(Offset.NoOffset()).Where(envelope => envelope.PersistenceId == id);
+        var events = system.ReadJournalFor<TQueries>(plugin).AllEvents(Offset.NoOffset()).Where(envelope => envelope.PersistenceId == id);
         var (stop, seen) = events.ViaMaterialized(KillSwitches.Single<EventEnvelope>(), Keep.Right)
             .ToMaterialized(Sink.Queue<EventEnvelope>(), Keep.Both).Run(system.Materializer());
         var delays = new double[count];
@@ -112,7 +114,8 @@ internal static class Journals
                 var batches = Array.ConvertAll(some, entity => new ProduceRequest.Partition(0, BatchOf(entity, number)));
                 var response = await connection.SendAsync(
                     new ProduceRequest { Acks = -1, TimeoutMs = 30_000, TopicData = [new(topic.Name!, topic.TopicId, batches)] }, default);
-                foreach (var result in response.Responses[0].PartitionResponses) KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);
+                foreach (var result in response.Responses[0].PartitionResponses)
+                    KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);
             }
 
         static byte[] BatchOf(int entity, int number)
@@ -120,7 +123,10 @@ internal static class Journals
             using var batch = new RecordBatchBuilder();
             batch.Append(
                 DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes($"old-{entity}"), new byte[100],
-                [new("ab-sequence", Encoding.UTF8.GetBytes($"{number}")), new("akka-serializer", "4"u8.ToArray()), new("akka-writer", new byte[36])]);
+                [
+                    new("ab-sequence", Encoding.UTF8.GetBytes($"{number}")), new("akka-serializer", "4"u8.ToArray()),
+                    new("akka-writer", new byte[36]),
+                ]);
             return batch.Build();
         }
     }

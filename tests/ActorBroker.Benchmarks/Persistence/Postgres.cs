@@ -21,7 +21,8 @@ internal sealed class Postgres : IDisposable
         var port = ((IPEndPoint)free.LocalEndpoint).Port;
         free.Stop();
         Run("initdb", "-D", _data, "-U", "bench", "-A", "trust", "--no-sync");
-        Run("pg_ctl", "start", "-w", "-D", _data, "-l", $"{_data}/log", "-o", $"-p {port} -k {_data} -c shared_buffers=1GB -c max_wal_size=4GB");
+        var options = $"-p {port} -k {_data} -c shared_buffers=1GB -c max_wal_size=4GB";
+        Run("pg_ctl", "start", "-w", "-D", _data, "-l", $"{_data}/log", "-o", options);
         ConnectionString = $"Host=127.0.0.1;Port={port};Username=bench;Database=postgres;Command Timeout=0;Maximum Pool Size=50";
     }
 
@@ -43,8 +44,10 @@ internal sealed class Postgres : IDisposable
     /// <summary>PostgreSQL refuses to run as root.</summary>
     private void Run(string program, params string[] arguments)
     {
-        string[] line = [.. Environment.IsPrivilegedProcess ? ["runuser", "-u", "postgres", "--"] : Array.Empty<string>(), $"{_programs}/{program}", .. arguments];
-        using var process = Process.Start(new ProcessStartInfo(line[0], line[1..]) { RedirectStandardOutput = true, WorkingDirectory = "/" })!;
+        string[] asUser = Environment.IsPrivilegedProcess ? ["runuser", "-u", "postgres", "--"] : [];
+        string[] line = [.. asUser, $"{_programs}/{program}", .. arguments];
+        using var process =
+            Process.Start(new ProcessStartInfo(line[0], line[1..]) { RedirectStandardOutput = true, WorkingDirectory = "/" })!;
         process.WaitForExit();
         if (process.ExitCode != 0) throw new InvalidOperationException($"{program} ended with {process.ExitCode}");
     }

@@ -19,7 +19,8 @@ public sealed class DifferentialTests(PersistenceBroker broker) : PersistenceTes
     public async Task Random_writes_deletions_snapshots_recoveries_and_queries_agree(int seed)
     {
         var folder = Directory.CreateTempSubdirectory("actorbroker-");
-        var database = $"""connection-string = "Data Source={folder.FullName}/journal.db", provider-name = SQLite.MS, auto-initialize = on""";
+        var database =
+            $"""connection-string = "Data Source={folder.FullName}/journal.db", provider-name = SQLite.MS, auto-initialize = on""";
         var sql = Start(
             ConfigurationFactory.ParseString($$"""
                 {{Common("sql")}}
@@ -61,15 +62,18 @@ public sealed class DifferentialTests(PersistenceBroker broker) : PersistenceTes
                     yield return $"{step} {(await entities[id].DoAsync(actor => actor.DeleteSnapshots(new(low)))).GetType().Name}";
                     break;
                 case 3 or 4:
-                    var recovery = random.Next(2) == 0 ? Recovery.Default : new(new SnapshotSelectionCriteria(low), high, random.Next(1, 9));
+                    var recovery =
+                        random.Next(2) == 0 ? Recovery.Default : new(new SnapshotSelectionCriteria(low), high, random.Next(1, 9));
                     var (snapshot, events, last) = (entities[id] = await node.EntityAsync(id, recovery)).Recovered;
                     yield return $"{step} recover {snapshot?.Metadata.SequenceNr} {snapshot?.Snapshot} [{string.Join(' ', events)}] {last}";
                     break;
                 case 5:
-                    yield return await TextAsync(((ICurrentEventsByPersistenceIdQuery)node.AnyQueries).CurrentEventsByPersistenceId(id, low, high));
+                    yield return await TextAsync(
+                        ((ICurrentEventsByPersistenceIdQuery)node.AnyQueries).CurrentEventsByPersistenceId(id, low, high));
                     break;
                 default:
-                    var atomic = Enumerable.Range(0, random.Next(1, 4)).Select(i => (object)$"{(random.Next(2) == 0 ? "red" : "blue")}:{step}.{i}").ToArray();
+                    var atomic = Enumerable.Range(0, random.Next(1, 4)).Select(
+                        i => (object)$"{(random.Next(2) == 0 ? "red" : "blue")}:{step}.{i}").ToArray();
                     highest[id] += atomic.Length + 1;
                     yield return $"{step} persist {(await entities[id].PersistAsync(atomic, new Picky($"{step}"))).Count}";
                     break;
@@ -78,7 +82,8 @@ public sealed class DifferentialTests(PersistenceBroker broker) : PersistenceTes
         // The SQL plugin hides events until its polling has seen that no sequence number is missing before them.
         await entities["a"].PersistAsync("red:last");
         var byTag = ((ICurrentEventsByTagQuery)node.AnyQueries).CurrentEventsByTag("red", Offset.NoOffset());
-        await UntilAsync(async () => (await node.EventsAsync(byTag)).Exists(each => $"{each}".EndsWith("red:last", StringComparison.Ordinal)));
+        await UntilAsync(
+            async () => (await node.EventsAsync(byTag)).Exists(each => $"{each}".EndsWith("red:last", StringComparison.Ordinal)));
         yield return await TextAsync(byTag);
         yield return await TextAsync(((ICurrentAllEventsQuery)node.AnyQueries).CurrentAllEvents(Offset.NoOffset()));
 

@@ -57,7 +57,8 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         var entity = await node.EntityAsync("a");
         Assert.Equal(2, (await entity.PersistAsync("1", new object[] { "2", new Picky("unwritable") }, "4")).Count);
         Assert.IsType<NotSupportedException>(Assert.Single(await entity.PersistAsync(new Picky("unwritable"))));
-        Assert.Equal(ErrorCode.MessageTooLarge, Assert.IsType<KafkaException>(Assert.Single(await entity.PersistAsync(new string('x', 5000)))).Code);
+        Assert.Equal(
+            ErrorCode.MessageTooLarge, Assert.IsType<KafkaException>(Assert.Single(await entity.PersistAsync(new string('x', 5000)))).Code);
         // These writes need several batches.
         Assert.Empty(await entity.PersistAsync([.. Enumerable.Range(7, 100).Select(i => $"{i}")]));
 
@@ -191,7 +192,8 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
             .WithEmbeddedActorBroker()
             .WithActorBroker(system => EmbeddedBroker.Get(system).Gateway)
             .WithActorBrokerPersistence(
-                name: "shop", partitions: 2, journal: journal => journal.AddEventAdapter<TestAdapter>("test", [typeof(string)]).WithHealthCheck()));
+                name: "shop", partitions: 2, journal: journal =>
+                    journal.AddEventAdapter<TestAdapter>("test", [typeof(string)]).WithHealthCheck()));
         using var host = builder.Build();
         await host.StartAsync();
         var system = host.Services.GetRequiredService<ActorSystem>();
@@ -204,7 +206,8 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         var health = await Akka.Persistence.Persistence.Instance.Apply(system).CheckJournalHealthAsync(ActorBrokerPersistence.JournalId);
         Assert.Equal(PersistenceHealthStatus.Healthy, health.Status);
         await using (var client = new KafkaClient(ActorBrokerClient.Get(system).Options))
-            Assert.Equal(["shop-events", "shop-snapshots"], (await client.RefreshAsync(null, default)).Response.Topics.Select(t => t.Name).Order());
+            Assert.Equal(
+                ["shop-events", "shop-snapshots"], (await client.RefreshAsync(null, default)).Response.Topics.Select(t => t.Name).Order());
         await host.StopAsync();
     }
 

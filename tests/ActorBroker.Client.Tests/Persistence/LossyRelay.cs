@@ -22,7 +22,8 @@ internal sealed class LossyRelay : IDisposable
     public async Task<EmbeddedBroker> StartBrokerAsync()
     {
         var port = Ports.Free();
-        var broker = await EmbeddedBroker.StartAsync(new() { Port = port, Configs = { ["advertised.listeners"] = $"PLAINTEXT://{Address}" } });
+        var broker =
+            await EmbeddedBroker.StartAsync(new() { Port = port, Configs = { ["advertised.listeners"] = $"PLAINTEXT://{Address}" } });
         _ = AcceptAsync(port);
         return broker;
     }

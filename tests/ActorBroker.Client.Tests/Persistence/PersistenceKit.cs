@@ -16,7 +16,8 @@ public sealed class PersistenceBroker : IAsyncLifetime
 {
     public EmbeddedBroker Broker { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Broker = await EmbeddedBroker.StartAsync(new() { Configs = { ["log.cleaner.backoff.ms"] = "50" } });
+    public async Task InitializeAsync() =>
+        Broker = await EmbeddedBroker.StartAsync(new() { Configs = { ["log.cleaner.backoff.ms"] = "50" } });
 
     public async Task DisposeAsync() => await Broker.DisposeAsync();
 }
@@ -74,7 +75,8 @@ internal sealed class Node(ActorSystem system, Func<ActorSystem, IReadJournal> q
 
     public IReadJournal AnyQueries => queries(system);
 
-    public static IReadJournal OurQueries(ActorSystem system) => system.ReadJournalFor<ActorBrokerReadJournal>(ActorBrokerReadJournal.Identifier);
+    public static IReadJournal OurQueries(ActorSystem system) =>
+        system.ReadJournalFor<ActorBrokerReadJournal>(ActorBrokerReadJournal.Identifier);
 
     /// <summary>Returns when the actor has recovered.</summary>
     /// <exception cref="Exception">The recovery has failed.</exception>
@@ -159,7 +161,9 @@ public sealed class PickySerializer(ExtendedActorSystem system) : SerializerWith
         obj is Picky { Text: not "unwritable" and var text } ? Encoding.UTF8.GetBytes(text) : throw new NotSupportedException("unwritable");
 
     public override object FromBinary(byte[] bytes, string manifest) =>
-        Encoding.UTF8.GetString(bytes) is not "unreadable" and var text && manifest == "picky-1" ? new Picky(text) : throw new FormatException();
+        Encoding.UTF8.GetString(bytes) is not "unreadable" and var text && manifest == "picky-1"
+            ? new Picky(text)
+            : throw new FormatException();
 }
 
 /// <summary>Tags "red:1" with "red", reads "a+b" as two events, and refuses "unadaptable".</summary>

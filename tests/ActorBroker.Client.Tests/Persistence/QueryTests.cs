@@ -82,6 +82,7 @@ public sealed class QueryTests(PersistenceBroker broker) : PersistenceTest(broke
     private static Func<Task<T>> Run<T>(Node node, Source<T, NotUsed> source)
     {
         var queue = source.RunWith(Sink.Queue<T>().WithAttributes(Attributes.CreateInputBuffer(1, 1)), node.System.Materializer());
-        return async () => await queue.PullAsync().WaitAsync(Node.Patience) is { HasValue: true } next ? next.Value : throw new EndOfStreamException();
+        return async () =>
+            await queue.PullAsync().WaitAsync(Node.Patience) is { HasValue: true } next ? next.Value : throw new EndOfStreamException();
     }
 }

@@ -214,7 +214,8 @@ public sealed class KeyIndexTests
 
     private static List<Stored> Read(PartitionLog log, string key, long fromSequence, Offset? end = null, int maxBytes = 1 << 20)
     {
-        var (request, found) = (new ReadKeyRequest("orders", 0, Bytes(key)) { FromSequence = fromSequence, MaxBytes = maxBytes }, new List<Stored>());
+        var (request, found) =
+            (new ReadKeyRequest("orders", 0, Bytes(key)) { FromSequence = fromSequence, MaxBytes = maxBytes }, new List<Stored>());
         while (true)
         {
             var response = log.ReadKey(request, end ?? log.LogEndOffset)!;

@@ -87,7 +87,8 @@ internal sealed class EventWriter(ClusterClient cluster, Recorder recorder, Even
         batch.Append(
             cluster.Node.Time.GetUtcNow().ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(key),
             value is null ? null : Encoding.UTF8.GetBytes(value),
-            [.. headers.Select(each => new RecordHeader(each.Name, Encoding.UTF8.GetBytes(FormattableString.Invariant($"{each.Number}"))))]);
+            [.. headers.Select(
+                each => new RecordHeader(each.Name, Encoding.UTF8.GetBytes(FormattableString.Invariant($"{each.Number}"))))]);
         var request = new ProduceRequest { Acks = -1, TimeoutMs = 2000, TopicData = [new(Topic, default, [new(0, batch.Build())])] };
         return (await link.AskAsync(request, ProduceVersion, ClusterClient.Timeout)).Responses[0].PartitionResponses[0].ErrorCode;
     }

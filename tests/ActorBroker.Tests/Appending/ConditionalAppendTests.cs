@@ -52,7 +52,8 @@ public sealed class ConditionalAppendTests : AcceptanceTest
             using var writer = await TestKafkaClient.ConnectAsync(Broker);
             var count = 0;
             for (var i = 0; i < 200; i++)
-                if (await writer.ErrorOfProduceAsync("t", 0, Batch($"k{i % 40} sequence={(i / 40) + 1} expected-sequence={i / 40}")) == 0) count++;
+                if (await writer.ErrorOfProduceAsync("t", 0, Batch($"k{i % 40} sequence={(i / 40) + 1} expected-sequence={i / 40}")) == 0)
+                    count++;
             return count;
         }));
         Assert.Equal(200, wins.Sum());
@@ -64,9 +65,9 @@ public sealed class ConditionalAppendTests : AcceptanceTest
     {
         await Client.CreateAsync("t", 1, Indexed);
         string[] records = ["a sequence=1", "plain", "a sequence=1", "b sequence=1", "a sequence=2 expected-sequence=1"];
+        var batches = Array.ConvertAll(records, record => new ProduceRequest.Partition(0, Batch(record)));
         var response = await Client.AskAsync(
-            new ProduceRequest { Acks = -1, TimeoutMs = 60_000, TopicData = [new("t", default, [.. records.Select(r => new ProduceRequest.Partition(0, Batch(r)))])] },
-            version: 12);
+            new ProduceRequest { Acks = -1, TimeoutMs = 60_000, TopicData = [new("t", default, batches)] }, version: 12);
         Assert.Equal([0, 1, -1, 2, 3], response.Responses[0].PartitionResponses.Select(each => each.BaseOffset.Value));
     }
 
@@ -132,7 +133,8 @@ public sealed class ConditionalAppendTests : AcceptanceTest
         await Client.CreateAsync("t", 1, Indexed, ("cleanup.policy", "compact"), ("compaction.strategy", "sequence"));
         var more = await Client.AskAsync(new CreatePartitionsRequest([new("t", 2, null)], 60_000));
         Assert.Equal(ErrorCode.InvalidPartitions, more.Results[0].ErrorCode);
-        (string Key, string Value)[] changes = [("key.index.enable", "false"), ("cleanup.policy", "compact,delete"), ("compaction.strategy", "offset")];
+        (string Key, string Value)[] changes =
+            [("key.index.enable", "false"), ("cleanup.policy", "compact,delete"), ("compaction.strategy", "offset")];
         foreach (var (key, value) in changes)
             foreach (var operation in new[] { ConfigOperation.Set, ConfigOperation.Delete })
             {

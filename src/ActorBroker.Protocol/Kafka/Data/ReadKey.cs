@@ -1,8 +1,8 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>
-/// ReadKey: key 1002, version 0, flexible. Only in ActorBroker: the committed records of one key, in the order of their offsets. Sent to the
-/// leader of a partition whose topic has <c>key.index.enable</c>.
+/// ReadKey: key 1002, version 0, flexible. Only in ActorBroker: the committed records of one key, in the order of their offsets. Sent to
+/// the leader of a partition whose topic has <c>key.index.enable</c>.
 /// </summary>
 public sealed record ReadKeyRequest(string Topic, int Partition, byte[] RecordKey) : IRequest<ReadKeyRequest, ReadKeyResponse>
 {

@@ -5,8 +5,8 @@ using ActorBroker.Security;
 
 namespace ActorBroker.Kafka.Sockets;
 
-/// <summary>A connection that sends and receives bytes: over TCP, within the process, or in a simulator. It has one reader and one writer at a time. Any thread may
-/// call <see cref="Dispose"/>, which ends both their waits.</summary>
+/// <summary>A connection that sends and receives bytes: over TCP, within the process, or in a simulator. It has one reader and one writer
+/// at a time. Any thread may call <see cref="Dispose"/>, which ends both their waits.</summary>
 internal abstract class ClientSocket : IDisposable
 {
     /// <summary>Called once, before any other method: does what the connection needs before its first bytes.</summary>
