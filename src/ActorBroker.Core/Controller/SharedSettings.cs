@@ -31,6 +31,10 @@ public static class SharedSettings
         var given = policy.Settings.Given;
         foreach (var key in Keys.Where(key => registered.Contains(key) && !policy.Settings.Given.ContainsKey(key)))
             given = given.Add(key, registered[key].First());
+        // An unclean election can lose records, so the file of one broker must not allow it for the whole cluster.
+        if (!policy.Settings.Given.ContainsKey(TopicPolicy.UncleanKey)
+            && registered[TopicPolicy.UncleanKey].Count(value => value == "true") < image.DataBrokers.Count())
+            given = given.Remove(TopicPolicy.UncleanKey);
         if (registered[TopicPolicy.MinInSyncKey].MinBy(value => int.Parse(value, CultureInfo.InvariantCulture)) is { } lowest)
             given = given.SetItem(TopicPolicy.MinInSyncKey, lowest);
         return ControllerPolicy.From(policy.Settings with { Given = given }) with

@@ -70,6 +70,26 @@ public class OnlyControllerTests
         Assert.Equal(eligible, Clusters.Ids(cluster.Partition("t").Elr));
     }
 
+    [Theory]
+    [InlineData(1, -1)]
+    [InlineData(2, 1)]
+    public void An_unclean_election_needs_the_setting_of_all_brokers(int brokersThatAllowIt, int leader)
+    {
+        var cluster = new Clusters();
+        for (var id = 0; id < 2; id++)
+            cluster.Do(new ControllerCommand.RegisterBroker(new(id), Clusters.Endpoints, null, "c")
+            {
+                Settings = SharedSettings.Of(SettingsWith(
+                    (TopicPolicy.MinInSyncKey, "1"), id < brokersThatAllowIt ? (TopicPolicy.UncleanKey, "true") : ("num.partitions", "1"))),
+            });
+        for (var id = 0; id < 2; id++) cluster.Change(id, BrokerChange.Unfence);
+        cluster.CreateOn("t", 0, 1);
+        cluster.Change(1, BrokerChange.Fence);
+        cluster.Change(0, BrokerChange.Fence);
+        cluster.Change(1, BrokerChange.Unfence);
+        Assert.Equal(leader, cluster.Partition("t").Leader.Value);
+    }
+
     private static Clusters OfBrokersWith(int[] minInSync)
     {
         var cluster = new Clusters { Policy = ControllerPolicy.From(SettingsWith(("min.insync.replicas", "3"))) };
