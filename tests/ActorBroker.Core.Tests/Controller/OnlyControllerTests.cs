@@ -75,12 +75,11 @@ public class OnlyControllerTests
     [InlineData(2, 1)]
     public void An_unclean_election_needs_the_setting_of_all_brokers(int brokersThatAllowIt, int leader)
     {
-        var cluster = new Clusters();
+        var cluster = new Clusters { Policy = ControllerPolicy.From(SettingsWith(("min.insync.replicas", "1"))) };
         for (var id = 0; id < 2; id++)
             cluster.Do(new ControllerCommand.RegisterBroker(new(id), Clusters.Endpoints, null, "c")
             {
-                Settings = SharedSettings.Of(SettingsWith(
-                    (TopicPolicy.MinInSyncKey, "1"), id < brokersThatAllowIt ? (TopicPolicy.UncleanKey, "true") : ("num.partitions", "1"))),
+                Settings = id < brokersThatAllowIt ? [new(TopicPolicy.UncleanKey, "true")] : [],
             });
         for (var id = 0; id < 2; id++) cluster.Change(id, BrokerChange.Unfence);
         cluster.CreateOn("t", 0, 1);
