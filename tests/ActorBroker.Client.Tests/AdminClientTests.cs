@@ -34,6 +34,17 @@ public sealed class AdminClientTests(ConsumerBroker broker) : IClassFixture<Cons
     }
 
     [Fact]
+    public async Task A_producer_finds_a_new_partition_and_refuses_a_missing_one()
+    {
+        await Admin.CreateTopicAsync(_name, new() { Partitions = 1 });
+        var producer = _client.CreateProducer<int>();
+        await producer.SendAsync(new(_name, null, 0), _limit);
+        await Admin.CreatePartitionsAsync(_name, total: 2);
+        Assert.Equal(1, (await producer.SendAsync(new(_name, null, 1) { Partition = 1 }, _limit)).Partition);
+        await RefusedAsync(ErrorCode.UnknownTopicOrPartition, producer.SendAsync(new(_name, null, 2) { Partition = 2 }, _limit));
+    }
+
+    [Fact]
     public async Task A_new_group_starts_at_the_oldest_record_and_is_moved_only_without_members()
     {
         await broker.ProduceAsync(_name, [0, 1, 2], partition: _ => 0);

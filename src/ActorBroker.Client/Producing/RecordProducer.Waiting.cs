@@ -1,5 +1,6 @@
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Producing;
 
@@ -51,6 +52,7 @@ internal sealed partial class RecordProducer
                         room = (_room ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
                     }
                 }
+                if (room is null && record is { IsAbandoned: false, Record.Partition: { } partition }) await FindAsync(name, partition);
                 if (room is null || record.IsAbandoned) Admit(record, queue);
                 Act(isCaller: false);
                 if (room is not null) await room;
@@ -112,6 +114,22 @@ internal sealed partial class RecordProducer
         if (topic is null) return false;
         placed = record with { Partition = partitioner.PartitionOf(record.Topic, record.KeyBytes, topic.Count, topic.Available) };
         return true;
+    }
+
+    /// <summary>Requests metadata once if the partition is unknown, because it may have been added since the last request.</summary>
+    private async Task FindAsync(string name, int partition)
+    {
+        lock (_lock)
+            if (partition < _accumulator.Topic(name)!.Count) return;
+        try
+        {
+            if ((await _client.RefreshAsync([name], _stopping.Token)).Topic(name) is not { ErrorCode: ErrorCode.None } topic) return;
+            lock (_lock) _accumulator.Update(topic, Now);
+        }
+        catch (Exception e) when (Retry.IsRetriable(e)) // Only this record fails, and those behind it go on.
+        {
+            Log.NotReady(_log, LogLevel.Debug, e.Message);
+        }
     }
 
     /// <summary>Returns when the topic's metadata are known.</summary>

@@ -94,7 +94,7 @@ internal sealed partial class RecordProducer : IAsyncDisposable
         lock (_lock)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            if (_accumulator.Topic(record.Topic) is not { } topic || _accumulator.IsFull
+            if (_accumulator.Topic(record.Topic) is not { } topic || _accumulator.IsFull || record.Partition >= topic.Count
                 || (_options.Partitioner is not null && record.Partition is null)
                 || (_waiting.Count > 0 && _waiting.ContainsKey(record.Topic)))
                 return new(WaitAsync(new(record.Copy()), cancellation));
