@@ -107,10 +107,10 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     /// <summary>Creates a member of a share group for workers or a stream.</summary>
     /// <param name="maxOpenTime">Null: <c>max.poll.interval.ms</c>.</param>
     internal ShareFlow CreateShareFlow(
-        string group, string topic, int maxOpen, TimeSpan? maxOpenTime, Func<ConsumerOptions, ConsumerOptions>? configure)
+        string group, string topic, int maxOpen, TimeSpan? maxOpenTime, Func<ConsumerOptions, ConsumerOptions>? configure, int maxAhead = 0)
     {
         var options = (configure?.Invoke(_consumers) ?? _consumers) with { GroupId = group };
-        return new(new KafkaClient(_client.Options), options, topic, maxOpen, maxOpenTime ?? options.MaxPollInterval);
+        return new(new KafkaClient(_client.Options), options, topic, maxOpen, maxOpenTime ?? options.MaxPollInterval, maxAhead);
     }
 
     /// <summary>Reads a topic as a member of a group, and commits what the handler sends together with the offsets of the records (KIP-447). So each

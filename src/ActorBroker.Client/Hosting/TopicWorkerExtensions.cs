@@ -81,7 +81,8 @@ public static class TopicWorkerExtensions
             var (client, given) = (ActorBrokerClient.Get(system), options ?? new());
             // The workers have a limit of their own for a record, so the member needs none.
             Func<ShareFlow> join = () => client.CreateShareFlow(
-                group, topic, given.Workers, TimeSpan.MaxValue, all => all with { OffsetReset = given.OffsetReset ?? all.OffsetReset });
+                group, topic, given.Workers, TimeSpan.MaxValue, all => all with { OffsetReset = given.OffsetReset ?? all.OffsetReset },
+                given.MaxPrefetch);
             Start(system, topic, group, Props.Create(
                 () => new ShareWorkers<T>(join, serializer ?? Serializers.Default<T>(), () => worker(services), given)));
         });

@@ -11,6 +11,9 @@ internal sealed class ShareFlow
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>The flow fetches in advance as many records as were accepted within this time.</summary>
+    private static readonly TimeSpan AheadTime = TimeSpan.FromMilliseconds(100);
+
     private readonly KafkaClient _client;
     private readonly TimeProvider _time;
     private readonly ShareReader _reader;
@@ -25,13 +28,19 @@ internal sealed class ShareFlow
 
     /// <summary>The records without an answer. Only <see cref="RunAsync"/> uses it, and changes its records.</summary>
     private readonly Dictionary<AcquiredRange, (long? ReadAt, long RenewedAt)> _open = [];
+
+    /// <summary>When the last records were accepted, for at most <see cref="_maxAhead"/> of them.</summary>
+    private readonly Queue<long> _acceptedAt = [];
+    private readonly int _maxAhead;
     private volatile Task? _closing;
 
     /// <param name="client">The flow disposes it.</param>
     /// <param name="maxOpenTime">The flow fails if a record has no answer this long after it was read.</param>
-    public ShareFlow(KafkaClient client, ConsumerOptions options, string topic, int maxOpen, TimeSpan maxOpenTime)
+    /// <param name="maxAhead">While records are accepted quickly, up to this many more may be open. Otherwise each
+    /// <paramref name="maxOpen"/> records would wait for the replication of an acknowledgement.</param>
+    public ShareFlow(KafkaClient client, ConsumerOptions options, string topic, int maxOpen, TimeSpan maxOpenTime, int maxAhead)
     {
-        (_client, _time, _maxOpen, _maxOpenTime) = (client, client.Options.Time, maxOpen, maxOpenTime);
+        (_client, _time, _maxOpen, _maxOpenTime, _maxAhead) = (client, client.Options.Time, maxOpen, maxOpenTime, maxAhead);
         _reader = new(client, options, [topic]);
         Group = options.GroupId!;
         Ended = Task.Run(RunAsync);
@@ -80,10 +89,11 @@ internal sealed class ShareFlow
             {
                 var closing = _closing;
                 if (closing is not null) ReleaseUnread();
+                while (_acceptedAt.TryPeek(out var accepted) && _time.GetElapsedTime(accepted) > AheadTime) _acceptedAt.Dequeue();
                 TakeAnswers();
                 if (closing is not null && (_open.Count == 0 || closing.IsCompleted)) return null;
                 if (_time.GetElapsedTime(checkedAt) >= CheckInterval / 2) Renew(checkedAt = _time.GetTimestamp());
-                var room = closing is null ? Math.Max(0, _maxOpen - _open.Count) : 0;
+                var room = closing is null ? Math.Max(0, _maxOpen + _acceptedAt.Count - _open.Count) : 0;
                 foreach (var range in await _reader.PollAsync(room, CancellationToken.None).ConfigureAwait(false))
                 {
                     _open[range] = (null, _time.GetTimestamp());
@@ -112,6 +122,9 @@ internal sealed class ShareFlow
             if (!_open.Remove(next.Range, out var times)) continue;
             if (next.Answer is null) _open[next.Range] = times with { ReadAt = _time.GetTimestamp() };
             else next.Range.Answer = next.Answer;
+            if (next.Answer != AcknowledgeType.Accept) continue;
+            _acceptedAt.Enqueue(_time.GetTimestamp());
+            if (_acceptedAt.Count > _maxAhead) _acceptedAt.Dequeue();
         }
     }
 

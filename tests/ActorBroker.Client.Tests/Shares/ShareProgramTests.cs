@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using ActorBroker.Client.Shares;
 using ActorBroker.Client.Tests.Support;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
@@ -36,6 +37,39 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
         await stopping;
         Assert.Equal(Enumerable.Range(0, 200), _seen.Order());
         await FinishedAsync(200);
+    }
+
+    [Fact]
+    public async Task Workers_get_records_in_advance_only_while_they_are_fast()
+    {
+        await broker.ProduceAsync(_name, Enumerable.Range(0, 100), partition: _ => 0);
+        var flow = _client.CreateShareFlow(_name, _name, maxOpen: 2, maxOpenTime: null, configure: null, maxAhead: 20);
+        List<AcquiredRange> open = [(await flow.ReadAsync(_limit))!, (await flow.ReadAsync(_limit))!];
+        var next = flow.ReadAsync(_limit).AsTask();
+        await Assert.ThrowsAsync<TimeoutException>(() => next.WaitAsync(TimeSpan.FromMilliseconds(200)));
+        foreach (var range in open) flow.Answer(range, AcknowledgeType.Accept);
+        open = [(await next)!, (await flow.ReadAsync(_limit))!, (await flow.ReadAsync(_limit))!];
+        Assert.Equal([2, 3, 4], open.Select(range => range.First.Value));
+        flow.Close(TimeSpan.Zero);
+        Assert.Null(await flow.Ended);
+    }
+
+    [Fact]
+    public async Task A_member_that_asks_for_the_oldest_record_does_not_move_a_group_that_has_started()
+    {
+        await broker.ProduceAsync(_name, [0, 1], partition: value => value);
+        await using (var client = new ActorBrokerClient(broker.Options with { Settings = new() { ["auto.offset.reset"] = "latest" } }))
+        await using (var first = client.CreateShareConsumer<int>(_name, [_name]))
+        {
+            using var started = new CancellationTokenSource();
+            var receiving = first.ReceiveAsync(cancellation: started.Token);
+            await FinishedAsync(2);
+            await started.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => receiving);
+        }
+        await broker.ProduceAsync(_name, [2]);
+        await using var second = _client.CreateShareConsumer<int>(_name, [_name]);
+        Assert.Equal(2, Assert.Single(await second.ReceiveAsync(cancellation: _limit)).Record.Value);
     }
 
     [Fact]
