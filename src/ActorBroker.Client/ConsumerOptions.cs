@@ -64,7 +64,8 @@ public sealed record ConsumerOptions(ClientSettings Settings)
     public IsolationLevel IsolationLevel { get; init; } = Settings.OneOf(
         "isolation.level", ("read_uncommitted", IsolationLevel.ReadUncommitted), ("read_committed", IsolationLevel.ReadCommitted));
 
-    /// <summary>Limit of the decompressed size of a batch, so that a damaged one can't use up the memory.</summary>
+    /// <summary>Limit of the decompressed size of a batch, so that a damaged one can't use up the memory. A member of a share group
+    /// also keeps no more than about this of one response, and releases the other records.</summary>
     public int MaxDecompressedBytes { get; init; } = Settings.Number("fetch.max.decompressed.bytes");
 
     /// <summary>With the newer protocol the broker has the settings of the session and the assignor, so a client that sets them means the

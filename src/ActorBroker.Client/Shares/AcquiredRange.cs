@@ -26,8 +26,11 @@ internal sealed class AcquiredRange(TopicIdPartition partition, Offset first, Of
     /// <summary>Divides the acquired offsets of a response into records and gaps, in ascending order.</summary>
     /// <param name="damaged">Gets the error if a batch can't be read. Its offsets and all later ones are released, and never count as
     /// gaps.</param>
+    /// <param name="roomBytes">Each record uses up its size. Without room the other offsets are released, because a small response may
+    /// have many batches that each decompress to the limit.</param>
     public static List<AcquiredRange> Of(
-        TopicId topic, string name, ShareFetchResponse.Partition answer, int maxDecompressedBytes, Action<CorruptRecordException> damaged)
+        TopicId topic, string name, ShareFetchResponse.Partition answer, int maxDecompressedBytes, ref long roomBytes,
+        Action<CorruptRecordException> damaged)
     {
         var partition = new TopicIdPartition(topic, answer.PartitionIndex);
         var (ranges, missing) = (new List<AcquiredRange>(), AcknowledgeType.Gap);
@@ -38,14 +41,15 @@ internal sealed class AcquiredRange(TopicIdPartition partition, Offset first, Of
             var next = acquired.FirstOffset;
             try
             {
-                while (!records.IsDamaged && records.MoveNext() && records.Current.Offset is var offset && offset <= acquired.LastOffset)
+                while (roomBytes > 0 && !records.IsDamaged && records.MoveNext() && records.Current.Offset is var offset
+                    && offset <= acquired.LastOffset)
                 {
                     if (offset > next) ranges.Add(new(partition, next, offset + -1) { Answer = missing });
                     if (offset >= next)
                     {
                         var record = ConsumedRecord.Copy(records);
                         ranges.Add(new(partition, offset, offset) { Record = record, DeliveryCount = acquired.DeliveryCount });
-                        next = offset + 1;
+                        (next, roomBytes) = (offset + 1, roomBytes - SizeOf(record));
                     }
                     records.Accept(offset);
                 }
@@ -55,6 +59,7 @@ internal sealed class AcquiredRange(TopicIdPartition partition, Offset first, Of
                 missing = AcknowledgeType.Release;
                 damaged(e);
             }
+            if (roomBytes <= 0) missing = AcknowledgeType.Release;
             if (next <= acquired.LastOffset) ranges.Add(new(partition, next, acquired.LastOffset) { Answer = missing });
         }
         return ranges;
@@ -68,6 +73,14 @@ internal sealed class AcquiredRange(TopicIdPartition partition, Offset first, Of
             topic.Key,
             [.. topic.GroupBy(range => range.Partition.Partition).Select(p => new ShareAcknowledgeRequest.Partition(p.Key, Merge(p)))])),
     ];
+
+    private static long SizeOf(ConsumedRecord record)
+    {
+        const int HeaderBytes = 64;
+        long size = (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
+        foreach (var header in record.Headers) size += HeaderBytes + header.Key.Length + (header.Value?.Length ?? 0);
+        return size;
+    }
 
     private static AcknowledgementBatch[] Merge(IEnumerable<AcquiredRange> ranges)
     {

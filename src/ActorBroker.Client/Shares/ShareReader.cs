@@ -66,15 +66,21 @@ internal sealed class ShareReader : IAsyncDisposable
         var idle = _sessions.Values.Where(session => session.Fetch is null);
         await Task.WhenAll(idle.Select(session => TryAcknowledgeAsync(session, _stop.Token)));
         if (_membership.Running.IsCompleted) await _membership.Running;
-        if (_sessions.Values.FirstOrDefault(session => session.Fetch is { IsCompleted: true }) is { } answered)
-        {
-            var ranges = await TakeAsync(answered);
-            foreach (var range in ranges) answered.Held[(range.Partition, range.First)] = range;
-            return ranges.FindAll(range => range.Record is not null);
-        }
+        if (await TakeArrivedAsync() is { } records) return records;
         if (maxRecords > 0) await StartFetchesAsync(maxRecords);
         await _changed.WaitAsync(cancellation);
         return [];
+    }
+
+    /// <summary>Takes the records of one response that has arrived. It neither waits nor fetches.</summary>
+    /// <returns>Null: no response has arrived.</returns>
+    /// <exception cref="KafkaException">A broker returned an error that can't be retried.</exception>
+    public async Task<List<AcquiredRange>?> TakeArrivedAsync()
+    {
+        if (_sessions.Values.FirstOrDefault(session => session.Fetch is { IsCompleted: true }) is not { } answered) return null;
+        var ranges = await TakeAsync(answered);
+        foreach (var range in ranges) answered.Held[(range.Partition, range.First)] = range;
+        return ranges.FindAll(range => range.Record is not null);
     }
 
     /// <summary>Ends the wait of <see cref="PollAsync"/>. Any thread may call it.</summary>
@@ -171,11 +177,12 @@ internal sealed class ShareReader : IAsyncDisposable
         {
             var response = await fetch;
             (HasFetched, LockDuration) = (true, TimeSpan.FromMilliseconds(response.AcquisitionLockTimeoutMs));
+            long roomBytes = _options.MaxDecompressedBytes;
             foreach (var topic in response.Responses)
                 foreach (var answer in topic.Partitions)
                     if (_client.Metadata.NameOf(topic.TopicId) is { } name) // Otherwise the topic was deleted meanwhile.
                         ranges.AddRange(AcquiredRange.Of(
-                            topic.TopicId, name, answer, _options.MaxDecompressedBytes,
+                            topic.TopicId, name, answer, _options.MaxDecompressedBytes, ref roomBytes,
                             e => Log.Unreadable(_log, _options.GroupId!, e.Message)));
             foreach (var answer in response.Responses.SelectMany(topic => topic.Partitions))
                 KafkaException.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);

@@ -1,7 +1,10 @@
+using System.Net.Sockets;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Journal.Files;
+using ActorBroker.Messages.Wire;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 
@@ -25,6 +28,7 @@ internal sealed class PeerClients(BrokerOptions options, Func<IActorRef> gateway
         FetchMaxBytes = FetchBytes,
         MaxPartitionFetchBytes = FetchBytes,
         MaxBufferedBytes = FetchBytes,
+        MaxDecompressedBytes = 2 * Frames.MaxBytes, // Each fetch and subscription keeps a decompressed batch in the broker's memory.
         AutoCommitInterval = TimeSpan.FromSeconds(1),
     };
 
@@ -34,8 +38,17 @@ internal sealed class PeerClients(BrokerOptions options, Func<IActorRef> gateway
     public Func<KafkaClient> For(string? user, string host, string clientId) => () => new(_ofBroker.Value with
     {
         BootstrapServers = [InProcessConnector.Address],
-        Connect = new InProcessConnector(gateway(), _ofBroker.Value.Connect, user, host).ConnectAsync,
+        Connect = new InProcessConnector(gateway(), Within(FileHandles.OfProcess, _ofBroker.Value.Connect), user, host).ConnectAsync,
         ActsFor = new(user, host),
         ClientId = clientId,
     });
+
+    /// <summary>One connection of a peer can cause hundreds to other brokers. They must leave the handles of the logs and of .NET
+    /// free, as accepted connections do.</summary>
+    public static Connect Within(FileHandles handles, Connect connect) => async (address, cancellation) =>
+    {
+        using (var next = new Socket(SocketType.Stream, ProtocolType.Tcp))
+            if (!handles.AllowsConnection(next.SafeHandle)) throw new IOException("The broker has too many connections (ulimit -n).");
+        return await connect(address, cancellation).ConfigureAwait(false);
+    };
 }

@@ -84,12 +84,20 @@ internal sealed class ClientConnections : IAsyncDisposable
         Log.Opened(_log, id, client);
         var connection = new KafkaConnection(
             socket, new ClientConnection(id, client, "/" + host, _listener, localAddress), _options, _handlers, Buffers, _time, _log,
-            _malformed, login: Logins?.New());
+            _malformed, login: Logins?.New(), hostChanged: CountFor);
         var served = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _connections[id] = (connection, served.Task);
         _counts.Add(host);
         if (_isClosed) connection.Close(Stopping());
-        _ = ServeAsync(connection, host, served);
+        _ = ServeAsync(connection, () => host, served);
+
+        // Otherwise one peer of another broker's gateway could use up the limit of that broker, whose replicas then could not connect.
+        void CountFor(string other)
+        {
+            _counts.Add(other);
+            _counts.Remove(host);
+            host = other;
+        }
     }
 
     /// <inheritdoc cref="ClientSocket.AnnounceMetadata"/>
@@ -117,11 +125,11 @@ internal sealed class ClientConnections : IAsyncDisposable
         return limit;
     }
 
-    private async Task ServeAsync(KafkaConnection connection, string host, TaskCompletionSource served)
+    private async Task ServeAsync(KafkaConnection connection, Func<string> host, TaskCompletionSource served)
     {
         await connection.RunAsync().ConfigureAwait(false);
         _connections.TryRemove(connection.Client.Id, out _);
-        _counts.Remove(host);
+        _counts.Remove(host());
         served.SetResult();
     }
 

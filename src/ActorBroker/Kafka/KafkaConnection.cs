@@ -49,7 +49,8 @@ internal sealed class KafkaConnection : IDisposable
 
     public KafkaConnection(
         ClientSocket socket, ClientConnection client, SocketOptions options, ApiHandlers handlers, SocketBufferPool buffers,
-        TimeProvider time, ILogger log, RepeatedEvent malformed, WorkPool? pool = null, Login? login = null)
+        TimeProvider time, ILogger log, RepeatedEvent malformed, WorkPool? pool = null, Login? login = null,
+        Action<string>? hostChanged = null)
     {
         (_socket, _options, _handlers, _log, _malformed, _time, Client) = (socket, options, handlers, log, malformed, time, client);
         _login = login;
@@ -65,6 +66,7 @@ internal sealed class KafkaConnection : IDisposable
             Audit = handlers.Audit,
             Refusals = handlers.Refusals,
             Login = login,
+            HostChanged = hostChanged,
             Quotas = handlers.Quotas is { } quotas ? new ConnectionQuotas(quotas) : null,
         };
     }

@@ -46,6 +46,9 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     /// <summary>Null: the listener has no authentication by SASL.</summary>
     public Login? Login { get; init; }
 
+    /// <summary>Called by <see cref="ActFor"/>.</summary>
+    public Action<string>? HostChanged { get; init; }
+
     public ILogger Audit { get; init; } = NullLogger.Instance;
 
     /// <summary>Limits the lines of <see cref="Audit"/>, for all connections together. Null: there is no limit.</summary>
@@ -93,7 +96,12 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     }
 
     /// <summary>All further requests are those of another client.</summary>
-    public void ActFor(KafkaPrincipal principal, ClientConnection other) => (Client, Principal) = (other, principal);
+    /// <param name="host">The address of that client without the port.</param>
+    public void ActFor(KafkaPrincipal principal, string host)
+    {
+        (Client, Principal) = (Client with { Address = $"{host} (through {Peer})", Host = $"/{host}" }, principal);
+        HostChanged?.Invoke(host);
+    }
 
     /// <summary>Decodes the request, without the entries that it repeats.</summary>
     /// <exception cref="WireException">The request is malformed.</exception>

@@ -19,10 +19,7 @@ internal sealed class ActForUserHandler(BrokerOptions options) : ApiHandler<ActF
     {
         if (context.Client.Listener != _betweenBrokers) return new(new ActForUserResponse(ErrorCode.ClusterAuthorizationFailed));
         if (!IPAddress.TryParse(request.Host, out var address)) return new(new ActForUserResponse(ErrorCode.InvalidRequest));
-        var host = AddressText.Of(address);
-        context.ActFor(
-            request.User is null ? KafkaPrincipal.Anonymous : new(KafkaPrincipal.User, request.User),
-            context.Client with { Address = $"{host} (through {context.Peer})", Host = $"/{host}" });
+        context.ActFor(request.User is null ? KafkaPrincipal.Anonymous : new(KafkaPrincipal.User, request.User), AddressText.Of(address));
         return new(new ActForUserResponse(ErrorCode.None));
     }
 }

@@ -1,4 +1,7 @@
 using System.Net.Sockets;
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Gateway;
 using ActorBroker.Gateway.Remoting;
 using ActorBroker.Messages;
 using static ActorBroker.ActorTests.Gateway.RawPeer;
@@ -71,6 +74,33 @@ public sealed class AkkaListenerTests(GatewayFixture fixture)
         Assert.True(await ReceivesAsync(first, "actorbroker"));
         using var second = await ConnectAsync(port);
         Assert.False(await ReceivesAsync(second, "actorbroker"));
+    }
+
+    /// <summary>Otherwise one peer could use up the limit of its gateway's broker, whose replicas then could not connect.</summary>
+    [Fact]
+    public async Task A_connection_that_acts_for_a_peer_counts_for_the_host_of_that_peer()
+    {
+        await using var broker = await EmbeddedBroker.StartAsync(new() { Configs = { ["max.connections.per.ip"] = "1" } });
+        var options = new ClientOptions(ClientSettings.For(broker.BootstrapServers, null));
+        await using KafkaClient forPeer = new(options with { ActsFor = new(null, "10.0.0.1") }), replica = new(options);
+        await forPeer.RefreshAsync([], CancellationToken.None);
+        await replica.RefreshAsync([], CancellationToken.None);
+    }
+
+    [Fact]
+    public async Task The_gateway_opens_no_connection_with_a_handle_that_is_reserved_for_logs()
+    {
+        var connect = PeerClients.Within(new(limit: 64), (_, _) => throw new NotSupportedException());
+        await Assert.ThrowsAsync<IOException>(() => connect(new("other", 9092), CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task The_size_of_a_frame_reserves_little_memory_before_its_bytes_arrive()
+    {
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var reading = PeerConnection.ReadFrameAsync(new MemoryStream([1]), 4 << 20, CancellationToken.None).AsTask();
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1 << 20);
+        await Assert.ThrowsAsync<EndOfStreamException>(() => reading);
     }
 
     [Theory]

@@ -110,6 +110,23 @@ public sealed class GatewayFaultTests
     }
 
     [Fact]
+    public async Task A_share_subscriber_keeps_its_records_for_longer_than_their_lock()
+    {
+        await using var broker = await StartAsync("AKKA", configs: new()
+        {
+            ["group.share.min.record.lock.duration.ms"] = "1000",
+            ["group.share.record.lock.duration.ms"] = "4000",
+        });
+        using var peer = new StockPeer(_port);
+        await peer.AskAsync<Produced>(new Produce("t", null, "slow"));
+        var (slow, id) = peer.Subscribe(new SubscribeShared("t", "g"));
+        var delivery = slow.ExpectMsg<Delivery>();
+        peer.Subscribe(new SubscribeShared("t", "g")).Subscriber.ExpectNoMsg(TimeSpan.FromSeconds(6));
+        await peer.AskAsync<Confirmed>(delivery.Confirm());
+        await peer.AskAsync<Committed>(new Commit(id));
+    }
+
+    [Fact]
     public async Task A_peer_logs_in_by_a_token()
     {
         using var provider = new IdentityProvider();

@@ -105,6 +105,17 @@ public sealed class RequestTests(GatewayFixture fixture)
         Assert.Equal("yes", Assert.Single((await _peer.AskAsync<Fetched>(new Fetch(topic, 0, 0))).Records).Value!.Text);
     }
 
+    /// <summary>Each fetch and subscription of a peer keeps a decompressed batch in the broker's memory.</summary>
+    [Fact]
+    public async Task A_small_batch_that_decompresses_to_many_megabytes_is_not_opened()
+    {
+        var topic = await fixture.TopicAsync();
+        await using var client = await ActorBrokerClient.ConnectAsync(
+            fixture.Broker.Gateway, new() { ["compression.type"] = "zstd", ["max.request.size"] = "20000000" });
+        await client.CreateProducer<byte[]>().SendAsync(new(topic, null, new byte[9 << 20]));
+        await _peer.RefusedAsync(new Fetch(topic, 0, 0), GatewayError.CorruptMessage);
+    }
+
     [Fact]
     public async Task No_message_exceeds_the_frame_of_its_receiver()
     {

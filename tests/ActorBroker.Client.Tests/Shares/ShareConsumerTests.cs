@@ -73,6 +73,26 @@ public sealed class ShareConsumerTests(ConsumerBroker broker) : IClassFixture<Co
         await consumer.CommitAsync(_limit);
     }
 
+    /// <summary>The gateway and REST run this code in the broker, where a megabyte of compressed batches could fill the memory.</summary>
+    [Fact]
+    public async Task The_limit_of_decompressed_bytes_holds_for_all_batches_of_a_response_together()
+    {
+        await using var client = new ActorBrokerClient(broker.Options with
+        {
+            Settings = new() { ["compression.type"] = "zstd", ["fetch.max.decompressed.bytes"] = "1100000" },
+        });
+        for (var i = 0; i < 10; i++)
+            await client.CreateProducer<byte[]>().SendAsync(new(_name, null, new byte[600_000]) { Partition = i % 2 }, _limit);
+        await using var consumer = client.CreateShareConsumer<byte[]>(_name, [_name]);
+        for (var count = 0; count < 10;)
+        {
+            var records = await consumer.ReceiveAsync(maxRecords: 10, _limit);
+            Assert.InRange(records.Count, 1, 2);
+            foreach (var record in records) record.Accept();
+            count += records.Count;
+        }
+    }
+
     [Theory]
     [InlineData(false, "1:Gap 2:record 3:Gap 4:record 5:Gap")]
     [InlineData(true, "1:Release")]
@@ -82,8 +102,9 @@ public sealed class ShareConsumerTests(ConsumerBroker broker) : IClassFixture<Co
         foreach (var offset in new[] { 0, 2, 4 }) batch.AppendAt(offset, 0, OptionalBytes.Null, OptionalBytes.Null);
         var bytes = batch.BuildInPlace().ToArray();
         if (isDamaged) bytes[^1] ^= 1;
+        var room = long.MaxValue;
         var ranges = AcquiredRange.Of(
-            default, "t", new() { Records = bytes, AcquiredRecords = [new(new(1), new(6), 1)] }, 1 << 20, _ => { });
+            default, "t", new() { Records = bytes, AcquiredRecords = [new(new(1), new(6), 1)] }, 1 << 20, ref room, _ => { });
         Assert.Equal(expected, string.Join(' ', ranges.Select(range => $"{range.First}:{range.Answer?.ToString() ?? "record"}")));
         Assert.Equal(6, ranges[^1].Last.Value);
     }

@@ -130,6 +130,19 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         _loginLimit.Dispose();
     }
 
+    /// <summary>The buffer grows with the bytes that arrive, so that four bytes of size can't reserve megabytes.</summary>
+    internal static async ValueTask<byte[]> ReadFrameAsync(Stream input, int length, CancellationToken cancellation)
+    {
+        byte[] frame = [];
+        while (frame.Length < length)
+        {
+            var read = frame.Length;
+            Array.Resize(ref frame, Math.Min(length, Math.Max(Frames.DefaultBytes, 8 * read)));
+            await input.ReadExactlyAsync(frame.AsMemory(read), cancellation).ConfigureAwait(false);
+        }
+        return frame;
+    }
+
     /// <summary>Before its login, a peer gets little memory.</summary>
     private int Window => _isLoggedIn ? WindowBytes : Frames.DefaultBytes;
 
@@ -146,9 +159,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
             throw new WireException("it is no Akka.Remote with the listener's setting for TLS. Kafka clients need another listener");
         }
         while (length > Frames.DefaultBytes && !_isLoggedIn) await _changed.WaitAsync(_closed.Token).ConfigureAwait(false);
-        var frame = GC.AllocateUninitializedArray<byte>(length);
-        await input.ReadExactlyAsync(frame, _closed.Token).ConfigureAwait(false);
-        return _allowList.Admit(frame);
+        return _allowList.Admit(await ReadFrameAsync(input, length, _closed.Token).ConfigureAwait(false));
     }
 
     private void Pass(Admission admission)

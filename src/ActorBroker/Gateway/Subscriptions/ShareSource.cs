@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Shares;
 using ActorBroker.Messages;
@@ -6,13 +7,20 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Gateway.Subscriptions;
 
 /// <summary>A member of a share group. It acquires as many records as the subscriber has credit, and the next ones when all are
-/// confirmed.</summary>
+/// confirmed. Meanwhile it renews their locks.</summary>
 /// <remarks>The reader allows one caller at a time. So acknowledgements follow each other, and the reader receives only after the last one
 /// of a batch.</remarks>
 /// <param name="client">The source disposes it.</param>
 internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) : IRecordSource
 {
     private readonly ShareReader _reader = new(client, PeerClients.Consuming with { GroupId = request.Group }, [request.Topic]);
+
+    /// <summary>The next acknowledgement takes these answers, because the running one may still change its records.</summary>
+    private readonly ConcurrentQueue<(AcquiredRange Range, AcknowledgeType Answer)> _answers = [];
+
+    /// <summary>The records that other leaders have returned while the subscriber had a batch.</summary>
+    private readonly Queue<List<AcquiredRange>> _ahead = [];
+    private long _renewedAt = client.Options.Time.GetTimestamp();
     private Queue<AcquiredRange> _received = [];
     private Task<List<AcquiredRange>>? _receiving;
     private TaskCompletionSource _allSettled = new();
@@ -38,18 +46,25 @@ internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) 
 
     public void Settle(TakenRecord taken, Outcome outcome)
     {
-        taken.Acquired!.Answer = outcome switch
+        _answers.Enqueue((taken.Acquired!, outcome switch
         {
             Outcome.Release => AcknowledgeType.Release,
             Outcome.Reject => AcknowledgeType.Reject,
             _ => AcknowledgeType.Accept,
-        };
+        }));
         _hasAnswers = true;
         if (--_unsettled == 0) _allSettled.SetResult();
     }
 
-    /// <summary>Otherwise one slow record would let the locks of the confirmed ones expire.</summary>
-    public void Tick() => Acknowledge();
+    /// <summary>Sends the answers so far. It renews the other locks after a third of their time, so that only the subscription's
+    /// ConfirmTimeout limits a subscriber.</summary>
+    public void Tick()
+    {
+        var time = client.Options.Time;
+        var renews = _unsettled > 0 && _acknowledged.IsCompleted && time.GetElapsedTime(_renewedAt) >= _reader.LockDuration / 3;
+        if (renews) _renewedAt = time.GetTimestamp();
+        Acknowledge(renews);
+    }
 
     public async Task CommitAsync(CancellationToken cancellation)
     {
@@ -63,22 +78,24 @@ internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) 
 
     public async ValueTask DisposeAsync()
     {
-        await _acknowledged.ConfigureAwait(false);
+        await Acknowledge().ConfigureAwait(false);
         await _reader.DisposeAsync().ConfigureAwait(false);
         await client.DisposeAsync().ConfigureAwait(false);
     }
 
-    private Task Acknowledge()
+    private Task Acknowledge(bool renews = false)
     {
-        if (_hasAnswers) (_hasAnswers, _acknowledged) = (false, AcknowledgeAsync(_acknowledged));
+        if (_hasAnswers || renews) (_hasAnswers, _acknowledged) = (false, AcknowledgeAsync(_acknowledged, renews));
         return _acknowledged;
     }
 
-    private async Task AcknowledgeAsync(Task earlier)
+    private async Task AcknowledgeAsync(Task earlier, bool renews)
     {
         await earlier.ConfigureAwait(false);
+        while (_answers.TryDequeue(out var next)) next.Range.Answer = next.Answer;
         try
         {
+            if (renews) await RenewAsync().ConfigureAwait(false);
             await _reader.AcknowledgeAsync(CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e) // The next commit reports it.
@@ -87,9 +104,16 @@ internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) 
         }
     }
 
+    private async Task RenewAsync()
+    {
+        while (await _reader.TakeArrivedAsync().ConfigureAwait(false) is { } batch)
+            if (batch.Count > 0) _ahead.Enqueue(batch);
+        foreach (var range in _reader.Held) range.Answer ??= AcknowledgeType.Renew;
+    }
+
     private async Task<List<AcquiredRange>> ReceiveAsync(Task acknowledged, CancellationToken cancellation)
     {
         await acknowledged.ConfigureAwait(false);
-        return await _reader.ReceiveAsync(request.Credit, cancellation).ConfigureAwait(false);
+        return _ahead.TryDequeue(out var batch) ? batch : await _reader.ReceiveAsync(request.Credit, cancellation).ConfigureAwait(false);
     }
 }
