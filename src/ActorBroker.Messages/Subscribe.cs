@@ -36,7 +36,7 @@ public sealed record Subscribe(string Topic, string Group) : SubscribeRequest(To
 }
 
 /// <summary>Subscribes in a share group (KIP-932), which gives each record to one of its members until one accepts or rejects it. The
-/// configs of the group say where it starts and how long a member may keep a record.</summary>
+/// configs of the group say where it starts and how often it delivers a record. The gateway renews the locks.</summary>
 /// <remarks><inheritdoc cref="SubscribeRequest" path="/remarks"/></remarks>
 public sealed record SubscribeShared(string Topic, string Group) : SubscribeRequest(Topic, Group);
 
