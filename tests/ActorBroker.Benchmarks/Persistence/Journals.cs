@@ -44,6 +44,7 @@ internal static class Journals
             akka.persistence.journal.sql { {{database}}, circuit-breaker.call-timeout = 60s }
             akka.persistence.query.journal.sql { {{database}}, write-plugin = akka.persistence.journal.sql }
             akka.persistence.query.journal.fast-sql { {{database}}, write-plugin = akka.persistence.journal.sql }
+            akka.persistence.query.journal.fast-sql.plugin-id = fast-sql
             akka.persistence.query.journal.fast-sql { refresh-interval = 10ms, journal-sequence-retrieval.query-delay = 10ms }
             """).WithFallback(SqlPersistence.DefaultConfiguration).WithFallback(
             SqlPersistence.DefaultQueryConfiguration.MoveTo("akka.persistence.query.journal.fast-sql")));
