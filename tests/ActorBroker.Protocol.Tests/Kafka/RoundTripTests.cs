@@ -57,6 +57,7 @@ public class RoundTripTests
         DescribeLogDirsResponse directories => directories.Waiting.Length > 0,
         FetchRequest fetch => fetch.ClusterId is not null || !fetch.ReplicaId.IsNone || fetch.ReplicaEpoch != -1,
         FetchResponse fetch => fetch.NodeEndpoints.Length > 0,
+        ShareFetchRequest fetch => fetch.StartsAtOldest,
         ApiVersionsResponse => true,
         _ => false,
     };
