@@ -4,8 +4,10 @@ using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
+using ActorBroker.Core.Configs;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Server.Commands;
 
@@ -18,7 +20,10 @@ internal static class TopicsCopy
 
     /// <summary>A new target gets these configs of the source, because they decide which records it accepts and keeps.</summary>
     private static readonly string[] Inherited =
-        ["cleanup.policy", "retention.ms", "retention.bytes", "delete.retention.ms", "max.message.bytes", "compression.type"];
+    [
+        "cleanup.policy", "retention.ms", "retention.bytes", "delete.retention.ms", "max.message.bytes", "compression.type",
+        TopicConfigs.KeyIndex, TopicConfigs.CompactionStrategy,
+    ];
 
     public static Command Create(CommandIo io)
     {
@@ -62,6 +67,9 @@ internal static class TopicsCopy
             {
                 Partition = parsed.GetValue(byKey) && record.Key is not null ? null : record.Partition.Partition % partitions,
                 TimestampMs = record.TimestampMs,
+                // The conditions held in the source. The target has other offsets, and lacks what compaction has removed.
+                Headers = Array.FindAll(
+                    record.Headers, header => header.Key is not (KeyHeaders.ExpectedSequenceName or KeyHeaders.ExpectedOffsetName)),
             }, cancellation);
             cluster.Output(parsed, io)
                 .Result(new { source = from, target = to, records = count }, $"Copied {count} records from {from} to {to}.");
@@ -109,6 +117,10 @@ internal static class TopicsCopy
             var configs = await new ConfigAdmin(writing).DescribeAsync(ConfigResourceType.Topic, to, cancellation);
             if (Array.Exists(configs, c => c is { Name: "message.timestamp.type", Value: "LogAppendTime" }))
                 throw new UsageException($"{to} would replace the timestamps. Set its message.timestamp.type to CreateTime for the copy");
+            if (Array.Exists(configs, c => c.Name == "cleanup.policy" && c.Value?.Contains("compact", StringComparison.Ordinal) == true)
+                && !KeepsSequences(configs)
+                && KeepsSequences(await new ConfigAdmin(reading).DescribeAsync(ConfigResourceType.Topic, from, cancellation)))
+                throw new UsageException($"{to} would keep one record of each key. It needs compaction.strategy=sequence, as {from} has");
         }
         catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed)
         {
@@ -117,6 +129,9 @@ internal static class TopicsCopy
         }
         return partitions;
     }
+
+    private static bool KeepsSequences(DescribeConfigsResponse.Config[] configs) =>
+        Array.Exists(configs, c => c is { Name: TopicConfigs.CompactionStrategy, Value: "sequence" });
 
     private static async Task<long> CopyAsync(
         CommandIo io, TopicRange range, KafkaClient writing, Func<ConsumedRecord, ProducerRecord> copy, CancellationToken cancellation)

@@ -88,6 +88,28 @@ public sealed class TopicsCopyTests(RunningBroker broker) : IClassFixture<Runnin
         Assert.Contains("incomplete", await broker.FailAsync("topics copy keyless compacted"));
     }
 
+    [Fact]
+    public async Task A_copy_of_a_journal_keeps_all_events_although_their_conditions_no_longer_hold()
+    {
+        const string Journal = "--config cleanup.policy=compact --config compaction.strategy=sequence";
+        await broker.RunAsync($"topics create events {Journal} --config key.index.enable=true");
+        await broker.RunAsync("topics create latest --config cleanup.policy=compact");
+        await using var client = await ActorBrokerClient.ConnectAsync($"kafka://{broker.Servers}");
+        foreach (var number in new[] { "1"u8.ToArray(), "2"u8.ToArray() })
+            await client.CreateProducer<string>().SendAsync(new("events", "a", "event")
+            {
+                Headers = [new("ab-sequence", number), new("ab-expected-offset", [(byte)(number[0] - 1)])],
+            });
+
+        await broker.RunAsync("topics copy events saved");
+        Assert.Contains("compaction.strategy=sequence", (await broker.RunAsync("topics describe saved")).Out);
+        Assert.Contains("compaction.strategy=sequence", await RefusalAsync("events", "latest"));
+
+        await broker.RunAsync("topics create shifted --config key.index.enable=true");
+        await broker.RunAsync("produce shifted", "first\n");
+        Assert.Contains("Copied 2 records", (await broker.RunAsync("topics copy events shifted")).Out);
+    }
+
     private static async Task<List<string>> RecordsAsync(RunningBroker at, string topic)
     {
         await using var client = at.Connect();
