@@ -25,8 +25,9 @@ public sealed class EmbeddedBrokerOptions
     /// <summary>The program's own actor system; null: the broker starts and stops one of its own.</summary>
     /// <remarks>
     /// An actor system can have one broker at a time. The system runs on when the broker is disposed. When the system stops, its coordinated
-    /// shutdown first stops the broker, in the phase <c>service-stop</c>. With many logs on a slow disk, this phase may need a longer timeout than
-    /// Akka's 5 seconds. The broker can't belong to a cluster of brokers, even if the system is a node of an Akka cluster.
+    /// shutdown stops the broker in the phase <c>cluster-shutdown</c>, after sharded entities and singletons. With many logs on a slow
+    /// disk, this phase may need a longer timeout than Akka's 10 seconds. The broker can't belong to a cluster of brokers, even if the
+    /// system is a node of an Akka cluster.
     /// </remarks>
     public ActorSystem? ActorSystem { get; set; }
 

@@ -16,6 +16,7 @@ internal sealed record Payload(byte[] Bytes, int SerializerId, string Manifest)
     /// <exception cref="Exception">What the serializer throws.</exception>
     public static Payload Of(ExtendedActorSystem system, object value, string? fallback) => Serialization.WithTransport(system, () =>
     {
+        ArgumentNullException.ThrowIfNull(value); // Akka would serialize it, but no recovery could offer it.
         var serializer = system.Serialization.FindSerializerFor(value, string.IsNullOrEmpty(fallback) ? null : fallback);
         return new Payload(serializer.ToBinary(value), serializer.Identifier, Serialization.ManifestFor(serializer, value) ?? "");
     });

@@ -125,7 +125,8 @@ internal sealed class SharedSystemBroker : IExtension
 
     private SharedSystemBroker(ExtendedActorSystem system)
     {
-        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseServiceStop, "stop-broker", async () =>
+        // Sharded entities and singletons stop in the phases before, and may persist events until then.
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShutdown, "stop-broker", async () =>
         {
             if (Broker is { } broker) await broker.DisposeAsync().ConfigureAwait(false);
             else if (_shared is { } starting) await starting.StopAsync().ConfigureAwait(false);

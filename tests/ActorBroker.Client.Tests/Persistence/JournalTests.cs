@@ -211,6 +211,27 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         await host.StopAsync();
     }
 
+    [Fact]
+    public async Task An_embedded_broker_runs_until_sharded_entities_and_singletons_have_stopped()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddAkka("shop", akka => akka
+            .WithEmbeddedActorBroker().WithActorBroker(system => EmbeddedBroker.Get(system).Gateway).WithActorBrokerPersistence());
+        using var host = builder.Build();
+        await host.StartAsync();
+        var system = host.Services.GetRequiredService<ActorSystem>();
+        var entity = await new Node(system, Node.OurQueries).EntityAsync("a");
+        List<Exception>? errors = null;
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterExiting, "last-event", async () =>
+        {
+            errors = await entity.PersistAsync("stopped");
+            return Akka.Done.Instance;
+        });
+
+        await host.StopAsync();
+        Assert.Equal([], errors);
+    }
+
     public sealed record WithActor(IActorRef Actor);
 
     /// <summary>The records of the topic, as any client reads them.</summary>

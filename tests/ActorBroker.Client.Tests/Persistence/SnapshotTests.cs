@@ -80,6 +80,16 @@ public sealed class SnapshotTests(PersistenceBroker broker) : PersistenceTest(br
         await Assert.ThrowsAsync<ActorBroker.Persistence.UnreadableRecordException>(() => node.EntityAsync("a"));
     }
 
+    [Fact]
+    public async Task A_snapshot_that_is_null_is_refused_because_no_recovery_could_read_it()
+    {
+        var node = Start();
+        var entity = await node.EntityAsync("a");
+        await entity.PersistAsync("1");
+        Assert.IsType<SaveSnapshotFailure>(await entity.DoAsync(actor => actor.SaveSnapshot(null)));
+        Assert.Equal(["1"], (await node.EntityAsync("a")).Recovered.Events);
+    }
+
     private static SnapshotMetadata At(int number) => new("a", number, Noon.AddTicks(number));
 
     private static Store StoreOf(Node node) => new(Akka.Persistence.Persistence.Instance.Apply(node.System).SnapshotStoreFor(null));
