@@ -7,6 +7,8 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>Reads the records of one key from the leader of a partition with a key index.</summary>
 internal static class KeyReads
 {
+    private static readonly int MaxDecompressedBytes = new ConsumerOptions().MaxDecompressedBytes;
+
     /// <returns>A response without an error.</returns>
     /// <exception cref="KafkaException">The topic has no key index, or the partition has had no leader until the retries ended.</exception>
     public static Task<ReadKeyResponse> ReadAsync(KafkaClient client, ReadKeyRequest request, CancellationToken cancellation)
@@ -42,7 +44,7 @@ internal static class KeyReads
     /// <summary>Decodes the records of a response, as those of a fetch.</summary>
     public static FetchedRecords Open(ReadKeyRequest request, ReadKeyResponse response) => new(
         new(request.Topic, request.Partition), request.FromOffset, response.NextOffset, response.Records, aborted: null,
-        maxDecompressedBytes: 0);
+        MaxDecompressedBytes);
 
     /// <summary>Copies the records of a response.</summary>
     public static List<ConsumedRecord> Copy(ReadKeyRequest request, ReadKeyResponse response)

@@ -18,6 +18,10 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
     /// <summary>Reading a batch costs at least as much as this many bytes.</summary>
     private const int BatchCostBytes = 1024;
 
+    /// <summary>More records keep their batch's codec. An answer waits in memory for its client, and a few kilobytes in the log may
+    /// have megabytes without compression.</summary>
+    private const int MaxPlainBytes = 1 << 20;
+
     private const int EntriesAtOnce = 1024;
 
     private readonly KeySearch _search = new(segments, KeyCondition.HashOf(request.RecordKey), start, end);
@@ -92,7 +96,7 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
         using var records = RecordBatchReader.Open(segment.ReadChecked(_reader, entry.Position), BatchCleaner.MaxDecompressedBytes);
         var (header, count, first) = (records.Header, 0, segment.BaseOffset + entry.OffsetDelta);
         _scannedBytes += BatchCostBytes;
-        _rewriter.Begin(header with { Attributes = header.Attributes.With(CompressionCodec.None) });
+        _rewriter.Begin(header);
         foreach (var record in records)
         {
             _scannedBytes += record.Length + 8;
@@ -101,7 +105,7 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
             _rewriter.Keep(record);
             count++;
         }
-        if (count > 0) _rewriter.Build(_output);
+        if (count > 0) _rewriter.Build(_output, MaxPlainBytes);
         return header;
     }
 

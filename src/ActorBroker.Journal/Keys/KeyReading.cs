@@ -14,14 +14,18 @@ public static class KeyReading
     public static bool KeysAreBehind(this PartitionLog log, bool onlyNewest) => Behind(log.Segments, onlyNewest) is not null;
 
     /// <summary>Does a short step of the work that the next search would have to do.</summary>
+    /// <param name="before">Later records do not matter, so that a caller need not keep up with producers; null: all matter.</param>
     /// <returns><c>false</c>: there was no work, or the log has changed meanwhile.</returns>
     /// <exception cref="IOException">The disk fails or is full, or a batch is damaged.</exception>
-    public static bool IndexKeys(this PartitionLog log) => UnlessChanged(log, segments =>
+    public static bool IndexKeys(this PartitionLog log, Offset? before = null) => UnlessChanged(log, segments =>
     {
-        var segment = Behind(segments, onlyNewest: false);
+        var segment = Behind(segments, onlyNewest: false, before);
         segment?.Keys.Advance(segment == segments.Active);
         return segment;
     }) is not null;
+
+    /// <summary>Changes whenever retention or compaction has removed records, and with them perhaps a key's last sequence number.</summary>
+    public static (Offset Start, object Segments) KeysVersion(this PartitionLog log) => (log.LogStartOffset, log.Segments);
 
     /// <summary>The last sequence number of each key in all written records, committed or not; 0: the key has none.</summary>
     /// <returns><c>null</c>: the log has changed meanwhile, and the caller must ask again.</returns>
@@ -37,10 +41,13 @@ public static class KeyReading
         return read.Run();
     });
 
-    private static LogSegment? Behind(SegmentList segments, bool onlyNewest)
+    private static LogSegment? Behind(SegmentList segments, bool onlyNewest, Offset? before = null)
     {
         for (var i = segments.Count - 1; i >= (onlyNewest ? Math.Max(segments.Count - 2, 0) : 0); i--)
-            if (segments.All[i].Keys.IsBehind(i == segments.Count - 1)) return segments.All[i];
+        {
+            var keys = segments.All[i].Keys;
+            if (keys.IsBehind(i == segments.Count - 1) && (before is null || keys.Reached < before)) return segments.All[i];
+        }
         return null;
     }
 

@@ -1,6 +1,7 @@
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Keys;
@@ -33,6 +34,9 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
 
     /// <summary>The index file, which is open only during a call.</summary>
     private ILogFile? _file;
+
+    /// <summary>The offset up to which the index has read the segment. It takes no lock, so it is only a hint.</summary>
+    public Offset Reached => Offset.Max(_end.LastOffset, segment.BaseOffset);
 
     private int RunsEnd => _runs.Count > 0 ? _runs[^1].End.Position : 0;
 

@@ -52,12 +52,13 @@ public sealed class RecordBatchRewriter : IDisposable
 
     /// <summary>Appends the batch to <paramref name="output"/>. A batch without records has no timestamps, and only its offsets, producer and
     /// sequences are left.</summary>
-    public void Build(PooledBuffer output)
+    /// <param name="maxPlainBytes">Records that have at most this many bytes together are not compressed.</param>
+    public void Build(PooledBuffer output, int maxPlainBytes = 0)
     {
         var start = output.Length;
         output.GetSpan(RecordBatchHeader.SizeBytes);
         output.Advance(RecordBatchHeader.SizeBytes);
-        var codec = _count == 0 ? CompressionCodec.None : _original.Attributes.Codec;
+        var codec = _records.Length <= maxPlainBytes ? CompressionCodec.None : _original.Attributes.Codec;
         if (codec == CompressionCodec.None) output.Write(_records.WrittenSpan);
         else Compressors.For(codec).Compress(_records.WrittenSpan, output);
 

@@ -20,8 +20,13 @@ internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk,
     private readonly Queue<AppendRequest> _waiting = new();
 
     /// <summary>The version of the log to which the known keys belong. Retention and compaction may remove a key's last number.</summary>
-    private (Offset Start, Offset Cleaned) _removed;
-    private bool _isSearching;
+    private (Offset, object) _version;
+
+    /// <summary>The version of the log when the running search began; null: none runs.</summary>
+    private (Offset, object)? _searched;
+
+    /// <summary>The keys were forgotten while the first append waited. A second time could leave it waiting forever.</summary>
+    private bool _hasForgottenForFirst;
 
     /// <summary>A search has ended. To the replica's actor.</summary>
     /// <param name="Sequences">Null: the search has failed with <paramref name="Error"/>, or must be repeated if that is none.</param>
@@ -50,13 +55,15 @@ internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk,
     public IEnumerable<(AppendRequest Request, BatchError Error)> Take(Found found)
     {
         if (found.Owner != this) yield break;
-        _isSearching = false;
+        var isCurrent = _searched == disk.PartitionLog!.KeysVersion();
+        _searched = null;
         ForgetIfOutdated();
-        for (var i = 0; i < found.Sequences?.Length; i++) _sequences.Add(found.Keys[i], found.Sequences[i]);
+        for (var i = 0; isCurrent && i < found.Sequences?.Length; i++) _sequences.Add(found.Keys[i], found.Sequences[i]);
         while (_waiting.TryPeek(out var request))
         {
             var isUnknown = HasUnknownKey(request);
             if (isUnknown && found.Error.IsNone) break;
+            _hasForgottenForFirst = false;
             yield return (_waiting.Dequeue(), isUnknown ? found.Error : default);
         }
         Search();
@@ -76,9 +83,8 @@ internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk,
     private void ForgetIfOutdated()
     {
         var log = disk.PartitionLog!;
-        var removed = (log.LogStartOffset, log.CleanedUpTo);
-        if (log.StagedCount > 0 || (_sequences.Count <= MaxKeys && removed == _removed)) return;
-        _removed = removed;
+        if (log.StagedCount > 0 || ((_sequences.Count <= MaxKeys || _hasForgottenForFirst) && log.KeysVersion() == _version)) return;
+        (_version, _hasForgottenForFirst) = (log.KeysVersion(), _waiting.Count > 0);
         Forget();
     }
 
@@ -92,7 +98,7 @@ internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk,
     /// <remarks>No batch of these keys is staged until the search has ended, so its result is still true then.</remarks>
     private void Search()
     {
-        if (_isSearching || _waiting.Count == 0) return;
+        if (_searched is not null || _waiting.Count == 0) return;
         var unknown = new HashSet<UInt128>();
         foreach (var request in _waiting)
         {
@@ -101,7 +107,7 @@ internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk,
             if (unknown.Count >= MaxKeys) break;
         }
         var keys = unknown.ToArray();
-        _isSearching = true;
+        _searched = disk.PartitionLog!.KeysVersion();
         lookup.Run(
             log => log.LastSequences(keys),
             (sequences, error) => replica.Actor.Tell(new Found(this, keys, sequences, error), ActorRefs.NoSender));

@@ -13,6 +13,9 @@ namespace ActorBroker.Replicas;
 /// leader need not read its whole log.</summary>
 internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk)
 {
+    /// <summary>The searches, of which only the first one runs. Each call does a step of one, and returns whether it has ended.</summary>
+    private readonly Queue<Func<bool>> _searches = new();
+
     /// <summary>Background work reads the log's new batches.</summary>
     private volatile bool _isIndexing;
 
@@ -39,17 +42,27 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
                 asker.Tell(response ?? new(error.IsNone ? ErrorCode.OffsetNotAvailable : error.Code, error.Message), replica.Actor));
     }
 
-    /// <summary>Searches the index on a thread that may wait for the disk.</summary>
+    /// <summary>Searches the index on a thread that may wait for the disk. The flushes of all logs need the same few threads, so a
+    /// replica runs one search at a time, and completes its index in short steps before.</summary>
     /// <param name="done">Runs on that thread. Neither a result nor an error: the log has changed meanwhile.</param>
     public void Run<T>(Func<PartitionLog, T?> search, Action<T?, BatchError> done)
         where T : class
     {
         var log = disk.PartitionLog!;
-        disk.Read(() =>
+        var end = log.LogEndOffset;
+        lock (_searches)
+        {
+            _searches.Enqueue(Step);
+            if (_searches.Count > 1) return;
+        }
+        disk.Read(SearchNext);
+
+        bool Step()
         {
             var (result, error) = (default(T), default(BatchError));
             try
             {
+                if (TryIndex(log, end)) return false;
                 result = search(log);
             }
             catch (Exception e) // Of any type: the caller needs an answer.
@@ -58,7 +71,8 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
                 Report(log, e);
             }
             done(result, error);
-        });
+            return true;
+        }
     }
 
     /// <summary>Indexes the batches that the index lacks, in short steps between the other work of the disk.</summary>
@@ -86,6 +100,31 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
             if (goesOn) disk.Read(Step);
             else _isIndexing = false;
         }
+    }
+
+    private static bool TryIndex(PartitionLog log, Offset before)
+    {
+        try
+        {
+            return log.IndexKeys(before);
+        }
+        catch (IOException)
+        {
+            return false; // The search fails too if it needs this part. It works on a full disk, and may end before a damaged batch.
+        }
+    }
+
+    private void SearchNext()
+    {
+        Func<bool> step;
+        lock (_searches) step = _searches.Peek();
+        if (step())
+            lock (_searches)
+            {
+                _searches.Dequeue();
+                if (_searches.Count == 0) return;
+            }
+        disk.Read(SearchNext);
     }
 
     private void Report(PartitionLog log, Exception failure)

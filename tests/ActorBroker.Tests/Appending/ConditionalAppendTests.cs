@@ -1,6 +1,7 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Protocol.Records.Compression;
 using ActorBroker.Tests.Acceptance;
 using ActorBroker.Tests.Hosting;
 using static ActorBroker.Tests.Appending.KeyedClient;
@@ -88,6 +89,78 @@ public sealed class ConditionalAppendTests : AcceptanceTest
         await Client.DeleteRecordsAsync("t", 0, 1);
         Assert.Equal(0, (await Client.ReadKeyAsync("t", "a")).LastSequence);
         await Client.ProduceAsync("t", 0, Batch("a sequence=1 expected-sequence=0"));
+    }
+
+    [Fact]
+    public async Task A_key_whose_tombstone_is_removed_starts_again()
+    {
+        await RestartAsync(("log.cleaner.backoff.ms", "20"));
+        await Client.CreateAsync(
+            "t", 1, Indexed, ("cleanup.policy", "compact"), ("max.compaction.lag.ms", "20"), ("delete.retention.ms", "500"));
+        using var tombstone = new RecordBatchBuilder();
+        tombstone.Append(TestBatch.TimestampMs, "a"u8, OptionalBytes.Null, [new("ab-sequence", "7"u8.ToArray())]);
+        await Client.ProduceAsync("t", 0, tombstone.Build());
+        // A refused batch appends nothing, but the leader learns the key's number, also between the two compactions.
+        await UntilAsync(async () =>
+            await Client.ErrorOfProduceAsync("t", 0, Batch("a expected-sequence=9")) == ErrorCode.InvalidRecord
+            && (await Client.ReadKeyAsync("t", "a")) is { ErrorCode: ErrorCode.None, LastSequence: 0 });
+        await Client.ProduceAsync("t", 0, Batch("a sequence=1 expected-sequence=0"));
+    }
+
+    [Fact]
+    public async Task A_small_compressed_batch_gives_no_large_answer()
+    {
+        await Client.CreateAsync("t", 1, Indexed);
+        using var batch = new RecordBatchBuilder(RecordBatchOptions.Default with { Codec = CompressionCodec.Zstd });
+        batch.Append(TestBatch.TimestampMs, "a"u8, new byte[8 << 20]);
+        await Client.ProduceAsync("t", 0, batch.Build());
+
+        var answer = await Client.ReadKeyAsync("t", "a");
+        Assert.InRange(answer.Records.Length, 1, 1 << 20);
+        Assert.Equal(8 << 20, Assert.Single(answer.Values()).Length);
+    }
+
+    [Fact]
+    [Trait("Category", "Process")]
+    public async Task Searches_that_wait_for_an_index_leave_the_threads_of_the_disk_to_other_topics()
+    {
+        await Client.CreateAsync("flushed", 1, ("flush.messages", "1"));
+        await Client.ProduceAsync("flushed", 0, Batch("warm"));
+        var readers = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => ConnectAsync()));
+        await CreateWithIndexBehindAsync(segmentBytes: "400000");
+
+        var searches = Task.WhenAll(readers.Select(reader => reader.ReadKeyAsync("t", "unknown")));
+        var flushes = 0;
+        for (; !searches.IsCompleted; flushes++) await Client.ProduceAsync("flushed", 0, Batch("x"));
+        Assert.All(await searches, answer => Assert.Equal(ErrorCode.None, answer.ErrorCode));
+        Assert.InRange(flushes, 10, int.MaxValue);
+    }
+
+    [Fact]
+    [Trait("Category", "Process")]
+    public async Task A_batch_with_more_keys_than_the_leader_keeps_is_stored()
+    {
+        string[] Records(string key, int number) => [.. Enumerable.Range(0, 100_001).Select(i => $"{key}{i} sequence={number}")];
+        byte[][] batches = [Batch(Records("a", 1)), Batch([.. Records("a", 2), .. Records("b", 1)])];
+        await CreateWithIndexBehindAsync(segmentBytes: "100000000"); // So the second batch arrives while the first one waits.
+
+        var request = TestKafkaClient.ToProduce("t", 0, batches[0]) with
+        {
+            TopicData = [new("t", default, [.. batches.Select(batch => new ProduceRequest.Partition(0, batch))])],
+        };
+        var response = await Client.AskAsync(request, version: 12);
+        Assert.All(response.Responses[0].PartitionResponses, each => Assert.Equal(ErrorCode.None, each.ErrorCode));
+    }
+
+    /// <summary>The topic "t" has two million records whose indexing has just begun.</summary>
+    private async Task CreateWithIndexBehindAsync(string segmentBytes)
+    {
+        await Client.CreateAsync("t", 1, ("segment.bytes", segmentBytes), ("max.message.bytes", "20000000"));
+        using var batch = new RecordBatchBuilder();
+        for (var i = 0; i < 20_000; i++) batch.Append(TestBatch.TimestampMs, BitConverter.GetBytes(i), OptionalBytes.Null);
+        var bytes = batch.Build();
+        for (var i = 0; i < 100; i++) await Client.ProduceAsync("t", 0, bytes);
+        await Client.AlterAsync("t", "key.index.enable", "true");
     }
 
     [Fact]

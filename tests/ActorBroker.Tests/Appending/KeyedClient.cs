@@ -34,7 +34,7 @@ internal static class KeyedClient
         var values = new List<string>();
         foreach (var batch in new RecordBatches(response.Records))
         {
-            using var records = RecordBatchReader.Open(batch.Bytes, maxDecompressedBytes: 0);
+            using var records = RecordBatchReader.Open(batch.Bytes, maxDecompressedBytes: int.MaxValue);
             foreach (var record in records) values.Add(Encoding.UTF8.GetString(record.Value));
         }
         return values;

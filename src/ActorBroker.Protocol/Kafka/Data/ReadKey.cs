@@ -70,7 +70,7 @@ public sealed record ReadKeyResponse(ErrorCode ErrorCode, string? ErrorMessage =
     /// <summary>The offset from which to ask for the other records; <see cref="EndOffset"/>: there are none.</summary>
     public Offset NextOffset { get; init; } = Offset.None;
 
-    /// <summary>Batches without compression. They have only the key's records, with their offsets and timestamps.</summary>
+    /// <summary>Large batches may be compressed. All have only the key's records, with their offsets and timestamps.</summary>
     public byte[] Records { get; init; } = [];
 
     public static ReadKeyResponse Read(ref WireReader wire, short version)
