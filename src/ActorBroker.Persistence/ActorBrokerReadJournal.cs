@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using ActorBroker.Persistence.Events;
 using ActorBroker.Persistence.Queries;
@@ -65,7 +66,7 @@ public sealed class ActorBrokerReadJournal
         OfEntity(persistenceId, fromSequenceNr, toSequenceNr, isLive: false);
 
     /// <summary>The events with a tag after an offset. The query reads all events and filters them.</summary>
-    /// <param name="offset">None, or that of the last envelope that the program has processed.</param>
+    /// <param name="offset">None, that of the last envelope that the program has processed, or <see cref="FromEnd"/>.</param>
     /// <exception cref="ArgumentException">The offset is not of this journal.</exception>
     public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset? offset = null) =>
         OfJournal(tag ?? throw new ArgumentNullException(nameof(tag)), offset, isLive: true);
@@ -87,6 +88,7 @@ public sealed class ActorBrokerReadJournal
 
     private Source<EventEnvelope, NotUsed> OfJournal(string? tag, Offset? offset, bool isLive)
     {
+        if (offset is FromEnd last) return StartOfLast(last.Count, tag).ConcatMany(start => OfJournal(tag, start, isLive));
         var partitions = _events.Topic.Options.Partitions;
         var next = offset switch
         {
@@ -99,6 +101,16 @@ public sealed class ActorBrokerReadJournal
         };
         return QuerySource.Of(() => new JournalEvents(_events, next, tag, isLive)).SelectMany(each => EnvelopesOf(each.Event, each.Offset));
     }
+
+    /// <summary>The offset after which the last events begin. Finding it reads the whole journal.</summary>
+    private Source<Offset, NotUsed> StartOfLast(int count, string? tag) => QuerySource
+        .Of(() => new JournalEvents(_events, new long[_events.Topic.Options.Partitions], tag, isLive: false))
+        .Aggregate(
+            (Offsets: ImmutableQueue.Create(Offset.NoOffset()), Events: 0),
+            (last, each) => last.Events < count
+                ? (last.Offsets.Enqueue(each.Offset), last.Events + 1)
+                : (last.Offsets.Dequeue().Enqueue(each.Offset), count))
+        .Select(last => last.Offsets.Peek());
 
     private IEnumerable<EventEnvelope> EnvelopesOf(StoredEvent stored, Offset offset)
     {

@@ -72,7 +72,7 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
         var (admin, closing) = (new TopicAdmin(client), _closing.Token);
         var metadata = await admin.ListAsync([options.Name], closing);
         if (metadata.Topic(options.Name) is { ErrorCode: ErrorCode.UnknownTopicOrPartition })
-            await CreateAsync(admin, options.ReplicationFactor > 0 ? options.ReplicationFactor : Math.Min(metadata.Brokers.Count, 3));
+            await CreateAsync(admin, options.ReplicationFactor > 0 ? options.ReplicationFactor : await DefaultReplicasAsync());
         var (topic, configs) = await Retry.RunAsync(client.Options, DescribeAsync, closing);
         if (topic.Partitions.Length != options.Partitions)
             throw new ConfigurationException(
@@ -88,6 +88,10 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
 
         int Number(string name) => int.Parse(configs[name]!, CultureInfo.InvariantCulture);
     }
+
+    /// <summary>Brokers that are down count, or a start during their outage would leave the journal with fewer replicas for good.</summary>
+    private async Task<int> DefaultReplicasAsync() =>
+        Math.Min((await new ClusterAdmin(client).DescribeAsync(_closing.Token)).Brokers.Count(broker => !broker.IsDraining), 3);
 
     private async Task CreateAsync(TopicAdmin admin, int replicas)
     {

@@ -67,6 +67,10 @@ public sealed class QueryTests(PersistenceBroker broker) : PersistenceTest(broke
             var rest = await node.EventsAsync(node.Queries.CurrentEventsByTag("red", offset));
             Assert.Equal(all.Skip(i + 1).Select(envelope => envelope.Event).Order(), rest.Order());
         }
+        Assert.Equal(3, (await node.EventsAsync(node.Queries.CurrentEventsByTag("red", Offset.FromEnd(3)))).Count);
+        Assert.Equal(15, (await node.EventsAsync(node.Queries.CurrentAllEvents(Offset.FromEnd(16)))).Count);
+        await (await node.EntityAsync("0")).PersistAsync("last");
+        if (partitions == 1) Assert.Equal("last", (await Run(node, node.Queries.AllEvents(Offset.FromEnd(1)))()).Event);
     }
 
     [Fact]
