@@ -74,6 +74,6 @@ public enum GatewayError
     /// <summary>The subscriber has exceeded its <see cref="SubscribeRequest.ConfirmTimeout"/>.</summary>
     SubscriberSilent = 1002,
 
-    /// <summary>The connection has too many subscriptions, or too many requests that wait.</summary>
+    /// <summary>The connection or the broker has too many subscriptions and fetches. A later repetition can succeed.</summary>
     TooManyRequests = 1003,
 }

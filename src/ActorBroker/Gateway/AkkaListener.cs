@@ -130,6 +130,7 @@ internal sealed class AkkaListener : IClientListener
             using var stop = _stopping.Token.Register(() => connection.Close(null));
             var refusal = await connection.RunAsync(associations, peerSystem =>
             {
+                if (_parts.Logins is null) connection.ConfirmLogin();
                 var started = new Peer(connection, address, peerSystem, user?.Name);
                 var actor = system.ActorOf(PeerActor.Props(_parts, started), paths.ActorName);
                 peer = started;

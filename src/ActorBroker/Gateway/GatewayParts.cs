@@ -12,7 +12,7 @@ namespace ActorBroker.Gateway;
 /// <param name="Logins">Null: peers need no login.</param>
 internal sealed record GatewayParts(
     ListenerOptions Listener, BrokerOptions Options, BrokerEnvironment Environment, Logins? Logins, PeerClients Clients,
-    ProduceOutcomes Outcomes)
+    ProduceOutcomes Outcomes, ReaderSlots Readers)
 {
     private readonly RepeatedEvent _refused = new(Environment.ClientTime), _failed = new(Environment.ClientTime);
 

@@ -27,7 +27,6 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
     public PeerActor(GatewayParts parts, Peer peer)
     {
         (_parts, _peer, _login) = (parts, peer, new(parts, peer));
-        if (_login.IsValid) peer.Link.ConfirmLogin();
         Receive<Encoded>(Handle);
         Receive<Continuation>(continuation => continuation.Run());
         Receive<Tick>(_ => _work?.Subscriptions.Tick(_login.IsValid));
@@ -144,9 +143,14 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         var (self, host) = (Self, AddressText.Of(_peer.Address.Address));
         var clients = _parts.Clients.For(_login.User, host, _peer.System);
         Timers.StartPeriodicTimer(nameof(Tick), new Tick(), TickInterval);
+        var tenant = _login.User is { } user ? $"User:{user}" : host;
         return (
-            new(clients, _parts.Outcomes, owner: _login.User is { } user ? $"User:{user}" : host),
-            new(clients, _parts.Time, _parts.Environment.NewId, run => self.Tell(new Continuation(run), ActorRefs.NoSender), Explain));
+            new(clients, TakeSlot, _parts.Outcomes, tenant),
+            new(clients, TakeSlot, _parts.Time, _parts.Environment.NewId, InActor, Explain));
+
+        ReaderSlots.Slot TakeSlot() => _parts.Readers.Take(tenant);
+
+        void InActor(Action run) => self.Tell(new Continuation(run), ActorRefs.NoSender);
     }
 
     private GatewayException Explain(Exception cause)

@@ -76,6 +76,7 @@ internal sealed class KafkaListeners : IKafkaListeners
         var log = environment.Logging.CreateLogger<KafkaListener>();
         KafkaListeners? all = null;
         var (peerClients, outcomes) = (new PeerClients(options, () => all!.Gateway), new ProduceOutcomes(environment.ClientTime));
+        var readers = new ReaderSlots(options.MaxGatewayReaders);
         try
         {
             foreach (var listener in options.Listeners) bound.Add((listener, Bind(listener)));
@@ -101,7 +102,7 @@ internal sealed class KafkaListeners : IKafkaListeners
             var address = new IPEndPoint(AddressOf(listener), listener.Port);
             return listener.IsAkka
                 ? new AkkaListener(
-                    address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes),
+                    address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes, readers),
                     Connections(listener), TlsOf(listener))
                 {
                     Failed = () => parts.System.StopAsync(CoordinatedShutdown.UnknownReason.Instance),

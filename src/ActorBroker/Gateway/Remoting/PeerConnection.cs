@@ -14,11 +14,11 @@ namespace ActorBroker.Gateway.Remoting;
 /// does not read the answers.</remarks>
 internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
 {
-    /// <summary>The limit for the cost of unanswered requests.</summary>
-    private const int WindowBytes = 4 << 20;
+    /// <summary>The limit for the cost of unanswered requests, and that for the bytes of unread answers.</summary>
+    private const int WindowBytes = 4 << 20, WindowBytesBeforeLogin = 8 << 10;
 
     /// <summary>The limit for messages that Akka.Remote has not serialized yet.</summary>
-    private const int MaxUnwritten = 4096;
+    private const int MaxUnwritten = 4096, MaxUnwrittenBeforeLogin = 8;
 
     private const int ReadBytes = 16 << 10;
 
@@ -103,7 +103,8 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     public void Release(int cost)
     {
         // The reader is woken when half of the window is free, so that it reads many requests at a time.
-        if (Interlocked.Add(ref _cost, -cost) is var left && left < Window / 2 && left + cost >= Window / 2) _changed.Set();
+        var left = Interlocked.Add(ref _cost, -cost);
+        if (!_isLoggedIn || (left < WindowBytes / 2 && left + cost >= WindowBytes / 2)) _changed.Set();
     }
 
     public void Close(Exception? refusal)
@@ -144,9 +145,12 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     }
 
     /// <summary>Before its login, a peer gets little memory.</summary>
-    private int Window => _isLoggedIn ? WindowBytes : Frames.DefaultBytes;
+    private int Window => _isLoggedIn ? WindowBytes : WindowBytesBeforeLogin;
 
-    private bool HasRoom => Volatile.Read(ref _cost) < Window && Volatile.Read(ref _unwritten) < MaxUnwritten && !_output.IsFull;
+    private bool IsOutputFull => _output.WaitingBytes >= Window;
+
+    private bool HasRoom => Volatile.Read(ref _cost) < Window && !IsOutputFull
+        && Volatile.Read(ref _unwritten) < (_isLoggedIn ? MaxUnwritten : MaxUnwrittenBeforeLogin);
 
     private async ValueTask<Admission> ReadAsync(Stream input, byte[] size)
     {
@@ -158,8 +162,15 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
             await StrayKafkaClient.AnswerAsync(input, _stream, size, _closed.Token).ConfigureAwait(false);
             throw new WireException("it is no Akka.Remote with the listener's setting for TLS. Kafka clients need another listener");
         }
-        while (length > Frames.DefaultBytes && !_isLoggedIn) await _changed.WaitAsync(_closed.Token).ConfigureAwait(false);
+        if (length > Frames.DefaultBytes) await RequireLoginAsync(length).ConfigureAwait(false);
         return _allowList.Admit(await ReadFrameAsync(input, length, _closed.Token).ConfigureAwait(false));
+    }
+
+    /// <summary>Waits for the answers to the requests before a large frame, because one of them may be the login.</summary>
+    private async ValueTask RequireLoginAsync(int length)
+    {
+        while (!_isLoggedIn && Volatile.Read(ref _cost) > 0) await _changed.WaitAsync(_closed.Token).ConfigureAwait(false);
+        if (!_isLoggedIn) throw new LoginException($"a frame has {length} bytes, and the limit before a Login is {Frames.DefaultBytes}");
     }
 
     private void Pass(Admission admission)
@@ -177,7 +188,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         {
             var sent = _output.SentBytes;
             await _changed.WaitAsync(Second, _time, _closed.Token).ConfigureAwait(false);
-            if (!_output.IsFull || _output.SentBytes > sent) ShowAlive();
+            if (!IsOutputFull || _output.SentBytes > sent) ShowAlive();
         }
     }
 

@@ -6,9 +6,6 @@ namespace ActorBroker.Gateway.Remoting;
 /// <param name="sent">Called after each write.</param>
 internal sealed class PeerOutput(Stream stream, Action sent)
 {
-    /// <summary>With this many bytes waiting, the peer's requests are not read.</summary>
-    private const int FullBytes = 4 << 20;
-
     /// <summary>Answers to requests that were read before can add more. Above this size the connection ends.</summary>
     private const int MaxBytes = 64 << 20;
 
@@ -18,7 +15,7 @@ internal sealed class PeerOutput(Stream stream, Action sent)
     private long _waitingBytes;
     private long _sentBytes;
 
-    public bool IsFull => Volatile.Read(ref _waitingBytes) >= FullBytes;
+    public long WaitingBytes => Volatile.Read(ref _waitingBytes);
 
     public long SentBytes => Volatile.Read(ref _sentBytes);
 

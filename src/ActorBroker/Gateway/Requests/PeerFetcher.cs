@@ -12,7 +12,7 @@ namespace ActorBroker.Gateway.Requests;
 
 /// <summary>Answers the Fetch requests of one connection. Each has a client for itself, because a broker answers the requests of a
 /// connection one after the other, and a fetch may wait for records.</summary>
-internal sealed class PeerFetcher(Func<KafkaClient> clients) : IAsyncDisposable
+internal sealed class PeerFetcher(Func<KafkaClient> clients, Func<ReaderSlots.Slot> takeSlot) : IAsyncDisposable
 {
     public const int MaxFetches = 64;
 
@@ -25,7 +25,7 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients) : IAsyncDisposable
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentStack<KafkaClient> _idle = new();
-    private readonly List<KafkaClient> _all = [];
+    private readonly ConcurrentDictionary<KafkaClient, bool> _all = [];
 
     /// <summary>One caller at a time starts fetches.</summary>
     public async Task<Fetched> FetchAsync(Fetch request, PeerRef peer, CancellationToken cancellation)
@@ -33,31 +33,37 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients) : IAsyncDisposable
         Failures.Require(
             request is { Offset: >= Fetch.Earliest, MaxRecords: > 0, MaxWait.Ticks: >= 0 } && request.MaxWait <= MaxWait,
             "A Fetch needs an offset, MaxRecords from 1 on, and a MaxWait of at most a minute.");
-        if (!_idle.TryPop(out var client))
-        {
-            if (_all.Count == MaxFetches)
-                throw Failures.Of(
-                    GatewayError.TooManyRequests, $"A connection has at most {MaxFetches} fetches at a time.", isRetriable: true);
-            _all.Add(client = clients());
-        }
+        if (_idle.IsEmpty && _all.Count == MaxFetches)
+            throw Failures.Of(GatewayError.TooManyRequests, $"A connection has at most {MaxFetches} fetches at a time.", isRetriable: true);
+        using var slot = takeSlot();
+        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, slot.Revoked);
+        if (!_idle.TryPop(out var client)) _all[client = clients()] = true;
         try
         {
-            return await FetchAsync(client, request, peer, cancellation).ConfigureAwait(false);
+            return await FetchAsync(client, request, peer, ended.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (slot.Revoked.IsCancellationRequested)
+        {
+            throw slot.Refusal();
         }
         finally
         {
-            _idle.Push(client);
+            // A broker may still work on a revoked fetch. Its records would arrive without a slot, and the next fetch would wait for them.
+            if (slot.Revoked.IsCancellationRequested) await CloseAsync(client).ConfigureAwait(false);
+            else _idle.Push(client);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var client in _all) await client.DisposeAsync().ConfigureAwait(false);
+        foreach (var client in _all.Keys) await CloseAsync(client).ConfigureAwait(false);
     }
 
     public static StoredRecord RecordOf(ConsumedRecord record) => new(
         record.Partition.Topic, record.Partition.Partition, record.Offset.Value, RecordView.TimeOf(record.TimestampMs), Wrap(record.Key),
         Wrap(record.Value), Array.ConvertAll(record.Headers, header => new Header(header.Key, Wrap(header.Value))));
+
+    private ValueTask CloseAsync(KafkaClient client) => _all.TryRemove(client, out _) ? client.DisposeAsync() : ValueTask.CompletedTask;
 
     private static Bytes? Wrap(byte[]? bytes) => bytes is null ? null : Bytes.Wrap(bytes);
 

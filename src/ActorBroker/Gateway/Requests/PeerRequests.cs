@@ -15,10 +15,10 @@ internal sealed class PeerRequests : IAsyncDisposable
     private readonly PeerFetcher _fetcher;
     private readonly CancellationTokenSource _closed = new();
 
-    public PeerRequests(Func<KafkaClient> clients, ProduceOutcomes outcomes, string owner)
+    public PeerRequests(Func<KafkaClient> clients, Func<ReaderSlots.Slot> takeSlot, ProduceOutcomes outcomes, string owner)
     {
         _client = clients();
-        (_producer, _fetcher) = (new(_client, outcomes, owner), new(clients));
+        (_producer, _fetcher) = (new(_client, outcomes, owner), new(clients, takeSlot));
     }
 
     public Task<Produced> ProduceAsync(Produce request) => _producer.ProduceAsync(request);

@@ -8,7 +8,8 @@ namespace ActorBroker.Gateway.Subscriptions;
 /// <param name="inActor">Runs an action in that actor, unless it has stopped.</param>
 /// <param name="explain">Translates an exception for the peer.</param>
 internal sealed class PeerSubscriptions(
-    Func<KafkaClient> clients, TimeProvider time, Func<UInt128> newId, Action<Action> inActor, Func<Exception, GatewayException> explain)
+    Func<KafkaClient> clients, Func<ReaderSlots.Slot> takeSlot, TimeProvider time, Func<UInt128> newId, Action<Action> inActor,
+    Func<Exception, GatewayException> explain)
 {
     /// <summary>Subscriptions count until they have left their groups.</summary>
     public const int MaxSubscriptions = 64;
@@ -97,9 +98,9 @@ internal sealed class PeerSubscriptions(
         if (_open.Count + _closing.Count >= MaxSubscriptions)
             throw Failures.Of(
                 GatewayError.TooManyRequests, $"A connection has at most {MaxSubscriptions} subscriptions.", isRetriable: true);
-        IRecordSource source =
-            request is Subscribe subscribe ? new ConsumerSource(clients(), subscribe) : new ShareSource(clients(), request);
-        var subscription = new Subscription(NewId(), _numbers++, request, subscriber, source, time, After);
+        var slot = takeSlot();
+        var subscription = new Subscription(NewId(), _numbers++, request, subscriber, SourceFor(request, slot), slot, time, After);
+        slot.Revoked.Register(() => inActor(() => Run(subscription, () => End(subscription, slot.Refusal()))));
         (_open[subscription.Id], _starting[subscription.Id]) = (subscription, new(TaskCreationOptions.RunContinuationsAsynchronously));
         After(subscription, subscription.JoinedAsync(JoinTimeout), () =>
         {
@@ -109,6 +110,19 @@ internal sealed class PeerSubscriptions(
             subscription.Start();
         });
         return subscription;
+    }
+
+    private IRecordSource SourceFor(SubscribeRequest request, ReaderSlots.Slot slot)
+    {
+        try
+        {
+            return request is Subscribe subscribe ? new ConsumerSource(clients(), subscribe) : new ShareSource(clients(), request);
+        }
+        catch
+        {
+            slot.Dispose();
+            throw;
+        }
     }
 
     private Guid NewId()

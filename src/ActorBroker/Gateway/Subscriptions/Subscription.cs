@@ -11,9 +11,10 @@ namespace ActorBroker.Gateway.Subscriptions;
 /// <remarks>Akka's Watch of a remote actor would need system messages from the peer, and ends in a quarantine. So the subscription sends
 /// Identify, which a living actor answers from its mailbox, and the peer's system for an actor that has ended.</remarks>
 /// <param name="number">The id of its Identify messages.</param>
+/// <param name="slot">The subscription returns it when it has left its group.</param>
 /// <param name="after">Runs an action in the actor when a task has succeeded. A failure of either ends the subscription.</param>
 internal sealed class Subscription(
-    Guid id, long number, SubscribeRequest request, PeerRef subscriber, IRecordSource source, TimeProvider time,
+    Guid id, long number, SubscribeRequest request, PeerRef subscriber, IRecordSource source, ReaderSlots.Slot slot, TimeProvider time,
     Action<Subscription, Task, Action> after) : IAsyncDisposable
 {
     private readonly DeliveryWindow<TakenRecord> _window = new(request.Credit);
@@ -89,6 +90,7 @@ internal sealed class Subscription(
 
     public async ValueTask DisposeAsync()
     {
+        using var held = slot;
         await _ended.CancelAsync().ConfigureAwait(false);
         await _waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It has been cancelled.
         await source.DisposeAsync().ConfigureAwait(false);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Numerics;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Security.Acls;
+using ActorBroker.Gateway;
 using ActorBroker.Protocol;
 using Akka.Configuration;
 
@@ -33,6 +34,9 @@ public sealed record BrokerOptions(
 
     public InterBrokerOptions InterBroker { get; private init; } = new("", null, false, null);
 
+    /// <summary>The subscriptions and fetches that all programs with Akka.Remote may have at a time.</summary>
+    internal int MaxGatewayReaders { get; private init; }
+
     /// <summary>Loads a configuration. Single keys override variables, these override the file, and the file overrides the defaults of
     /// reference.conf.</summary>
     /// <param name="file">HOCON, or a Kafka server.properties; may be null.</param>
@@ -60,7 +64,15 @@ public sealed record BrokerOptions(
         warnings)
         {
             Http = ListenerOptions.OfHttp(settings, problem),
+            MaxGatewayReaders = MaxGatewayReadersOf(config, problem),
         }.WithInterBroker(problem).WithCheckedPorts(problem);
+
+    private static int MaxGatewayReadersOf(Config config, Action<string, string> problem)
+    {
+        if (!int.TryParse(config.GetString(ReaderSlots.Key), CultureInfo.InvariantCulture, out var limit) || limit < 1)
+            problem(ReaderSlots.Key, "must be a whole number from 1 on.");
+        return limit;
+    }
 
     /// <summary>Kafka's file for a single broker names that broker as the only voter, and needs no login at others.</summary>
     private BrokerOptions WithInterBroker(Action<string, string> problem) => this with

@@ -1,0 +1,58 @@
+using ActorBroker.Core.Security;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Gateway;
+
+/// <summary>Limits the subscriptions and fetches of all connections of a broker, because each keeps records in memory. It divides them
+/// between tenants as <see cref="SharedSlots{T}"/> does. Thread-safe.</summary>
+internal sealed class ReaderSlots(int limit)
+{
+    public const string Key = "akka-gateway.max-readers";
+
+    private readonly Lock _lock = new();
+    private readonly SharedSlots<Slot> _slots = new(limit);
+
+    /// <param name="tenant">The user, or the host of an anonymous peer.</param>
+    /// <exception cref="GatewayException">All slots are taken, and the tenant has its share.</exception>
+    public Slot Take(string tenant)
+    {
+        var slot = new Slot(this, tenant);
+        lock (_lock)
+        {
+            if (_slots.IsFull) (_slots.FindSurplus(tenant) ?? throw Full()).Revoke();
+            _slots.Add(tenant, slot);
+        }
+        return slot;
+    }
+
+    private GatewayException Full() => Failures.Of(
+        GatewayError.TooManyRequests,
+        $"The broker has {limit} subscriptions and fetches ({Key}), and this user or host has its share of them.", isRetriable: true);
+
+    /// <summary>The room for one subscription or fetch. Disposal returns it.</summary>
+    internal sealed class Slot(ReaderSlots all, string tenant) : IDisposable
+    {
+        private readonly CancellationTokenSource _revoked = new(); // Never disposed, because its callbacks may still run. It has no timer.
+        private bool _isHeld = true;
+
+        /// <summary>Another tenant has got the slot, so the holder must end with <see cref="Refusal"/>.</summary>
+        public CancellationToken Revoked => _revoked.Token;
+
+        public GatewayException Refusal() => all.Full();
+
+        public void Dispose()
+        {
+            lock (all._lock)
+            {
+                if (_isHeld) all._slots.Remove(tenant, this);
+                _isHeld = false;
+            }
+        }
+
+        public void Revoke()
+        {
+            Dispose();
+            _ = _revoked.CancelAsync(); // The holder must not go on within the lock.
+        }
+    }
+}
