@@ -41,7 +41,8 @@ internal sealed class Producing(ActorSelection[] gateways, Dictionary<string, st
             while (batch.Count < Produce.MaxRecords && queue.TryRead(out var next)) batch.Add(next);
             var produced = await AskAsync<Produced>(
                 new Produce(
-                    options["topic"], batch.ConvertAll(each => each.Record)) { Partition = partition, Sequence = new(producer, stored) });
+                    options["topic"], batch.ConvertAll(each => each.Record))
+                { Partition = partition, Sequence = new(producer, stored) });
             stored += batch.Count;
             foreach (var ((record, sentAt), position) in batch.Zip(produced.Positions))
                 Events.Print(

@@ -231,7 +231,8 @@ public sealed class CoordinatorJournalTests : TestKit
             {
                 observer.Tell(RecoveryCompleted.Instance);
                 blocked.Wait();
-            });
+            }
+        );
 
         public override string PersistenceId => "blocking";
 
