@@ -16,7 +16,11 @@ internal sealed class PartitionWriter
 {
     private const int MaxRequestBytes = 1 << 20;
 
-    private readonly Channel<Write> _queue = Channel.CreateUnbounded<Write>(new() { SingleReader = true });
+    /// <summary>The actors prepare their next writes while the broker flushes others. The order of the requests does not matter,
+    /// because a persistence id has one write at a time.</summary>
+    private const int RequestsInFlight = 3;
+
+    private readonly Channel<Write> _queue = Channel.CreateUnbounded<Write>();
     private readonly KafkaClient _client;
     private readonly TopicPartition _partition;
 
@@ -26,7 +30,8 @@ internal sealed class PartitionWriter
     public PartitionWriter(KafkaClient client, TopicPartition partition, TopicId topic, CancellationToken closing)
     {
         (_client, _partition, _topic) = (client, partition, topic);
-        _ = RunAsync(closing);
+        closing.Register(() => _queue.Writer.Complete());
+        for (var i = 0; i < RequestsInFlight; i++) _ = RunAsync(closing);
     }
 
     /// <param name="cancellation">Ends the attempts. The batch may be stored all the same.</param>
@@ -41,7 +46,6 @@ internal sealed class PartitionWriter
 
     private async Task RunAsync(CancellationToken closing)
     {
-        using var closed = closing.Register(() => _queue.Writer.Complete());
         var writes = new List<Write>();
         while (await _queue.Reader.WaitToReadAsync(CancellationToken.None).ConfigureAwait(false))
         {

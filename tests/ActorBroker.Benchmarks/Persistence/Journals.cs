@@ -61,14 +61,15 @@ internal static class Journals
 
         var entities = storedEvents / EventsOfEntity;
         await FillAsync(ours, entities);
+        output.WriteLine($"Recovery of an entity whose {EventsOfEntity} events are spread over {storedEvents:N0}:");
+        output.WriteLine($"  ActorBroker  {await RecoverAsync(ours, entities)}");
         await postgres.ExecuteAsync($"""
             INSERT INTO journal (created, deleted, persistence_id, sequence_number, message, manifest, identifier, writer_uuid)
             SELECT 0, false, 'old-' || (n % {entities}), n / {entities} + 1, decode(repeat('00', 100), 'hex'), '', 4, 'w'
-            FROM generate_series(0, {(entities * EventsOfEntity) - 1}) AS n;
-            ANALYZE journal
+            FROM generate_series(0, {(entities * EventsOfEntity) - 1}) AS n
             """);
-        output.WriteLine($"Recovery of an entity whose {EventsOfEntity} events are spread over {storedEvents:N0}:");
-        output.WriteLine($"  ActorBroker  {await RecoverAsync(ours, entities)}");
+        await postgres.ExecuteAsync("VACUUM ANALYZE journal");
+        await postgres.ExecuteAsync("CHECKPOINT");
         output.WriteLine($"  SQL          {await RecoverAsync(sql, entities)}");
     }
 
