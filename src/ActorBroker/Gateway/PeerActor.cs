@@ -32,7 +32,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         Receive<Tick>(_ => _work?.Subscriptions.Tick(_login.IsValid));
     }
 
-    public ITimerScheduler Timers { get; set; } = null!;
+    public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
     public static Props Props(GatewayParts parts, Peer peer) => Akka.Actor.Props.Create(() => new PeerActor(parts, peer));
 

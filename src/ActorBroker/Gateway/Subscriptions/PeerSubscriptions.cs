@@ -118,7 +118,7 @@ internal sealed class PeerSubscriptions(
         {
             return request is Subscribe subscribe ? new ConsumerSource(clients(), subscribe) : new ShareSource(clients(), request);
         }
-        catch
+        catch // No subscription owns the slot yet, so this method releases it. The caller gets the exception.
         {
             slot.Dispose();
             throw;
