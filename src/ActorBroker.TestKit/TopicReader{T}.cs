@@ -16,8 +16,8 @@ internal sealed class TopicReader<T>
     private readonly ActorBrokerClient _client;
     private readonly IAsyncSerializer<T>? _serializer;
 
-    /// <summary>The consumer of each partition, by its number.</summary>
-    private volatile Consumer<T>[] _consumers = [];
+    /// <summary>The consumers that have their partition at the moment. It is its own lock.</summary>
+    private readonly Dictionary<TopicIdPartition, Consumer<T>> _consumers = [];
 
     public TopicReader(ActorBrokerClient client, string topic, IAsyncSerializer<T>? serializer, CancellationToken stop)
     {
@@ -46,8 +46,13 @@ internal sealed class TopicReader<T>
         while (Records.Count == 0 && !Records.Completion.IsCompleted && !partitions.All(IsRead))
             await Task.Delay(1, cancellation).ConfigureAwait(false);
 
-        bool IsRead(TopicPartition partition) =>
-            _consumers.ElementAtOrDefault(partition.Partition)?.Position(partition) >= ends.Position(partition);
+        // A consumer's position passes a record before the probe can take it, but its committable offset does so afterwards.
+        bool IsRead(TopicPartition partition)
+        {
+            lock (_consumers)
+                return _consumers.GetValueOrDefault(new(topic.Id, partition.Partition))?.Records.Partitions
+                    .Get(partition, assigned => assigned.Committable.Value) >= ends.Position(partition);
+        }
     }
 
     private async Task FollowAsync(CancellationToken stop)
@@ -69,28 +74,36 @@ internal sealed class TopicReader<T>
             while (await DescribeAsync(stop).ConfigureAwait(false) is { } topic && topic.Id == id)
             {
                 while (reads.Count < topic.Partitions.Count)
-                {
-                    var consumer = _client.CreateConsumer(Options, _serializer);
-                    _consumers = [.. _consumers, consumer];
-                    reads.Add(ReportingAsync(ReadAsync(consumer, new(Topic, reads.Count), end.Token), end.Token, mayEnd: true));
-                }
+                    reads.Add(ReportingAsync(ReadAsync(new(id, reads.Count), end.Token), end.Token, mayEnd: true));
                 await Task.Delay(CheckInterval, stop).ConfigureAwait(false);
             }
         }
         finally
         {
-            _consumers = [];
             await end.CancelAsync().ConfigureAwait(false);
             await Task.WhenAll(reads).ConfigureAwait(false);
         }
     }
 
-    private async Task ReadAsync(Consumer<T> consumer, TopicPartition partition, CancellationToken end)
+    private async Task ReadAsync(TopicIdPartition partition, CancellationToken end)
     {
+        var consumer = _client.CreateConsumer(Options, _serializer);
         await using var closing = consumer.ConfigureAwait(false);
-        await consumer.AssignAsync([partition], end).ConfigureAwait(false);
-        await foreach (var record in consumer.ReadAsync(end).ConfigureAwait(false))
-            await _records.Writer.WriteAsync(record, end).ConfigureAwait(false);
+        await consumer.AssignAsync([new(Topic, partition.Partition)], end).ConfigureAwait(false);
+        lock (_consumers) _consumers.Add(partition, consumer);
+        try
+        {
+            await foreach (var records in consumer.ReadBatchesAsync(cancellation: end).ConfigureAwait(false))
+            {
+                // A consumer goes on in a new topic of the same name, but that topic gets consumers of its own.
+                if ((await DescribeAsync(end).ConfigureAwait(false))?.Id != partition.Topic) return;
+                foreach (var record in records) await _records.Writer.WriteAsync(record, end).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            lock (_consumers) _consumers.Remove(partition);
+        }
     }
 
     private async Task ReportingAsync(Task work, CancellationToken end, bool mayEnd = false)

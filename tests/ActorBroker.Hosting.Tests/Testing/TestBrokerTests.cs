@@ -36,7 +36,9 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
         await _broker.Client.Admin.DeleteTopicAsync(_topic);
         await _broker.Client.Admin.CreateTopicAsync(_topic);
         await probe.SendAsync(null, "new");
-        await probe.ExpectRecordAsync("new");
+        await Assert.ThrowsAsync<RecordExpectationException>(() => probe.ExpectNoRecordAsync(TimeSpan.Zero));
+        await probe.SendAsync(null, "next");
+        await probe.ExpectRecordAsync("next");
         await probe.ExpectNoRecordAsync(Moment);
     }
 
@@ -56,8 +58,12 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
     [Fact]
     public async Task No_record_is_expected_in_vain_also_if_the_probe_has_not_read_it_yet()
     {
-        await _broker.Client.CreateProducer<string>().SendAsync(new(_topic, null, "early"));
-        Assert.Contains("early", Assert.Throws<RecordExpectationException>(() => Probe<string>().ExpectNoRecord(Moment)).Message);
+        await using var broker = await TestBroker.StartAsync(); // Probes run as long as their broker.
+        await broker.Client.CreateProducer<string>().SendAsync(new(_topic, null, "early"));
+        // The probes start together, so that their expectations meet them in each step of their start.
+        var failures = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Task.Run(
+            () => Assert.ThrowsAsync<RecordExpectationException>(() => Probe<string>(broker).ExpectNoRecordAsync(TimeSpan.Zero)))));
+        Assert.All(failures, failure => Assert.Contains("early", failure.Message));
     }
 
     [Fact]
@@ -185,9 +191,9 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
     public Task Options_that_would_have_no_effect_are_refused() =>
         Assert.ThrowsAsync<BrokerConfigException>(() => TestBroker.StartAsync(options => options.Time = TimeProvider.System));
 
-    private TopicProbe<T> Probe<T>()
+    private TopicProbe<T> Probe<T>(TestBroker? broker = null)
     {
-        var probe = _broker.CreateProbe<T>(_topic);
+        var probe = (broker ?? _broker).CreateProbe<T>(_topic);
         probe.DefaultTimeout = Clients.Patience;
         return probe;
     }
