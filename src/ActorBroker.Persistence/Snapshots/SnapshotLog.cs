@@ -11,7 +11,7 @@ namespace ActorBroker.Persistence.Snapshots;
 
 /// <summary>
 /// The snapshots of persistence ids in a compacted topic. Each id has one record with its <see cref="SnapshotCatalog"/>, which conditional
-/// appends change. A snapshot exists when the catalog names it, and its parts are stored before that. Thread-safe.
+/// appends change. A save adds an entry to the catalog, stores the parts, and then marks the entry as whole. Thread-safe.
 /// </summary>
 internal sealed class SnapshotLog(KeyedTopic topic)
 {
@@ -29,7 +29,7 @@ internal sealed class SnapshotLog(KeyedTopic topic)
         for (var incomplete = default(CatalogEntry?); ;)
         {
             var (catalog, _) = await ReadCatalogAsync(key, cancellation);
-            if (catalog.Where(matches).Cast<CatalogEntry?>().LastOrDefault() is not { } entry) return null;
+            if (catalog.Where(each => each.IsWhole && matches(each)).Cast<CatalogEntry?>().LastOrDefault() is not { } entry) return null;
             if (entry == incomplete) throw new UnreadableRecordException(persistenceId, entry.SequenceNr, "snapshot");
             if (await ReadPartsAsync(entry, topic.PartitionOf(key), cancellation) is { } payload) return (entry, payload);
             incomplete = entry; // Another node may have deleted the snapshot meanwhile.
@@ -37,6 +37,7 @@ internal sealed class SnapshotLog(KeyedTopic topic)
     }
 
     /// <summary>Stores a snapshot. It replaces one with the same sequence number, and the oldest ones above a limit.</summary>
+    /// <exception cref="InvalidOperationException">Another node has deleted the snapshot during the save.</exception>
     public async Task SaveAsync(
         string persistenceId, long sequenceNr, DateTime timestamp, Payload payload, int limit, CancellationToken cancellation)
     {
@@ -44,8 +45,9 @@ internal sealed class SnapshotLog(KeyedTopic topic)
         var open = await topic.OpenAsync(cancellation);
         var partBytes = Math.Min(open.MaxBatchBytes, 1 << 20) - PartOverheadBytes - (3 * payload.Manifest.Length);
         if (partBytes <= 0) throw new KafkaException(ErrorCode.MessageTooLarge, $"max.message.bytes of {topic.Options.Name} is too low.");
-        var entry = new CatalogEntry(
-            sequenceNr, timestamp, Guid.NewGuid(), Math.Max(1, (int)((payload.Bytes.LongLength + partBytes - 1) / partBytes)));
+        var parts = Math.Max(1, (int)((payload.Bytes.LongLength + partBytes - 1) / partBytes));
+        var entry = new CatalogEntry(sequenceNr, timestamp, Guid.NewGuid(), parts, IsWhole: false);
+        await ChangeAsync(key, catalog => SnapshotCatalog.Begin(catalog, entry), cancellation);
         var headers = new List<RecordHeader>();
         payload.AddHeaders(headers);
         for (var part = 0; part < entry.Parts; part++)
@@ -54,12 +56,12 @@ internal sealed class SnapshotLog(KeyedTopic topic)
             await AppendAsync(
                 key, Batch(batch => batch.Append(NowMs, entry.KeyOf(part), bytes.Span, CollectionsMarshal.AsSpan(headers))), cancellation);
         }
-        await ChangeAsync(
-            key,
-            catalog => catalog.Contains(entry) ? catalog
-                : [.. catalog.Where(each => each.SequenceNr != sequenceNr).TakeLast(limit - 1).Append(entry)
-                    .OrderBy(each => each.SequenceNr)],
-            cancellation);
+        var finished = await ChangeAsync(key, catalog => SnapshotCatalog.Finish(catalog, entry, limit), cancellation);
+        if (finished.Exists(each => each.Id == entry.Id)) return;
+        // The tombstones of that deletion may be older than some parts.
+        for (var part = 0; part < parts; part++)
+            await AppendAsync(key, Batch(batch => AddTombstones(batch, [entry.KeyOf(part)])), cancellation);
+        throw new InvalidOperationException($"The snapshot {sequenceNr} of '{persistenceId}' was deleted while it was being saved.");
     }
 
     public Task DeleteAsync(string persistenceId, Predicate<CatalogEntry> matches, CancellationToken cancellation) =>
@@ -71,17 +73,20 @@ internal sealed class SnapshotLog(KeyedTopic topic)
     /// catalog's batch, so that a crash leaves no parts behind.</summary>
     /// <param name="change">It is applied again if another node was faster or an answer was lost, and must then change nothing
     /// twice.</param>
-    private async Task ChangeAsync(byte[] key, Func<List<CatalogEntry>, List<CatalogEntry>> change, CancellationToken cancellation)
+    /// <returns>The new catalog.</returns>
+    private async Task<List<CatalogEntry>> ChangeAsync(
+        byte[] key, Func<List<CatalogEntry>, List<CatalogEntry>> change, CancellationToken cancellation)
     {
         var open = await topic.OpenAsync(cancellation);
         for (var (refusedAt, refusal) = (-1L, (string?)null); ;)
         {
             var (before, version) = await ReadCatalogAsync(key, cancellation);
             var after = change(before);
-            if (after.SequenceEqual(before)) return;
+            if (after.SequenceEqual(before)) return after;
             if (version == refusedAt) throw new KafkaException(ErrorCode.InvalidRecord, refusal);
             var value = after.Count > 0 ? SnapshotCatalog.Write(after) : null;
-            var parts = before.Except(after).SelectMany(gone => Enumerable.Range(0, gone.Parts).Select(gone.KeyOf));
+            var parts = before.ExceptBy(after.Select(each => each.Id), each => each.Id)
+                .SelectMany(gone => Enumerable.Range(0, gone.Parts).Select(gone.KeyOf));
             var perBatch = Math.Max(1, (open.MaxBatchBytes - PartOverheadBytes - key.Length - (value?.Length ?? 0)) / TombstoneBytes);
             var tombstones = parts.Chunk(perBatch).DefaultIfEmpty([]).ToList();
             var catalog = Batch(batch =>
@@ -94,7 +99,7 @@ internal sealed class SnapshotLog(KeyedTopic topic)
             (refusedAt, refusal) = (version, await open.Writers[topic.PartitionOf(key)].AppendAsync(catalog, cancellation));
             if (refusal is not null) continue;
             foreach (var rest in tombstones.Skip(1)) await AppendAsync(key, Batch(batch => AddTombstones(batch, rest)), cancellation);
-            return;
+            return after;
         }
     }
 

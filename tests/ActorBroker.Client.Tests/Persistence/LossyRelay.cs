@@ -3,12 +3,13 @@ using System.Net.Sockets;
 
 namespace ActorBroker.Client.Tests.Persistence;
 
-/// <summary>Stands before a broker, and can close a connection instead of passing on an answer.</summary>
+/// <summary>Stands before a broker. It can close a connection instead of passing on an answer, or stop reading a connection.</summary>
 internal sealed class LossyRelay : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private int _toLose;
     private int _lost;
+    private long _bytesToPass = long.MaxValue;
 
     public LossyRelay() => _listener.Start();
 
@@ -16,7 +17,12 @@ internal sealed class LossyRelay : IDisposable
 
     public int Lost => _lost;
 
+    public bool HasStalled { get; private set; }
+
     public void LoseNextAnswer() => _toLose = 1;
+
+    /// <summary>The connection that exceeds this many further bytes passes on no more requests. Other connections go on.</summary>
+    public void StallAfter(long bytes) => Volatile.Write(ref _bytesToPass, bytes);
 
     /// <summary>Starts a broker that advertises this relay's address.</summary>
     public async Task<EmbeddedBroker> StartBrokerAsync()
@@ -40,7 +46,22 @@ internal sealed class LossyRelay : IDisposable
         using var client = accepted;
         using var broker = new TcpClient();
         await broker.ConnectAsync(IPAddress.Loopback, port);
-        await Task.WhenAny(client.GetStream().CopyToAsync(broker.GetStream()), AnswerAsync());
+        await Task.WhenAny(RequestAsync(), AnswerAsync());
+
+        async Task RequestAsync()
+        {
+            var buffer = new byte[1 << 16];
+            while (await client.GetStream().ReadAsync(buffer) is > 0 and var count)
+            {
+                if (Interlocked.Add(ref _bytesToPass, -count) < 0)
+                {
+                    (_bytesToPass, HasStalled) = (long.MaxValue, true);
+                    await client.GetStream().CopyToAsync(Stream.Null);
+                    return;
+                }
+                await broker.GetStream().WriteAsync(buffer.AsMemory(0, count));
+            }
+        }
 
         async Task AnswerAsync()
         {

@@ -70,6 +70,35 @@ public sealed class SnapshotTests(PersistenceBroker broker) : PersistenceTest(br
     }
 
     [Fact]
+    public async Task A_save_that_a_crash_has_interrupted_is_not_loaded_and_its_parts_are_deleted_with_the_snapshots()
+    {
+        using var relay = new LossyRelay();
+        await using var behind = await relay.StartBrokerAsync();
+        var config = $"""
+            actorbroker.client.bootstrap.servers = "{relay.Address}"
+            akka.persistence.snapshot-store.actorbroker.max-snapshots-per-id = 1
+            """;
+        var dying = Start(config);
+        await StoreOf(dying).SaveAsync(1, "whole");
+        relay.StallAfter(2_500_000);
+        StoreOf(dying).Actor.Tell(new SaveSnapshot(At(1), new byte[5 << 20]));
+        await UntilAsync(() => relay.HasStalled);
+        await dying.System.Terminate();
+
+        var store = StoreOf(Start(config));
+        Assert.Equal("whole", (await store.LoadAsync(SnapshotSelectionCriteria.Latest))!.Snapshot);
+        await store.Actor.Ask<DeleteSnapshotsSuccess>(new DeleteSnapshots("a", SnapshotSelectionCriteria.Latest), Node.Patience);
+
+        await using var client = await ActorBrokerClient.ConnectAsync(relay.Address);
+        await using var consumer = client.CreateConsumer<byte[]>(new ConsumerOptions());
+        await consumer.AssignAsync([new($"{Topic}-snapshots", 0)]);
+        var end = await client.CreateProducer<byte[]>().SendAsync(new($"{Topic}-snapshots", "end", null));
+        var records = await consumer.ReadAsync().TakeWhile(record => record.Offset < end.Offset).ToListAsync();
+        Assert.Equal(2, records.Count(record => record.Value?.Length > 1_000_000));
+        Assert.All(records.GroupBy(record => record.Key), ofKey => Assert.Null(ofKey.Last().Value));
+    }
+
+    [Fact]
     public async Task A_snapshot_that_cannot_be_written_or_read_is_a_failure()
     {
         var node = Start();
