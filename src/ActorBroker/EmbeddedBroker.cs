@@ -78,7 +78,8 @@ public sealed class EmbeddedBroker : IAsyncDisposable
     /// <exception cref="InvalidOperationException">No broker runs there.</exception>
     public static EmbeddedBroker Get(ActorSystem system) =>
         SharedSystemBroker.Get(system).Broker
-        ?? throw new InvalidOperationException($"No broker runs in the actor system {system.Name}.");
+        ?? throw new InvalidOperationException(
+            $"No broker runs in the actor system {system.Name}. Call WithEmbeddedActorBroker before the methods that start actors.");
 
     /// <summary>Stops the broker: disconnects clients and closes the logs.</summary>
     public async ValueTask DisposeAsync()

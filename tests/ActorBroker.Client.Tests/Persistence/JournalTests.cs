@@ -2,9 +2,11 @@ using System.Text;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Tests.Support;
 using ActorBroker.Hosting;
 using ActorBroker.Persistence;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
@@ -182,6 +184,27 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         relay.LoseNextAnswer();
         Assert.Equal(["1", "2"], (await node.EntityAsync("a")).Recovered.Events);
         Assert.Equal(2, relay.Lost);
+    }
+
+    [Fact]
+    public async Task A_new_topic_gets_replicas_on_brokers_that_are_down_but_not_on_those_that_leave()
+    {
+        await using var fake = new FakeBroker();
+        fake.HasTopic(Topic, 0, error: ErrorCode.UnknownTopicOrPartition);
+        var up = new DescribeClusterResponse.Broker(new(1), fake.Address.Host, fake.Address.Port, null);
+        fake.On<DescribeClusterRequest, DescribeClusterResponse>(_ => new()
+        {
+            Brokers = [up, up with { BrokerId = new(2), IsFenced = true }, up with { BrokerId = new(3), IsDraining = true }],
+        });
+        fake.On<CreateTopicsRequest, CreateTopicsResponse>(request => new(
+        [
+            new() { Name = Topic, ErrorCode = ErrorCode.PolicyViolation, ErrorMessage = $"{request.Topics[0].ReplicationFactor} replicas" },
+        ]));
+        var node = Start($"""
+            actorbroker.client.bootstrap.servers = "{fake.Address}"
+            akka.persistence.snapshot-store.plugin = akka.persistence.no-snapshot-store
+            """);
+        Assert.Contains("2 replicas", (await Assert.ThrowsAsync<KafkaException>(() => node.EntityAsync("a"))).Message);
     }
 
     [Fact]
