@@ -25,6 +25,9 @@ internal sealed class AssignedPartition(TopicPartition id)
 
     public TopicPartition Id { get; } = id;
 
+    /// <summary>The id by which the group has assigned the topic; none: only its name is known.</summary>
+    public TopicId TopicId { get; init; }
+
     /// <summary>The offset of the next fetch. None: it must be looked up, see <see cref="WasOutOfRange"/>.</summary>
     public Offset Next { get; private set; } = Offset.None;
 

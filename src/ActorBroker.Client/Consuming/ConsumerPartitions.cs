@@ -57,11 +57,12 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
     }
 
     /// <param name="areStarting">The caller then calls <see cref="Start"/>.</param>
-    public void Add(IEnumerable<TopicPartition> added, bool areStarting = false)
+    public void Add(IEnumerable<TopicPartition> added, bool areStarting = false, Dictionary<string, TopicId>? topicIds = null)
     {
         lock (_lock)
         {
-            foreach (var partition in added) _partitions.TryAdd(partition, new(partition) { IsStarting = areStarting });
+            foreach (var partition in added)
+                _partitions.TryAdd(partition, new(partition) { IsStarting = areStarting, TopicId = topicIds?[partition.Topic] ?? default });
             Sort();
         }
         FetchIsDue.Set();

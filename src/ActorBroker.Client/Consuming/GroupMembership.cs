@@ -8,7 +8,8 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>What a consumer does when the group changes its partitions. One call at a time; the member sends heartbeats meanwhile.</summary>
 internal interface IAssignmentListener
 {
-    Task AssignAsync(IReadOnlyCollection<TopicPartition> partitions);
+    /// <param name="topicIds">Null: the group assigns topics by their names.</param>
+    Task AssignAsync(IReadOnlyCollection<TopicPartition> partitions, Dictionary<string, TopicId>? topicIds = null);
 
     /// <summary>Returns when the application has finished its records, and their offsets are committed.</summary>
     Task ReleaseAsync(IReadOnlyCollection<TopicPartition> partitions);
@@ -171,10 +172,11 @@ internal sealed class GroupMembership : IGroupMembership
         }
         if (coming.Count > 0) _member.Accept(coming);
         var (released, assigned) = (Named(leaving), Named(coming));
+        var topicIds = coming.DistinctBy(p => p.Topic).ToDictionary(p => _names[p.Topic], p => p.Topic);
         _reconciling = Task.Run(async () =>
         {
             if (released.Count > 0) await _consumer.ReleaseAsync(released);
-            if (assigned.Count > 0) await _consumer.AssignAsync(assigned);
+            if (assigned.Count > 0) await _consumer.AssignAsync(assigned, topicIds);
             _heartbeatIsDue.Set();
             return leaving;
         });

@@ -35,13 +35,16 @@ internal static class GroupOffsets
 
     /// <param name="epochBefore">The leader epoch of the last record before an offset, by which the next owner of the partition finds out whether the log
     /// was truncated (KIP-320). Null: unknown.</param>
+    /// <param name="topicIds">If it has all topics, an offset of a deleted topic can't become that of a new one with its name.</param>
     /// <exception cref="KafkaException">The commit failed for some partitions. Has the first error.</exception>
     public static async Task CommitAsync(
         GroupCoordinator coordinator, Committer committer, IReadOnlyDictionary<TopicPartition, Offset> offsets,
-        CancellationToken cancellation, Func<TopicPartition, Offset, Epoch>? epochBefore = null)
+        CancellationToken cancellation, Func<TopicPartition, Offset, Epoch>? epochBefore = null,
+        Dictionary<string, TopicId>? topicIds = null)
     {
         if (offsets.Count == 0) return;
-        await coordinator.SendAsync(
+        var isById = topicIds is not null && offsets.Keys.All(partition => topicIds.ContainsKey(partition.Topic));
+        var response = await coordinator.SendAsync(
             new OffsetCommitRequest
             {
                 GroupId = coordinator.GroupId,
@@ -51,9 +54,13 @@ internal static class GroupOffsets
                 Topics = [.. offsets.GroupBy(o => o.Key.Topic).Select(topic => new OffsetCommitRequest.Topic(
                     topic.Key,
                     [.. topic.Select(o => new OffsetCommitRequest.Partition(
-                        o.Key.Partition, o.Value, epochBefore?.Invoke(o.Key, o.Value) ?? Epoch.None, ""))]))],
+                        o.Key.Partition, o.Value, epochBefore?.Invoke(o.Key, o.Value) ?? Epoch.None, ""))],
+                    isById ? topicIds![topic.Key] : TopicId.None))],
             },
-            FirstError, cancellation, LastVersionWithTopicNames);
+            // A topic that the group has assigned and no longer knows is deleted, so a retry would only delay the rebalance.
+            answer => FirstError(answer) is not ErrorCode.UnknownTopicId and var error ? error : ErrorCode.None,
+            cancellation, isById ? short.MaxValue : LastVersionWithTopicNames);
+        KafkaException.ThrowIfError(FirstError(response), "A topic was deleted, so its offsets can't be committed");
     }
 
     /// <returns>The result for each partition.</returns>

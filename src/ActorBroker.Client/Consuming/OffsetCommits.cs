@@ -15,10 +15,15 @@ internal sealed class OffsetCommits(GroupCoordinator coordinator, ConsumerPartit
         await _one.WaitAsync(cancellation);
         try
         {
-            var offsets = partitions.Offsets(choose);
+            var topicIds = new Dictionary<string, TopicId>();
+            var offsets = partitions.Offsets(partition =>
+            {
+                if (!partition.TopicId.IsNone) topicIds[partition.Id.Topic] = partition.TopicId;
+                return choose(partition);
+            });
             if (offsets.Count == 0) return;
             await SendAsync(
-                member => GroupOffsets.CommitAsync(coordinator, member, offsets, cancellation, partitions.EpochBefore),
+                member => GroupOffsets.CommitAsync(coordinator, member, offsets, cancellation, partitions.EpochBefore, topicIds),
                 isOwner: () => !offsets.Keys.Except(partitions.All).Any(), // Another member may have a lost partition, and a later offset.
                 cancellation);
             partitions.Committed(offsets);

@@ -218,10 +218,10 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         _closeLimit.Dispose();
     }
 
-    async Task IAssignmentListener.AssignAsync(IReadOnlyCollection<TopicPartition> partitions)
+    async Task IAssignmentListener.AssignAsync(IReadOnlyCollection<TopicPartition> partitions, Dictionary<string, TopicId>? topicIds)
     {
         Log.Assigned(_log, _options.GroupId!, string.Join(", ", partitions));
-        Partitions.Add(partitions, areStarting: true);
+        Partitions.Add(partitions, areStarting: true, topicIds);
         await CallAsync(OnAssigned, partitions);
         try
         {

@@ -1,3 +1,5 @@
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
 using ActorBroker.Messages;
 
 namespace ActorBroker.ActorTests.Gateway;
@@ -42,6 +44,13 @@ public sealed class GatewayFixture : IAsyncLifetime
         for (var partition = 0; partition < partitions && records > 0; partition++)
             await Peer.AskAsync<Produced>(new Produce(topic, values) { Partition = partition });
         return topic;
+    }
+
+    public async Task<long> LogEndAsync(string topic)
+    {
+        await using var client = new KafkaClient(InProcessConnector.OptionsFor(Broker.Gateway, new()));
+        var wanted = new Dictionary<Protocol.TopicPartition, long> { [new(topic, 0)] = OffsetQueries.Latest };
+        return (await OffsetQueries.ListAsync(client, wanted, CancellationToken.None)).Single().Value.Value;
     }
 
     public async Task DisposeAsync()
