@@ -88,7 +88,9 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
             {
                 failed.Add(e);
             }
-            catch (KafkaException e) when (e.Code == ErrorCode.SecurityDisabled) // This client may use only some of the brokers.
+            // This client may use only some of the brokers. Those of an earlier release can't act for a user.
+            catch (KafkaException e)
+                when (e.Code == ErrorCode.SecurityDisabled || (e.Code == ErrorCode.UnsupportedVersion && Options.ActsFor is not null))
             {
                 failed.Add(new(e.Message, e));
             }

@@ -4,6 +4,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Gateway;
 using ActorBroker.Gateway.Remoting;
 using ActorBroker.Messages;
+using ActorBroker.Protocol;
 using static ActorBroker.ActorTests.Gateway.RawPeer;
 
 namespace ActorBroker.ActorTests.Gateway;
@@ -85,6 +86,22 @@ public sealed class AkkaListenerTests(GatewayFixture fixture)
         await using KafkaClient forPeer = new(options with { ActsFor = new(null, "10.0.0.1") }), replica = new(options);
         await forPeer.RefreshAsync([], CancellationToken.None);
         await replica.RefreshAsync([], CancellationToken.None);
+    }
+
+    /// <summary>During an upgrade, a broker of an earlier release refuses each connection that acts for a peer.</summary>
+    [Fact]
+    public async Task A_request_for_any_broker_passes_over_one_that_can_not_act_for_a_peer()
+    {
+        var options = new ClientOptions(ClientSettings.For(fixture.Broker.BootstrapServers, null));
+        var earlier = new HostAndPort("earlier", 9092);
+        await using var client = new KafkaClient(options with
+        {
+            ActsFor = new(null, "10.0.0.1"),
+            BootstrapServers = [earlier, .. options.BootstrapServers],
+            Connect = (address, cancellation) =>
+                address == earlier ? throw new KafkaException(ErrorCode.UnsupportedVersion) : options.Connect(address, cancellation),
+        });
+        await client.RefreshAsync([], CancellationToken.None);
     }
 
     [Fact]
