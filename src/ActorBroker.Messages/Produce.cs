@@ -27,11 +27,13 @@ public sealed record Produce(string Topic, IReadOnlyList<NewRecord> Records) : R
 /// <summary>Numbers the records that one producer sends to one partition (KIP-98). Send the next request for a partition when the last one
 /// is answered, and repeat a request until then, at any broker.</summary>
 /// <param name="ProducerId">From <see cref="ProducerInitialized"/>.</param>
-/// <param name="First">The number of records that this producer has stored in this partition before.</param>
+/// <param name="First">The number of records that this producer has stored in this partition before. The partition takes a request
+/// with the numbers of one of the last five for its repetition, whatever its records are.</param>
 public sealed record ProducerSequence(long ProducerId, long First);
 
 /// <summary>All replicas in sync have the records.</summary>
-/// <param name="Positions">One for each record, in the order of the request.</param>
+/// <param name="Positions">One for each record, in the order of the request. In a topic with <c>delivery.delay.ms</c> each offset is
+/// -1.</param>
 public sealed record Produced(Guid RequestId, IReadOnlyList<RecordPosition> Positions) : Answer(RequestId)
 {
     /// <summary>The partition of the first record.</summary>

@@ -14,6 +14,7 @@ public sealed record NewRecord(Bytes? Key, Bytes? Value)
     public DateTimeOffset? Timestamp { get; init; }
 }
 
-/// <summary>A record of a topic. Records of open or aborted transactions are never among them.</summary>
+/// <summary>A record of a topic. It belongs to no open or aborted transaction, except in a share group without
+/// <c>share.isolation.level=read_committed</c>.</summary>
 public sealed record StoredRecord(
     string Topic, int Partition, long Offset, DateTimeOffset Timestamp, Bytes? Key, Bytes? Value, IReadOnlyList<Header> Headers);

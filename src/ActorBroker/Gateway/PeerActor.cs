@@ -13,8 +13,6 @@ namespace ActorBroker.Gateway;
 /// ends both.</summary>
 internal sealed class PeerActor : ReceiveActor, IWithTimers
 {
-    private const int MaxTopicLength = 249;
-
     private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
     private readonly GatewayParts _parts;
@@ -72,9 +70,11 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
             _peer.Link.Release(message.Cost);
             return;
         }
+        var cost = request is Produce produce ? message.CostAs(produce) : message.Cost;
+        _peer.Link.Release(message.Cost - cost);
         // The mailbox waits for a login, so that requests which the peer has sent behind it find the user.
-        if (request is Login or LoginWithToken) RunTask(() => AnswerAsync(request, sender, message.Cost));
-        else _ = AnswerAsync(request, sender, message.Cost);
+        if (request is Login or LoginWithToken) RunTask(() => AnswerAsync(request, sender, cost));
+        else _ = AnswerAsync(request, sender, cost);
     }
 
     private void HandleNotice(Encoded notice, PeerRef sender)
@@ -110,8 +110,8 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         if (request is Login login) return await _login.LogInAsync(login.Id, login.User, login.Password).ConfigureAwait(false);
         if (request is LoginWithToken token) return await _login.LogInAsync(token.Id, user: null, token.Token).ConfigureAwait(false);
         if (!_login.IsValid) throw PeerLogin.Required();
-        if (TopicOf(request) is { Length: 0 or > MaxTopicLength })
-            throw Failures.Of(GatewayError.InvalidTopic, $"The name of a topic has 1 to {MaxTopicLength} characters.");
+        if (TopicOf(request) is { } topic && TopicNames.Problem(topic) is { } problem)
+            throw Failures.Of(GatewayError.InvalidTopic, problem);
         var (requests, subscriptions) = _work ??= StartWork();
         return request switch
         {

@@ -104,6 +104,27 @@ public sealed class FairnessTests
         await slow.ExpectNoMsgAsync(TimeSpan.FromMilliseconds(200));
     }
 
+    /// <summary>A waiting record or header needs many times the memory of its bytes.</summary>
+    [Theory]
+    [Trait("Category", "Process")]
+    [InlineData(1000, 0)]
+    [InlineData(1, 2000)]
+    public async Task Many_empty_records_or_headers_that_wait_stop_the_reading_of_their_connection(int records, int headers)
+    {
+        await using var broker = await EmbeddedBroker.StartAsync(new()
+        {
+            Configs = { ["listeners"] = $"PLAINTEXT://127.0.0.1:0,AKKA://127.0.0.1:{_port}", ["auto.create.topics.enable"] = "false" },
+        });
+        using StockPeer peer = new(_port), other = new(_port);
+        foreach (var each in new[] { peer, other }) await each.AskAsync<ProducerInitialized>(new InitProducer());
+        var record = new NewRecord(null, null) { Headers = [.. Enumerable.Repeat(new Header("", null), headers)] };
+        for (var i = 0; i < 30; i++) peer.Gateway.Tell(new Produce("late", [.. Enumerable.Repeat(record, records)]), ActorRefs.NoSender);
+        peer.Gateway.Tell(new InitProducer(), peer.TestActor);
+        await peer.ExpectNoMsgAsync(TimeSpan.FromSeconds(1.5));
+        await other.AskAsync<TopicCreated>(new CreateTopic("late"));
+        await peer.ExpectMsgAsync<ProducerInitialized>();
+    }
+
     /// <summary>Allows 100 bytes a second.</summary>
     private static async Task LimitAliceAsync(EmbeddedBroker broker, string quota)
     {

@@ -68,15 +68,23 @@ public sealed class GatewayClusterTests : IAsyncLifetime, IDisposable
             new Subscribe("t", "g0") { StartAt = StartAt.Earliest }, new Subscribe("t", "g1") { StartAt = StartAt.Earliest },
             new SubscribeShared("t", "s0"), new SubscribeShared("t", "s1"),
         ];
+        var subscribers = new List<Akka.TestKit.TestProbe>();
         foreach (var request in groups)
         {
             var (subscriber, id) = alice.Subscribe(request);
+            subscribers.Add(subscriber);
             for (var i = 0; i < 4; i++) await alice.AskAsync<Confirmed>(subscriber.ExpectMsg<Messages.Delivery>().Confirm());
             await alice.AskAsync<Committed>(new Commit(id));
             bob.Gateway.Tell(request, bob.TestActor);
             Assert.Equal(
                 GatewayError.GroupAuthorizationFailed, Assert.IsType<GatewayException>(bob.ExpectMsg<Status.Failure>().Cause).Error);
         }
+
+        // Subscriptions that wait for records end when their user loses a right.
+        await using (var admin = ClientOf("broker", _brokers[0].BootstrapServers))
+            await AskAsync(admin, new CreateAclsRequest(
+                [Allow("alice", AclResourceType.Topic, "t", AclOperation.Read) with { PermissionType = AclPermission.Deny }]));
+        Assert.All(subscribers, each => Assert.Equal(GatewayError.TopicAuthorizationFailed, each.ExpectMsg<SubscriptionEnded>().Error));
 
         // Only a user that could give itself any right acts for another one, and only at the listener between brokers.
         foreach (var (user, address) in new[] { ("carol", _brokers[1].BootstrapServers), ("broker", $"127.0.0.1:{_others[1]}") })

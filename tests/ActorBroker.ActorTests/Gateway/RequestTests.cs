@@ -1,6 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Client.Connections;
-using ActorBroker.Client.Consuming;
 using ActorBroker.Messages;
 using Akka.Actor;
 
@@ -78,6 +76,21 @@ public sealed class RequestTests(GatewayFixture fixture)
         Assert.Equal(2, (await _peer.AskAsync<Produced>(request with { Sequence = new(producer, 2) })).Offset);
     }
 
+    /// <summary>The partition would take them for a repetition, and acknowledge them without storing them.</summary>
+    [Fact]
+    public async Task Other_records_with_the_sequence_of_the_last_stored_ones_are_refused()
+    {
+        var producer = (await _peer.AskAsync<ProducerInitialized>(new InitProducer())).ProducerId;
+        var request = new Produce(await fixture.TopicAsync(), "k", "a") { Partition = 0, Sequence = new(producer, 0) };
+        await _peer.AskAsync<Produced>(request);
+        await _peer.RefusedAsync(request with { Records = [new("k", "b")] }, GatewayError.OutOfOrderSequenceNumber);
+
+        // A refused request has not used up its sequence.
+        var next = request with { Records = [new("k", "b") { Timestamp = DateTimeOffset.MaxValue }], Sequence = new(producer, 1) };
+        await _peer.RefusedAsync(next, (GatewayError)Protocol.ErrorCode.InvalidTimestamp);
+        Assert.Equal(1, (await _peer.AskAsync<Produced>(next with { Records = [new("k", "c")] })).Offset);
+    }
+
     [Fact]
     public async Task A_fetch_waits_for_a_record_and_delays_no_other_request()
     {
@@ -98,7 +111,7 @@ public sealed class RequestTests(GatewayFixture fixture)
         await using (var aborted = await producer.BeginAsync())
         {
             await aborted.SendAsync(new Record<string>(topic, null, "no"));
-            await UntilAsync(async () => await LogEndAsync(topic) == 1);
+            await UntilAsync(async () => await fixture.LogEndAsync(topic) == 1);
         }
         await _peer.AskAsync<Produced>(new Produce(topic, null, "yes"));
         await UntilAsync(async () => (await _peer.AskAsync<Fetched>(new Fetch(topic, 0, 0))).NextOffset == 3);
@@ -153,6 +166,8 @@ public sealed class RequestTests(GatewayFixture fixture)
         await large.AskAsync<Produced>(new Produce("large", null, new byte[4_000_000]));
         Assert.Equal(4_000_000, (await large.AskAsync<Fetched>(new Fetch("large", 0, 0))).Records[0].Value!.Memory.Length);
         await large.RefusedAsync(new Produce("large", null, new byte[4_500_000]), GatewayError.MessageTooLarge);
+        Header[] headers = [.. Enumerable.Repeat(new Header("", null), 50_001)];
+        await large.RefusedAsync(new Produce("large", [new(null, null) { Headers = headers }]), GatewayError.InvalidRequest);
         await large.RefusedAsync(new Produce(await fixture.TopicAsync(), null, new byte[2_000_000]), GatewayError.MessageTooLarge);
     }
 
@@ -215,13 +230,6 @@ public sealed class RequestTests(GatewayFixture fixture)
         await Assert.ThrowsAsync<ActorNotFoundException>(() => other.ResolveOne(StockPeer.Patience));
         _peer.Sys.Stop(gateway);
         await gateway.Ask<ProducerInitialized>(new InitProducer(), StockPeer.Patience);
-    }
-
-    private async Task<long> LogEndAsync(string topic)
-    {
-        await using var client = new KafkaClient(InProcessConnector.OptionsFor(fixture.Broker.Gateway, new()));
-        var wanted = new Dictionary<Protocol.TopicPartition, long> { [new(topic, 0)] = OffsetQueries.Latest };
-        return (await OffsetQueries.ListAsync(client, wanted, CancellationToken.None)).Single().Value.Value;
     }
 
     /// <summary>Only a deserializer calls the setter.</summary>

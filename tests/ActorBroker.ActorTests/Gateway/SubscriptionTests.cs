@@ -53,6 +53,7 @@ public sealed class SubscriptionTests(GatewayFixture fixture)
         [
             new SubscribeShared(topic, topic), new Subscribe(topic, ""), new Subscribe(topic, "g") { Credit = 0 },
             new Subscribe(topic, "g") { ConfirmTimeout = TimeSpan.MaxValue }, new Subscribe(topic, "g") { Assignor = (Assignor)9 },
+            new Subscribe("orders.*", "g"), new SubscribeShared("orders,mails", "s"),
         ];
         foreach (var request in wrong)
         {

@@ -9,6 +9,9 @@ namespace ActorBroker.Gateway.Remoting;
 /// before Akka.Remote sends it.</remarks>
 internal sealed record Encoded(string Manifest, byte[] Bytes)
 {
+    /// <summary>An empty record has 13 bytes in a request and an empty header 8, but each becomes several objects.</summary>
+    private const int MessageCost = 512, RecordCost = 200, HeaderCost = 128, MaxGrowth = 16;
+
     /// <summary>The peer has sent a message of another serializer.</summary>
     public static ReadOnlySpan<byte> Foreign => "!foreign"u8;
 
@@ -24,10 +27,18 @@ internal sealed record Encoded(string Manifest, byte[] Bytes)
     /// <summary>The connection has ended, and no message follows.</summary>
     public static ReadOnlySpan<byte> Closed => "!closed"u8;
 
-    /// <summary>The memory that a received message is charged with until it is answered, in bytes.</summary>
+    /// <summary>The memory that a received message is charged with until it is answered, in bytes. It assumes the worst content.</summary>
     public int Cost => CostOf(Bytes.Length);
 
-    public static int CostOf(int contentBytes) => contentBytes + 512;
+    public static int CostOf(int contentBytes) => MessageCost + (MaxGrowth * contentBytes);
+
+    /// <summary>Returns the lower cost that applies when the message is decoded, and its records and headers can be counted.</summary>
+    public int CostAs(Produce request)
+    {
+        var cost = MessageCost + Bytes.Length;
+        for (var i = 0; i < request.Records.Count; i++) cost += RecordCost + (HeaderCost * request.Records[i].Headers.Count);
+        return Math.Min(cost, Cost);
+    }
 
     public bool Is(ReadOnlySpan<byte> notice) => System.Text.Ascii.Equals(notice, Manifest);
 }

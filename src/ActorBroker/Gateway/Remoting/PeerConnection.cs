@@ -243,7 +243,7 @@ internal interface IPeerLink
     /// <summary>A message for the peer is about to enter the mailboxes of Akka.Remote.</summary>
     void CountSent();
 
-    /// <summary>A received message is answered, so its <see cref="Encoded.Cost"/> is free for the next ones.</summary>
+    /// <summary>This much of the <see cref="Encoded.Cost"/> of a received message is free for the next ones.</summary>
     void Release(int cost);
 
     /// <param name="refusal">The peer's fault, for the log; null if there is none.</param>

@@ -13,6 +13,11 @@ namespace ActorBroker.Gateway.Requests;
 /// <param name="owner">The name under which <paramref name="outcomes"/> has the peer's requests.</param>
 internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes, string owner) : IAsyncDisposable
 {
+    /// <summary>A frame has room for ten times as many, whose objects would need far more memory than a connection may have.</summary>
+    private const int MaxHeaders = 50_000;
+
+    private const int Lanes = 64;
+
     private static readonly ProducerOptions Options = new()
     {
         BufferBytes = 2 * Frames.MaxBytes,
@@ -23,11 +28,17 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
     private readonly RecordProducer _producer = new(client, Options);
 
     /// <summary>The last requests with a sequence, by a hash of their partitions. The next one waits, so that it can't overtake.</summary>
-    private readonly Task[] _sequenced = [.. Enumerable.Repeat(Task.CompletedTask, 64)];
+    private readonly Task[] _sequenced = [.. Enumerable.Repeat(Task.CompletedTask, Lanes)];
+
+    /// <summary>The last stored request of each lane, with a hash of its records. Only the lane's running request uses it.</summary>
+    private readonly (TopicPartition Partition, ProducerSequence? Sequence, int Hash)[] _stored =
+        new (TopicPartition, ProducerSequence?, int)[Lanes];
 
     public Task<Produced> ProduceAsync(Produce request)
     {
         Failures.Require(request.Records.Count is > 0 and <= Produce.MaxRecords, $"A request has 1 to {Produce.MaxRecords} records.");
+        if (request.Records.Sum(record => record.Headers.Count) > MaxHeaders)
+            throw Failures.Of(GatewayError.InvalidRequest, $"A request has at most {MaxHeaders} headers.");
         Failures.Require(request.Partition is null or >= 0, "A partition is not negative.");
         Failures.Require(request.Id != Guid.Empty, "Each request needs an id of its own.");
         Failures.Require(request.Records.All(record => !(record.Timestamp < DateTimeOffset.UnixEpoch)), "A timestamp is before 1970.");
@@ -36,8 +47,8 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
             Failures.Require(
                 request.Partition is not null && sequence is { ProducerId: >= 0, First: >= 0 },
                 "A request with a Sequence needs a Partition, the id of InitProducer, and a number from 0 on.");
-            var lane = (uint)(request.Topic.GetHashCode(StringComparison.Ordinal) + request.Partition!.Value) % _sequenced.Length;
-            var appended = AppendAsync(_sequenced[lane], request, sequence);
+            var lane = (uint)(request.Topic.GetHashCode(StringComparison.Ordinal) + request.Partition!.Value) % Lanes;
+            var appended = AppendAsync(lane, request, sequence);
             _sequenced[lane] = appended;
             return appended;
         }
@@ -104,13 +115,17 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
     }
 
     /// <summary>Sends the records as one batch with the peer's own producer id, so the gateway needs no state to repeat it.</summary>
-    private async Task<Produced> AppendAsync(Task earlier, Produce request, ProducerSequence sequence)
+    private async Task<Produced> AppendAsync(uint lane, Produce request, ProducerSequence sequence)
     {
         var waiting = client.Options.Time.GetTimestamp();
-        await earlier.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Its own request has got the failure.
+        await _sequenced[lane].ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The earlier request has got its own failure.
         if (client.Options.Time.GetElapsedTime(waiting) > client.Options.RetryTimeout)
             throw new TimeoutException("Earlier requests of this connection have taken too long.");
-        var partition = new TopicPartition(request.Topic, request.Partition!.Value);
+        var (partition, hash, last) = (new TopicPartition(request.Topic, request.Partition!.Value), HashOf(request), _stored[lane]);
+        // The partition compares only the numbers, so it would acknowledge these records without storing them.
+        if (last.Sequence == sequence && last.Partition == partition && last.Hash != hash)
+            throw Failures.Of(
+                GatewayError.OutOfOrderSequenceNumber, "Other records were stored with this Sequence. Add their number to its First.");
         var produce = new ProduceRequest
         {
             Acks = -1,
@@ -124,10 +139,14 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
             KafkaException.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);
             return answer.BaseOffset;
         }, CancellationToken.None).ConfigureAwait(false);
+        _stored[lane] = (partition, sequence, hash);
         return new(
             request.Id,
             [.. request.Records.Select((_, i) => new RecordPosition(partition.Partition, first.IsNone ? -1 : first.Value + i))]);
     }
+
+    private static int HashOf(Produce request) =>
+        request.Records.Aggregate(0, static (hash, record) => HashCode.Combine(hash, record.Key, record.Value));
 
     private byte[] BatchOf(Produce request, ProducerSequence sequence)
     {
