@@ -70,7 +70,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     /// <summary>The client of an actor system, which stops it at its own end. Its settings are the section <c>actorbroker.client</c> of the system's
     /// configuration, and those of <c>WithActorBroker</c>.</summary>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
-    public static ActorBrokerClient Get(ActorSystem system) => system.WithExtension<SystemClient, SystemClient.Provider>().Client;
+    public static ActorBrokerClient Get(ActorSystem system) => SystemClient.Get(system).Client;
 
     /// <summary>A producer for values of one type. It needs no disposal, because all producers share the client's buffer.</summary>
     public Producer<T> CreateProducer<T>(IAsyncSerializer<T>? serializer = null) => new(_producer, serializer ?? Serializers.Default<T>());

@@ -1,4 +1,5 @@
 using ActorBroker.Client.Connections;
+using ActorBroker.Client.Streams;
 using Akka;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -12,7 +13,7 @@ namespace ActorBroker.Client.Hosting;
 /// <remarks>
 /// What the program has sent is delivered in two phases of the coordinated shutdown. <c>service-requests-done</c> comes before a broker in the same
 /// system stops. <c>before-actor-system-terminate</c> is the last one with running actors; after it, records are refused. Each waits no longer than
-/// the phase's timeout.
+/// the phase's timeout. Before them, in <c>service-unbind</c>, the sources of streams commit and leave their groups.
 /// </remarks>
 internal sealed class SystemClient : IExtension
 {
@@ -30,6 +31,7 @@ internal sealed class SystemClient : IExtension
         Client = new ActorBrokerClient(options with { Logging = LoggingOf(system) });
         var shutdown = CoordinatedShutdown.Get(system);
         var isUnreachable = false;
+        Add(CoordinatedShutdown.PhaseServiceUnbind, "close-actorbroker-sources", _ => Sources.CloseAsync());
         Add(CoordinatedShutdown.PhaseServiceRequestsDone, "flush-actorbroker-client", async limit =>
         {
             await Client.FlushAsync(limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -49,6 +51,10 @@ internal sealed class SystemClient : IExtension
     }
 
     public ActorBrokerClient Client { get; }
+
+    public RunningSources Sources { get; } = new();
+
+    public static SystemClient Get(ActorSystem system) => system.WithExtension<SystemClient, Provider>();
 
     /// <summary>The logging of the host whose container created the system, or that of the system.</summary>
     private static ILoggerFactory LoggingOf(ActorSystem system) =>

@@ -1,4 +1,6 @@
+using ActorBroker.Client.Hosting;
 using Akka;
+using Akka.Actor;
 using Akka.Streams.Dsl;
 using Akka.Util;
 
@@ -7,30 +9,63 @@ namespace ActorBroker.Client.Streams;
 /// <summary>A loop that reads the next record when the stream asks for one.</summary>
 /// <remarks><c>Source.From</c> can't be used: a stream with it never ends if its actor system stops while the loop waits for a record (Akka 1.5.75).
 /// </remarks>
-internal sealed class SourceLoop<T>
+internal sealed class SourceLoop<T> : IAsyncDisposable
 {
+    private readonly Lock _lock = new();
     private readonly CancellationTokenSource _closing = new();
+    private readonly RunningSources _running;
     private readonly IAsyncEnumerator<T> _records;
-    private Task<bool> _next = Task.FromResult(true);
+    private Task _next = Task.CompletedTask;
+    private volatile Task? _closed;
 
-    private SourceLoop(Func<CancellationToken, IAsyncEnumerable<T>> read) => _records = read(_closing.Token).GetAsyncEnumerator(_closing.Token);
+    private SourceLoop(RunningSources running, Func<CancellationToken, IAsyncEnumerable<T>> read)
+    {
+        (_running, _records) = (running, read(_closing.Token).GetAsyncEnumerator(_closing.Token));
+        if (!running.TryAdd(this)) _closed = Task.CompletedTask;
+    }
 
     /// <param name="read">Starts the loop of one run of the source. The token is cancelled at its end.</param>
-    public static Source<T, NotUsed> ToSource(Func<CancellationToken, IAsyncEnumerable<T>> read) => Source.UnfoldResourceAsync(
-        () => Task.FromResult(new SourceLoop<T>(read)), static loop => loop.ReadAsync(), static loop => loop.CloseAsync());
+    public static Source<T, NotUsed> ToSource(ActorSystem system, Func<CancellationToken, IAsyncEnumerable<T>> read) =>
+        Source.UnfoldResourceAsync(
+            () => Task.FromResult(new SourceLoop<T>(SystemClient.Get(system).Sources, read)), static loop => loop.ReadAsync(),
+            static async loop =>
+            {
+                await loop.DisposeAsync().ConfigureAwait(false);
+                return Done.Instance;
+            });
+
+    /// <summary>Both the stream and the coordinated shutdown may call it.</summary>
+    public ValueTask DisposeAsync()
+    {
+        lock (_lock) return new(_closed ??= Task.Run(CloseAsync));
+    }
 
     private async Task<Option<T>> ReadAsync()
     {
-        _next = _records.MoveNextAsync().AsTask();
-        return await _next.ConfigureAwait(false) ? _records.Current : Option<T>.None;
+        var next = Task.FromResult(Option<T>.None);
+        lock (_lock)
+            if (_closed is null) _next = next = NextAsync();
+        await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // A source that the shutdown has closed stays silent. If it completed, the stream would take its records for all of the topic.
+        return await (_closed is null ? next : new TaskCompletionSource<Option<T>>().Task).ConfigureAwait(false);
     }
 
-    private async Task<Done> CloseAsync()
+    private async Task<Option<T>> NextAsync() => await _records.MoveNextAsync().ConfigureAwait(false) ? _records.Current : Option<T>.None;
+
+    private async Task CloseAsync()
     {
-        await _closing.CancelAsync().ConfigureAwait(false);
-        await ((Task)_next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The stream has got its exception already.
-        await _records.DisposeAsync().ConfigureAwait(false);
-        _closing.Dispose();
-        return Done.Instance;
+        Task next;
+        lock (_lock) next = _next; // The lock also waits until _closed is set, so the read does not report its cancellation.
+        try
+        {
+            await _closing.CancelAsync().ConfigureAwait(false);
+            await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The stream has got its exception, or is ending.
+            await _records.DisposeAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            _running.Remove(this);
+            _closing.Dispose();
+        }
     }
 }

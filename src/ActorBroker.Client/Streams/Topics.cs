@@ -33,8 +33,8 @@ public static class Topics
     public static Source<Record<T>, NotUsed> Source<T>(
         ActorSystem system, string topic, string group, Func<ConsumerOptions, ConsumerOptions>? configure = null,
         IAsyncSerializer<T>? serializer = null) =>
-        SourceLoop<Record<T>>.ToSource(closing => ReadAsync(
-            ActorBrokerClient.Get(system).CreateConsumer(group, options => WithoutCommits(options, configure), serializer),
+        SourceLoop<Record<T>>.ToSource(system, closing => ReadAsync(
+            () => ActorBrokerClient.Get(system).CreateConsumer(group, options => WithoutCommits(options, configure), serializer),
             topic, closing));
 
     /// <summary>The records of a topic, as a member of a group. An offset is committed when all results of its record and of the earlier
@@ -45,8 +45,8 @@ public static class Topics
     public static Source<CommittableRecord<T>, NotUsed> CommittableSource<T>(
         ActorSystem system, string topic, string group, Func<ConsumerOptions, ConsumerOptions>? configure = null,
         IAsyncSerializer<T>? serializer = null) =>
-        SourceLoop<CommittableRecord<T>>.ToSource(closing => TrackAsync(
-            ActorBrokerClient.Get(system).CreateConsumer(
+        SourceLoop<CommittableRecord<T>>.ToSource(system, closing => TrackAsync(
+            () => ActorBrokerClient.Get(system).CreateConsumer(
                 group, options => (configure?.Invoke(options) ?? options) with { AutoCommit = true, CommitsOnReceipt = false }, serializer),
             topic, closing)).Via(new SourceEnd<T>());
 
@@ -62,7 +62,7 @@ public static class Topics
         IAsyncSerializer<T>? serializer = null)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxOpenRecords);
-        return SourceLoop<SharedRecord<T>>.ToSource(closing => ShareAsync(
+        return SourceLoop<SharedRecord<T>>.ToSource(system, closing => ShareAsync(
             () => ActorBrokerClient.Get(system).CreateShareFlow(group, topic, maxOpenRecords, maxOpenTime: null, configure),
             serializer ?? Serializers.Default<T>(), closing));
     }
@@ -125,9 +125,11 @@ public static class Topics
     private static Sink<T, Task<Done>> ForEachRun<T, TOut>(Func<Flow<T, TOut, Task<Done>>> create) =>
         Flow.Setup((_, _) => create()).ToMaterialized(Dsl.Sink.Ignore<TOut>(), (run, _) => run.Unwrap());
 
+    /// <param name="create">A stream may end before it asks for a record, and would then leave a consumer undisposed.</param>
     private static async IAsyncEnumerable<Record<T>> ReadAsync<T>(
-        Consumer<T> consumer, string topic, [EnumeratorCancellation] CancellationToken cancellation)
+        Func<Consumer<T>> create, string topic, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        var consumer = create();
         await using var closing = consumer.ConfigureAwait(false);
         consumer.Subscribe(topic);
         await foreach (var record in consumer.ReadAsync(cancellation).ConfigureAwait(false)) yield return record;
@@ -156,8 +158,9 @@ public static class Topics
     }
 
     private static async IAsyncEnumerable<CommittableRecord<T>> TrackAsync<T>(
-        Consumer<T> consumer, string topic, [EnumeratorCancellation] CancellationToken cancellation)
+        Func<Consumer<T>> create, string topic, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        var consumer = create();
         await using var closing = consumer.ConfigureAwait(false);
         var records = consumer.Records;
         var open = new OpenRecords(records, consumer.Options.MaxPollInterval, consumer.Time);

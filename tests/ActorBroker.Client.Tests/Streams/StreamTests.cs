@@ -102,10 +102,46 @@ public sealed class StreamTests : IAsyncLifetime
         Assert.True(reading.IsFaulted);
     }
 
+    [Fact]
+    public async Task Running_sources_commit_and_leave_their_groups_before_the_actor_system_stops()
+    {
+        await SendAsync(10);
+        var processed = 0;
+        Task[] streams =
+        [
+            Topics.CommittableSource<Order>(_system, "orders", "billing", all => all with { AutoCommitInterval = TimeSpan.FromHours(1) })
+                .RunForeach(record => Count(record.Commit), _materializer),
+            Topics.ShareSource<Order>(_system, "orders", "mail").RunForeach(record => Count(record.Accept), _materializer),
+        ];
+        await UntilAsync(() => Volatile.Read(ref processed) == 20);
+        await using var other = await ActorBrokerClient.ConnectAsync(_broker.BootstrapServers);
+        List<(string State, long Offset)> seen = [];
+        CoordinatedShutdown.Get(_system).AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "look", async () =>
+        {
+            foreach (var group in await other.Admin.ListGroupsAsync())
+                seen.Add((group.State, (await other.Admin.ListGroupOffsetsAsync(group.Name)).Values.Sum()));
+            return Done.Instance;
+        });
+
+        await _system.Terminate();
+        Assert.Equal([("Empty", 10), ("Empty", 10)], seen);
+        await Task.WhenAny(Task.WhenAll(streams)).WaitAsync(Patience);
+        Assert.All(streams, stream => Assert.True(stream.IsFaulted)); // A stream that completed would claim to have read everything.
+
+        void Count(Action answer)
+        {
+            answer();
+            Interlocked.Increment(ref processed);
+        }
+    }
+
     public async Task InitializeAsync()
     {
         _broker = await EmbeddedBroker.StartAsync();
-        _system = ActorSystem.Create("shop", $"actorbroker.client.bootstrap.servers = \"kafka://{_broker.BootstrapServers}\"");
+        _system = ActorSystem.Create("shop", $"""
+            actorbroker.client.bootstrap.servers = "kafka://{_broker.BootstrapServers}"
+            akka.coordinated-shutdown.default-phase-timeout = 60s
+            """);
         _materializer = _system.Materializer();
     }
 
