@@ -29,8 +29,8 @@ public sealed class ActorBrokerJournal : AsyncWriteJournal
     /// <param name="config">The plugin's section.</param>
     public ActorBrokerJournal(Config config)
     {
+        _serializer = PluginSection.Check(_system, config, ActorBrokerPersistence.JournalId, "akka.persistence.journal-plugin-fallback");
         _events = new(ActorBrokerPersistence.TopicOf(_system, PluginTopic.OfJournal(config)));
-        _serializer = config.GetString("serializer");
     }
 
     public override async Task<long> ReadHighestSequenceNrAsync(

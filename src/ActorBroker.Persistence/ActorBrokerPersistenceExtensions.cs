@@ -1,7 +1,11 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using ActorBroker.Client;
+using ActorBroker.Client.Hosting;
+using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Hosting;
 using Akka.Persistence.Hosting;
 
@@ -10,21 +14,30 @@ namespace ActorBroker.Persistence;
 /// <summary>Adds ActorBroker's journal, snapshot store and queries to Akka.Hosting.</summary>
 public static class ActorBrokerPersistenceExtensions
 {
+    private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, object> Configured = [];
+
     /// <summary>Makes ActorBroker the default journal and snapshot store of the actor system.</summary>
     /// <param name="builder">The builder of the program's actor system.</param>
-    /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas. Null: the plugins connect as
-    /// <c>WithActorBroker</c> or the section <c>actorbroker.client</c> says, which can also be a broker in this process.</param>
+    /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas, for the actor system's client. Null: as
+    /// the section <c>actorbroker.client</c> says. <c>WithActorBroker</c> overrides both, and can add TLS and a login.</param>
     /// <param name="name">The topics are NAME-events and NAME-snapshots. Programs that share a cluster need different names. Null: as the
     /// configuration says, by default <c>akka</c>.</param>
     /// <param name="partitions">Of both topics. It can't change later. Null: as the configuration says, by default 1.</param>
     /// <param name="journal">Adds event adapters or a health check.</param>
     /// <returns>The same builder.</returns>
+    /// <exception cref="InvalidOperationException">The builder has had this call before.</exception>
     public static AkkaConfigurationBuilder WithActorBrokerPersistence(
         this AkkaConfigurationBuilder builder, string? bootstrapServers = null, string? name = null, int? partitions = null,
         Action<AkkaPersistenceJournalBuilder>? journal = null)
     {
-        if (bootstrapServers is not null) builder.WithActorBroker(bootstrapServers);
+        if (!Configured.TryAdd(builder, builder))
+            throw new InvalidOperationException("WithActorBrokerPersistence was called before. Configure a second journal in HOCON.");
         var hocon = new StringBuilder($"akka.persistence.snapshot-store.plugin = {ActorBrokerPersistence.SnapshotStoreId}\n");
+        if (bootstrapServers is not null)
+        {
+            hocon.AppendLine(CultureInfo.InvariantCulture, $"{ClientKeys.Section}.bootstrap.servers = {bootstrapServers.ToHocon()}");
+            builder.StartActors((system, _) => StartClient(system, bootstrapServers));
+        }
         (string Id, string Kind)[] plugins =
             [(ActorBrokerPersistence.JournalId, "events"), (ActorBrokerPersistence.SnapshotStoreId, "snapshots")];
         foreach (var (id, kind) in plugins)
@@ -36,6 +49,14 @@ public static class ActorBrokerPersistenceExtensions
             .WithJournal(new Journal(), journal)
             .AddHocon(hocon.ToString(), HoconAddMode.Prepend)
             .AddHocon(ActorBrokerPersistence.DefaultConfiguration, HoconAddMode.Append);
+    }
+
+    /// <summary>A wrong setting of the client stops the program at its start, and not its first persistent actor.</summary>
+    private static void StartClient(ActorSystem system, string bootstrapServers)
+    {
+        if (system.Settings.Setup.Get<ClientSetup>() is not { HasValue: true, Value: var setup }) ActorBrokerClient.Get(system);
+        else if (setup.Gateway is not null || setup.Settings["bootstrap.servers"] != bootstrapServers)
+            system.Log.Warning("The journal does not use {0}, because WithActorBroker has chosen other brokers", bootstrapServers);
     }
 
     private sealed class Journal() : JournalOptions(isDefault: true)

@@ -23,7 +23,8 @@ public sealed class ActorBrokerSnapshotStore : SnapshotStore
     {
         _topic = ActorBrokerPersistence.TopicOf(_system, PluginTopic.OfSnapshots(config));
         _snapshots = new(_topic);
-        _serializer = config.GetString("serializer");
+        _serializer = PluginSection.Check(
+            _system, config, ActorBrokerPersistence.SnapshotStoreId, "akka.persistence.snapshot-store-plugin-fallback");
         _limit = config.GetInt("max-snapshots-per-id", 1000) is >= 1 and <= 10_000 and var limit
             ? limit
             : throw new ConfigurationException($"{ActorBrokerPersistence.SnapshotStoreId}: max-snapshots-per-id must be 1 to 10000.");

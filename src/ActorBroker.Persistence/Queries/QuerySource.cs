@@ -1,4 +1,5 @@
 using Akka;
+using Akka.Streams;
 using Akka.Streams.Dsl;
 using Akka.Util;
 
@@ -18,6 +19,8 @@ internal static class QuerySource
     /// <param name="create">Called for each run of the stream.</param>
     public static Source<T, NotUsed> Of<T>(Func<IQueryReader<T>> create) => Source
         .UnfoldResourceAsync(() => Task.FromResult(new Run<T>(create())), static run => run.ReadAsync(), static run => run.CloseAsync())
+        // The stage's own attributes give it an actor on another dispatcher, and the buffer behind that would hold 16 responses.
+        .WithAttributes(Attributes.CreateName("actorBrokerQuery"))
         .SelectMany(static results => results);
 
     private sealed class Run<T>(IQueryReader<T> reader) : IDisposable

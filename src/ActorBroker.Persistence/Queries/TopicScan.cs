@@ -43,6 +43,7 @@ internal sealed class TopicScan<T>(KeyedTopic topic, IReadOnlyDictionary<int, lo
             if ((isLive || offset < end) && select(records.Current) is { } value)
                 selected.Add(new(records.Partition.Partition, offset, offset < end, value));
         }
+        if (selected.Count > 0) await RequireSameTopicAsync(cancellation);
         if (!isLive && records.Accepted >= end) _unfinished.Remove(records.Partition);
         return selected;
     }
@@ -51,6 +52,13 @@ internal sealed class TopicScan<T>(KeyedTopic topic, IReadOnlyDictionary<int, lo
     {
         if (_consumer is not null) await _consumer.DisposeAsync();
         await _client.DisposeAsync();
+    }
+
+    /// <summary>A consumer fetches by name, so it would go on in a new topic, and skip the records before its offset.</summary>
+    private async Task RequireSameTopicAsync(CancellationToken cancellation)
+    {
+        var id = (await topic.OpenAsync(cancellation)).Id;
+        await Retry.RunAsync(_client.Options, token => KeyedTopic.RefreshAsync(_client, topic.Options.Name, id, token), cancellation);
     }
 
     private async Task<RecordConsumer> StartAsync(CancellationToken cancellation)

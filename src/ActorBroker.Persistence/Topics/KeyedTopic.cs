@@ -14,6 +14,9 @@ namespace ActorBroker.Persistence.Topics;
 /// <summary>A topic with a key index, as the plugins use it. The first use creates it, or checks its configs. Thread-safe.</summary>
 internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsyncDisposable
 {
+    /// <summary>A probe would give up long before the client's retries end, and never show the reason.</summary>
+    private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(5);
+
     private readonly CancellationTokenSource _closing = new();
     private readonly object _gate = new();
     private Task<OpenTopic>? _opening;
@@ -32,7 +35,7 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
         if (_opening is { IsCompletedSuccessfully: true } open) return open;
         lock (_gate)
         {
-            if (_opening is null or { IsFaulted: true }) _opening = Task.Run(FindOrCreateAsync, CancellationToken.None);
+            if (_opening is null or { IsFaulted: true }) _opening = Task.Run(OpenNowAsync, CancellationToken.None);
             return _opening.WaitAsync(cancellation);
         }
     }
@@ -49,22 +52,44 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
     /// <summary>Akka's own check asks the circuit breaker, which these plugins never open.</summary>
     public async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellation)
     {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(HealthTimeout);
         try
         {
-            for (var partition = 0; partition < options.Partitions; partition++)
-                await ReadAsync(Request([], partition) with { MaxBytes = 0 }, cancellation).ConfigureAwait(false);
+            await Task.WhenAll(Enumerable.Range(0, options.Partitions)
+                .Select(partition => ReadAsync(Request([], partition) with { MaxBytes = 0 }, limit.Token))).ConfigureAwait(false);
             return new(PersistenceHealthStatus.Healthy);
         }
         catch (Exception e) // The result carries the cause.
         {
-            return new(PersistenceHealthStatus.Unhealthy, $"{options.Name} can't be read: {e.Message}", e);
+            var reason = e is OperationCanceledException ? client.Outage?.Message ?? "no leader has answered in time." : e.Message;
+            return new(PersistenceHealthStatus.Unhealthy, $"{options.Name} can't be read: {reason}", e);
         }
     }
+
+    /// <summary>Requests the metadata of a topic. A new topic of the same name has other offsets, and may lack the key index.</summary>
+    /// <exception cref="InvalidOperationException">The topic has another id now.</exception>
+    public static async Task<TopicId> RefreshAsync(KafkaClient client, string name, TopicId id, CancellationToken cancellation) =>
+        (await client.RefreshAsync([name], cancellation)).RequireTopic(name).TopicId == id
+            ? id
+            : throw new InvalidOperationException($"{name} was deleted and created again. Restart the program.");
 
     public async ValueTask DisposeAsync()
     {
         await _closing.CancelAsync().ConfigureAwait(false);
         await client.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task<OpenTopic> OpenNowAsync()
+    {
+        try
+        {
+            return await FindOrCreateAsync();
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.TopicAuthorizationFailed) // The broker's message does not name the topic.
+        {
+            throw new KafkaException(e.Code, $"The user needs Read, Write, DescribeConfigs and, at first, Create for {options.Name}.", e);
+        }
     }
 
     private async Task<OpenTopic> FindOrCreateAsync()
@@ -78,15 +103,23 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
             throw new ConfigurationException(
                 $"{options.Name} has {topic.Partitions.Length} partitions, but the plugin's configuration has {options.Partitions}. "
                 + "With another number, persistence ids would not find their records.");
-        foreach (var (name, value) in options.Required)
-            if ((configs.GetValueOrDefault(name) ?? (name == "compaction.strategy" ? "offset" : null)) != value)
-                throw new ConfigurationException($"{options.Name} needs the config {name}={value}. Set it, or choose a new topic.");
+        configs["compaction.strategy"] = configs.GetValueOrDefault("compaction.strategy") ?? "offset";
+        if (Missing(options.Required) is { Length: > 0 } required)
+            throw new ConfigurationException(
+                $"{options.Name} lacks {required}. If a client has created it by reading, delete it, and the plugin creates it anew. "
+                + "Otherwise choose another topic.");
+        var wanted = options.ConfigsFor(topic.Partitions[0].ReplicaNodes.Length);
+        if (Missing(wanted.Where(config => config.Key is "flush.messages" or "min.insync.replicas")) is { Length: > 0 } durable)
+            Log.LessDurable(client.Options.Logging.CreateLogger(typeof(ActorBrokerPersistence).FullName!), options.Name, durable);
         var maxBatchBytes = Math.Min(Number("max.message.bytes"), Number("segment.bytes"));
         return new(
-            maxBatchBytes,
+            topic.TopicId, maxBatchBytes,
             [.. topic.Partitions.Select(each => new PartitionWriter(client, new(options.Name, each.Index), topic.TopicId, closing))]);
 
         int Number(string name) => int.Parse(configs[name]!, CultureInfo.InvariantCulture);
+
+        string Missing(IEnumerable<KeyValuePair<string, string>> expected) => string.Join(
+            ", ", expected.Where(each => configs.GetValueOrDefault(each.Key) != each.Value).Select(each => $"{each.Key}={each.Value}"));
     }
 
     /// <summary>Brokers that are down count, or a start during their outage would leave the journal with fewer replicas for good.</summary>
@@ -130,4 +163,4 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
 
 /// <param name="MaxBatchBytes">The size of the largest batch that the topic accepts.</param>
 /// <param name="Writers">One for each partition.</param>
-internal sealed record OpenTopic(int MaxBatchBytes, PartitionWriter[] Writers);
+internal sealed record OpenTopic(TopicId Id, int MaxBatchBytes, PartitionWriter[] Writers);

@@ -73,8 +73,7 @@ internal sealed class PartitionWriter
         writes.RemoveAll(static write => write.Task.IsCompleted);
         if (writes.Count == 0) return true;
         if (refreshes || _client.Metadata.LeaderOf(_partition).IsNone)
-            if ((await _client.RefreshAsync([_partition.Topic], closing)).RequireTopic(_partition.Topic).TopicId != _topic)
-                throw new InvalidOperationException($"{_partition.Topic} was deleted and created again. Restart the program.");
+            await KeyedTopic.RefreshAsync(_client, _partition.Topic, _topic, closing);
         var connection = await _client.BrokerAsync(_client.Metadata.LeaderOf(_partition), Purpose.Produce, closing);
         var batches = writes.ConvertAll(write => new ProduceRequest.Partition(_partition.Partition, write.Batch));
         var response = await connection.SendAsync(

@@ -12,12 +12,12 @@ internal sealed record Payload(byte[] Bytes, int SerializerId, string Manifest)
     public const string SerializerHeader = "akka-serializer";
     public const string ManifestHeader = "akka-manifest";
 
-    /// <param name="fallback">The name of the serializer for types without a binding; null or empty: the system's own.</param>
+    /// <param name="fallback">The name of the serializer for types without a binding; null: the system's own.</param>
     /// <exception cref="Exception">What the serializer throws.</exception>
     public static Payload Of(ExtendedActorSystem system, object value, string? fallback) => Serialization.WithTransport(system, () =>
     {
         ArgumentNullException.ThrowIfNull(value); // Akka would serialize it, but no recovery could offer it.
-        var serializer = system.Serialization.FindSerializerFor(value, string.IsNullOrEmpty(fallback) ? null : fallback);
+        var serializer = system.Serialization.FindSerializerFor(value, fallback);
         return new Payload(serializer.ToBinary(value), serializer.Identifier, Serialization.ManifestFor(serializer, value) ?? "");
     });
 

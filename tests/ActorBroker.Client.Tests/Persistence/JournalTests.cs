@@ -9,6 +9,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using Akka.Hosting;
 using Akka.Persistence;
 using Microsoft.Extensions.DependencyInjection;
@@ -168,7 +169,58 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         await using var client = new KafkaClient(ActorBrokerClient.Get(more.System).Options);
         await new TopicAdmin(client).CreateAsync(new() { Name = $"{Topic}-plain" }, default);
         var plain = Start($"akka.persistence.journal.actorbroker.topic = {Topic}-plain");
-        Assert.Contains("key.index.enable", (await Assert.ThrowsAsync<ConfigurationException>(() => plain.EntityAsync("a"))).Message);
+        Assert.Contains(
+            "key.index.enable=true, cleanup.policy=compact, compaction.strategy=sequence",
+            (await Assert.ThrowsAsync<ConfigurationException>(() => plain.EntityAsync("a"))).Message);
+    }
+
+    [Fact]
+    public async Task A_topic_that_does_not_flush_is_used_with_a_warning()
+    {
+        await Start("akka.persistence.journal.actorbroker.topic-configs = [\"flush.messages=100\"]").EntityAsync("a");
+        var node = Start("akka.loglevel = WARNING");
+        var warning = FirstEventAsync<Warning>(node.System);
+        await node.EntityAsync("a");
+        Assert.Contains($"{Topic} lacks flush.messages=1,", $"{(await warning).Message}");
+    }
+
+    [Theory]
+    [InlineData("partitons = 3", "has no key partitons")]
+    [InlineData("serializer = nosuch", "has no serializer nosuch")]
+    public async Task A_setting_that_would_be_ignored_stops_the_journal(string setting, string reason)
+    {
+        var system = Start($"akka.loglevel = ERROR\nakka.persistence.journal.actorbroker.{setting}").System;
+        var error = FirstEventAsync<Error>(system);
+        Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(ActorBrokerPersistence.JournalId);
+        Assert.Contains(reason, (await error).Cause.GetBaseException().Message);
+    }
+
+    [Fact]
+    public async Task The_address_of_the_journal_leaves_the_settings_of_the_client_and_a_second_journal_is_refused()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddAkka("shop", akka =>
+        {
+            akka.WithActorBroker(Broker.BootstrapServers, new() { ["client.id"] = "kept" })
+                .WithActorBrokerPersistence(Broker.BootstrapServers, Topic);
+            Assert.Throws<InvalidOperationException>(() => akka.WithActorBrokerPersistence(name: "second"));
+        });
+        using var host = builder.Build();
+        await host.StartAsync();
+        Assert.Equal("kept", ActorBrokerClient.Get(host.Services.GetRequiredService<ActorSystem>()).Options.ClientId);
+        await host.StopAsync();
+    }
+
+    [Fact]
+    [Trait("Category", "Process")]
+    public async Task The_health_check_says_within_seconds_that_no_broker_answers()
+    {
+        var address = $"127.0.0.1:{Ports.Free()}";
+        var node = Start($"actorbroker.client.bootstrap.servers = \"{address}\"");
+        var persistence = Akka.Persistence.Persistence.Instance.Apply(node.System);
+        var health = await persistence.CheckJournalHealthAsync(ActorBrokerPersistence.JournalId).WaitAsync(TimeSpan.FromSeconds(45));
+        Assert.Equal(PersistenceHealthStatus.Unhealthy, health.Status);
+        Assert.Contains(address, health.Description);
     }
 
     [Fact]
@@ -256,6 +308,13 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
     }
 
     public sealed record WithActor(IActorRef Actor);
+
+    private static Task<T> FirstEventAsync<T>(ActorSystem system)
+    {
+        var first = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        system.EventStream.Subscribe(system.ActorOf(Handler<T>.Props(each => first.TrySetResult(each))), typeof(T));
+        return first.Task.WaitAsync(Node.Patience);
+    }
 
     /// <summary>The records of the topic, as any client reads them.</summary>
     private async Task<List<ConsumedRecord>> RecordsAsync()

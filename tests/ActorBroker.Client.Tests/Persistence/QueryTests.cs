@@ -82,6 +82,28 @@ public sealed class QueryTests(PersistenceBroker broker) : PersistenceTest(broke
         await Assert.ThrowsAsync<KafkaException>(() => node.ListAsync(node.Queries.AllEvents(Offset.Sequence(7))));
     }
 
+    [Fact]
+    public async Task A_live_query_fails_instead_of_skipping_the_first_events_of_a_broker_that_was_wiped()
+    {
+        var port = Ports.Free();
+        var config = $"actorbroker.client.bootstrap.servers = \"127.0.0.1:{port}\"";
+        await using var first = await EmbeddedBroker.StartAsync(new() { Port = port });
+        var node = Start(config);
+        await (await node.EntityAsync("a")).PersistAsync([.. Enumerable.Repeat(new string('x', 300_000), 30)]);
+        var next = Run(node, node.Queries.AllEvents());
+        await next(); // The query's buffers are full, so it fetches again only when the new topic is longer than its offset.
+        await first.DisposeAsync();
+        await using var second = await EmbeddedBroker.StartAsync(new() { Port = port });
+        await (await Start(config).EntityAsync("b")).PersistAsync([Enumerable.Repeat<object>("new", 40).ToArray()]);
+
+        // On a slow machine a fetch may have been on its way, and have met the empty topic.
+        var failure = await Assert.ThrowsAnyAsync<Exception>(async () =>
+        {
+            while (true) Assert.Equal("a", (await next()).PersistenceId);
+        });
+        Assert.True(failure is InvalidOperationException or KafkaException { Code: Protocol.ErrorCode.OffsetOutOfRange }, $"{failure}");
+    }
+
     /// <returns>A function that waits for the next element, and throws at the stream's end.</returns>
     private static Func<Task<T>> Run<T>(Node node, Source<T, NotUsed> source)
     {
