@@ -24,6 +24,9 @@ internal sealed class QuorumWorld
     private readonly List<QuorumCandidate> _candidates = [];
     private readonly Dictionary<long, int> _runs = [];
     private readonly int[] _brokers = new int[3];
+
+    /// <summary>The voters with which each candidate began its last campaign.</summary>
+    private readonly ImmutableArray<VoterAddress>[] _expected = [[], [], []];
     private readonly List<Action> _network = [];
     private readonly Dictionary<Epoch, QuorumCandidate> _committers = [];
     private readonly List<int> _states = [0];
@@ -159,7 +162,7 @@ internal sealed class QuorumWorld
     {
         // A leader does not campaign.
         var candidate = _candidates[argument % 3];
-        if (!candidate.MayAppend) candidate.Campaign(KnownOn(_brokers[argument % 3]), _now);
+        if (!candidate.MayAppend) candidate.Campaign(_expected[argument % 3] = KnownOn(_brokers[argument % 3]), _now);
     }
 
     private void Append(int argument)
@@ -203,7 +206,13 @@ internal sealed class QuorumWorld
     }
 
     private bool MayLose(VoterNode node) =>
-        _sets.TrueForAll(set => set.Select(id => _voters[id.Value]).Count(v => v.IsWhole && v != node) > set.Length / 2);
+        _sets.TrueForAll(set => set.Select(id => _voters[id.Value]).Count(v => v.IsWhole && v != node) > set.Length / 2)
+        && !HasLastJournalOfOutdatedVoters(node);
+
+    /// <summary>Former voters that all have empty disks can't be told from a new cluster. ops/voters.md warns of that.</summary>
+    private bool HasLastJournalOfOutdatedVoters(VoterNode node) => _votersChange && Enumerable.Range(0, 3).Any(
+        i => _candidates[i].Stage == CandidateStage.Voting
+            && _expected[i].Select(voter => _voters[voter.Id.Value]).Where(each => each.Voter.Voters is not null).SequenceEqual([node]));
 
     private void RunAll(bool crash, int argument)
     {
