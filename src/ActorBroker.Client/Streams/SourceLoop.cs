@@ -15,7 +15,7 @@ internal sealed class SourceLoop<T> : IAsyncDisposable
     private readonly CancellationTokenSource _closing = new();
     private readonly RunningSources _running;
     private readonly IAsyncEnumerator<T> _records;
-    private Task _next = Task.CompletedTask;
+    private Task<Option<T>> _next = Task.FromResult(Option<T>.None);
     private volatile Task? _closed;
 
     private SourceLoop(RunningSources running, Func<CancellationToken, IAsyncEnumerable<T>> read)
@@ -42,12 +42,11 @@ internal sealed class SourceLoop<T> : IAsyncDisposable
 
     private async Task<Option<T>> ReadAsync()
     {
-        var next = Task.FromResult(Option<T>.None);
         lock (_lock)
-            if (_closed is null) _next = next = NextAsync();
-        await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_closed is null) _next = NextAsync();
+        await ((Task)_next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         // A source that the shutdown has closed stays silent. If it completed, the stream would take its records for all of the topic.
-        return await (_closed is null ? next : new TaskCompletionSource<Option<T>>().Task).ConfigureAwait(false);
+        return await (_closed is null ? _next : new TaskCompletionSource<Option<T>>().Task).ConfigureAwait(false);
     }
 
     private async Task<Option<T>> NextAsync() => await _records.MoveNextAsync().ConfigureAwait(false) ? _records.Current : Option<T>.None;
