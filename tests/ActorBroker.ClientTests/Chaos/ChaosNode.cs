@@ -7,7 +7,8 @@ namespace ActorBroker.ClientTests.Chaos;
 /// <summary>A broker of the cluster: its process, its disk, and the relays through which other brokers connect to it.</summary>
 internal sealed class ChaosNode : IAsyncDisposable
 {
-    private const int DiskMegabytes = 64;
+    /// <summary>The logs grow by about 3 MB a minute, and a long run must not fill the disk by itself.</summary>
+    private static readonly int _diskMegabytes = 64 + (int)(6 * ChaosTests.Duration.TotalMinutes);
 
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(60);
 
@@ -47,7 +48,7 @@ internal sealed class ChaosNode : IAsyncDisposable
     {
         var nodes = Enumerable.Range(1, count).ToDictionary(id => id, id =>
         {
-            var disk = SmallDisk.TryMount(folder[$"disk-{id}"], DiskMegabytes);
+            var disk = SmallDisk.TryMount(folder[$"disk-{id}"], _diskMegabytes);
             return new ChaosNode(
                 id, disk, Path.Combine(disk?.Path ?? folder.FullName, $"broker-{id}"), namespaces?.AddressOf(id) ?? IPAddress.Loopback);
         });

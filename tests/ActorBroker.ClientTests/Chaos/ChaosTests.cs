@@ -24,12 +24,13 @@ public sealed class ChaosTests(ITestOutputHelper output)
     private const string Topic = "chaos";
     private const int Partitions = 6;
     private static readonly TimeSpan _healing = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan _duration = TimeSpan.FromSeconds(Setting("SECONDS", 0));
     private static readonly int _seed = Setting("SEED", 1);
 
     private static readonly Fault[] _kinds = Environment.GetEnvironmentVariable("ACTORBROKER_CHAOS_FAULTS") is { } names
         ? [.. names.Split(',').Select(Enum.Parse<Fault>)]
         : Enum.GetValues<Fault>();
+
+    internal static TimeSpan Duration { get; } = TimeSpan.FromSeconds(Setting("SECONDS", 0));
 
     [SkippableFact]
     public async Task No_acknowledged_record_is_lost_duplicated_or_reordered()
@@ -72,7 +73,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         foreach (var planned in FaultPlan.Of(_seed).Where(planned => _kinds.Contains(planned.Fault)))
         {
             await injector.InjectAsync(planned);
-            if (++injected >= _kinds.Length && running.Elapsed > _duration) break;
+            if (++injected >= _kinds.Length && running.Elapsed > Duration) break;
         }
 
         var failed = await load.EndAsync();
