@@ -31,12 +31,17 @@ public sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
     private HashSet<BrokerId> _otherLeaders = []; // Without the nodes that are only controllers.
     private (TimeSpan Asked, long Version, bool IsHere) _controller = (TimeSpan.MinValue, long.MaxValue, false);
     private ImmutableArray<BrokerId> _voters = voters;
+    private TimeSpan _confirmedUntil = TimeSpan.MinValue;
     private bool _isVoter;
     private long _published = -1;
     private long _received = -1;
 
     /// <summary><see cref="TimeSpan.MaxValue"/>: there is no other broker that could replace this one.</summary>
     public TimeSpan HeldUntil { get; private set; } = TimeSpan.MinValue;
+
+    /// <summary>Until then the controller can't have replaced this broker, because it has answered within half of the limit. The lease
+    /// lasts longer, and answers of other brokers renew it although the controller may be about to fence this one.</summary>
+    public TimeSpan ConfirmedUntil => HeldUntil == TimeSpan.MaxValue ? HeldUntil : _confirmedUntil;
 
     public bool IsHeld(TimeSpan now) => now <= HeldUntil;
 
@@ -84,6 +89,7 @@ public sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
     {
         var byOthers = OthersAsked(now);
         var byController = _controller.IsHere && byOthers < _controller.Asked ? byOthers : _controller.Asked;
+        if (_controller.Version <= _published && byController != TimeSpan.MinValue) _confirmedUntil = byController + (limit / 2);
         if (IsHeld(now)) Extend(byController > byOthers ? byController : byOthers);
         else if (_controller.Version <= _published && IsFresh(byController, now, limit)
             && !(_controller.IsHere && AnotherBrokerIsNewer(now)))

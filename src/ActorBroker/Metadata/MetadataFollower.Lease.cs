@@ -31,7 +31,7 @@ internal sealed partial class MetadataFollower
             _parts.LeaseEnded();
         }
         change(_lease);
-        _parts.Lease.Publish(_lease.HeldUntil);
+        _parts.Lease.Publish(_lease.HeldUntil, _lease.ConfirmedUntil);
         if (_hasLease || !_lease.IsHeld(Now)) return;
         _hasLease = true;
         Log.LeaseBegins(_parts.Log, _parts.Broker, Image.Version);

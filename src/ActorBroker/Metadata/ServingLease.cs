@@ -17,6 +17,7 @@ internal sealed class ServingLease
     private readonly long _started;
     private readonly Promise<bool> _begun;
     private long _untilTicks = long.MinValue;
+    private long _confirmedTicks = long.MinValue;
 
     /// <param name="self">This broker.</param>
     /// <param name="limit">For how long an answer of the controller or of other brokers counts.</param>
@@ -38,14 +39,19 @@ internal sealed class ServingLease
 
     public bool IsHeld => _time is null || Now.Ticks <= Volatile.Read(ref _untilTicks);
 
+    /// <inheritdoc cref="BrokerLease.ConfirmedUntil"/>
+    public bool IsConfirmed => _time is null || Now.Ticks <= Volatile.Read(ref _confirmedTicks);
+
     /// <summary>Ends when the lease is held for the first time.</summary>
     public Task Begun => _begun.Task;
 
     public TimeSpan Now => _time?.GetElapsedTime(_started) ?? TimeSpan.Zero;
 
     /// <summary>Called by the owner of the <see cref="BrokerLease"/>.</summary>
-    public void Publish(TimeSpan heldUntil)
+    /// <param name="confirmedUntil">Null: as long as it is held.</param>
+    public void Publish(TimeSpan heldUntil, TimeSpan? confirmedUntil = null)
     {
+        Volatile.Write(ref _confirmedTicks, (confirmedUntil ?? heldUntil).Ticks);
         Volatile.Write(ref _untilTicks, heldUntil.Ticks);
         if (IsHeld) _begun.Set(true);
     }

@@ -132,6 +132,17 @@ public sealed class ReplicaActorTests : ReplicaTest
         Assert.Equal(At(4), (await Read(replica, TestRead.At(4))).HighWatermark);
     }
 
+    /// <summary>The consumer would reset its offset, and with <c>auto.offset.reset=latest</c> skip records.</summary>
+    [Fact]
+    public async Task A_leader_that_may_have_been_replaced_does_not_call_an_offset_after_its_end_out_of_range()
+    {
+        var replica = await AssignAsync(Assignment(epoch: new(5)));
+        await Append(replica, TestAppend.Of(4));
+        Replicas.Lease.Publish(TimeSpan.MaxValue, confirmedUntil: TimeSpan.MinValue);
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, (await Read(replica, TestRead.At(5))).Error);
+        Assert.Equal(ErrorCode.None, (await Read(replica, TestRead.At(4))).Error);
+    }
+
     [Fact]
     public async Task Reading_outside_the_log_or_with_another_epoch_is_refused()
     {

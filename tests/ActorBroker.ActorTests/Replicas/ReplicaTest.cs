@@ -34,7 +34,7 @@ public abstract class ReplicaTest : IAsyncLifetime
 
     private protected virtual FileHandles Handles => FileHandles.OfProcess;
 
-    private protected LocalReplicas Replicas { get; } = new();
+    private protected LocalReplicas Replicas { get; } = new() { Lease = new(One, TimeSpan.FromSeconds(3), TimeProvider.System) };
 
     private protected IReplicaRegion Region { get; private set; } = null!;
 
@@ -54,6 +54,7 @@ public abstract class ReplicaTest : IAsyncLifetime
 
     public Task InitializeAsync()
     {
+        Replicas.Lease.Publish(TimeSpan.MaxValue);
         var disks = new DiskQueues(_system.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 4, TimeProvider.System);
         var environment = new ReplicaEnvironment(One, Replicas, Directories, disks, TimeProvider.System, NullLogger.Instance)
         {

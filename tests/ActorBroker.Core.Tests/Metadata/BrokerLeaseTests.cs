@@ -34,6 +34,17 @@ public class BrokerLeaseTests
     }
 
     [Fact]
+    public void Only_a_recent_answer_of_the_controller_whose_metadata_are_published_confirms_the_broker()
+    {
+        var lease = Held(brokers: 3, at: At(0));
+        lease.BrokerAnswered(new(2), At(0.5), version: 3, At(0.5));
+        Assert.Equal((At(2.5), At(1)), (lease.HeldUntil, lease.ConfirmedUntil));
+        lease.ControllerAnswered(At(1), version: 3, isHere: false, At(1.1));
+        lease.ControllerAnswered(At(1.5), version: 4, isHere: false, At(1.6));
+        Assert.Equal(At(2), lease.ConfirmedUntil);
+    }
+
+    [Fact]
     public void After_a_pause_only_an_answer_to_a_later_request_counts()
     {
         var lease = Held(brokers: 3, at: At(0));
