@@ -44,7 +44,7 @@ internal sealed class SourceLoop<T> : IAsyncDisposable
     {
         lock (_lock)
             if (_closed is null) _next = NextAsync();
-        await ((Task)_next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)_next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The next await throws its exception.
         // A source that the shutdown has closed stays silent. If it completed, the stream would take its records for all of the topic.
         return await (_closed is null ? _next : new TaskCompletionSource<Option<T>>().Task).ConfigureAwait(false);
     }

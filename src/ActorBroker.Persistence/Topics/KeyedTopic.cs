@@ -110,7 +110,7 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
                 + "Otherwise choose another topic.");
         var wanted = options.ConfigsFor(topic.Partitions[0].ReplicaNodes.Length);
         if (Missing(wanted.Where(config => config.Key is "flush.messages" or "min.insync.replicas")) is { Length: > 0 } durable)
-            Log.LessDurable(client.Options.Logging.CreateLogger(typeof(ActorBrokerPersistence).FullName!), options.Name, durable);
+            Log.LessDurable(client.Options.Logging.CreateLogger(typeof(ActorBrokerPersistence).ToString()), options.Name, durable);
         var maxBatchBytes = Math.Min(Number("max.message.bytes"), Number("segment.bytes"));
         return new(
             topic.TopicId, maxBatchBytes,

@@ -11,7 +11,7 @@ namespace ActorBroker.ActorTests.Gateway;
 public sealed class TopicFeatureTests(GatewayFixture fixture) : IAsyncLifetime
 {
     private readonly StockPeer _peer = fixture.Peer;
-    private ActorBrokerClient _client = null!;
+    private ActorBrokerClient _client = null!; // xUnit calls InitializeAsync before each test.
 
     public async Task InitializeAsync() => _client = await ActorBrokerClient.ConnectAsync(fixture.Broker.Gateway);
 
