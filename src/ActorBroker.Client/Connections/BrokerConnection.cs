@@ -277,7 +277,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
         catch (IOException e)
         {
-            Fail(new IOException($"The connection to {Address} broke: {e.Message}", e));
+            Fail(Broken(e));
         }
         finally
         {
@@ -327,7 +327,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
         catch (Exception e) // Otherwise the requests in flight would wait forever.
         {
-            Fail(new IOException($"The connection to {Address} broke: {e.Message}", e));
+            Fail(Broken(e));
         }
         _transport.Dispose();
     }
@@ -356,7 +356,15 @@ internal sealed class BrokerConnection : IAsyncDisposable
     private async ValueTask<int> ReadAsync(Memory<byte> buffer) =>
         await _transport.ReceiveAsync(buffer) is > 0 and var read
             ? read
-            : throw (_correlationId > 2 || _options.Login is not null ? new IOException("the broker closed it") : new FirstRequestException());
+            : throw (IsAtFirstRequest ? new FirstRequestException() : new IOException("the broker closed it"));
+
+    private bool IsAtFirstRequest => _correlationId <= 2 && _options.Login is null;
+
+    /// <summary>A broker that closes a connection with unread bytes resets it, which has the same causes as an orderly close.</summary>
+    private IOException Broken(Exception cause) => new(
+        $"The connection to {Address} broke: {cause.Message}"
+        + (IsAtFirstRequest && cause is IOException and not FirstRequestException ? $" ({FirstRequestException.Advice})" : ""),
+        cause);
 
     private InvalidDataException NotKafka(WireException? cause) =>
         Fail(
