@@ -30,7 +30,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     /// <summary>Requests during the start.</summary>
     private readonly List<ShareRequest> _early = [];
     private readonly Queue<AcquireRecords> _acquires = new();
-    private readonly List<ShareWait> _waits = [];
+    private readonly WaitingMembers _waiting;
     private readonly HashSet<string> _members = [];
 
     /// <summary>Acknowledgements that are answered when the state of their version is stored.</summary>
@@ -81,6 +81,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     public SharePartitionActor(ShareKey key, Leadership leadership, SharesEnvironment environment, IActorRef coordinators)
     {
         (_key, _leadership, _replica, _environment, _coordinators) = (key, leadership, leadership.Log, environment, coordinators);
+        _waiting = new(key);
         _reader = new(leadership, Self, environment.Log) { MaxBytes = LongestReadBytes };
         _watcher = new(leadership, Self, environment.Log) { MaxBytes = 0 };
         Become(Starting);
@@ -108,7 +109,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         foreach (var request in _early) request.Refuse(why);
         foreach (var acquire in _acquires) acquire.Refuse(why);
         foreach (var (_, request) in _unstored) request.Refuse(why);
-        foreach (var wait in _waits) wait.End();
+        _waiting.CallAll();
         _read?.Acquire.Refuse(why);
         _reader.Dispose();
         _watcher.Dispose();
@@ -234,9 +235,10 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
             case AcknowledgeRecords acknowledge: Acknowledge(acknowledge); break;
             case AcquireRecords acquire:
                 _members.Add(acquire.Member);
-                _acquires.Enqueue(acquire);
+                if (acquire.CanWait && _waiting.AreAheadOf(acquire.Member)) acquire.Complete(Acquisition.None);
+                else _acquires.Enqueue(acquire);
                 break;
-            case AwaitRecords { Wait: var wait }: _waits.Add(wait); break;
+            case AwaitRecords wait: _waiting.Add(wait); break;
             case LeavePartition: Leave(request.Member); break;
             default: throw new InvalidOperationException($"{request.GetType().Name} is no request of a member.");
         }
@@ -253,6 +255,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     private void Leave(string member)
     {
         _members.Remove(member);
+        _waiting.Remove(member);
         foreach (var acquire in _acquires) acquire.IsCancelled |= acquire.Member == member;
         if (_read?.Acquire is { } current) current.IsCancelled |= current.Member == member;
         _partition.Release(member, Now);
@@ -265,16 +268,19 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         _partition.Expire(Now);
         ReadNext();
         Store();
-        _waits.RemoveAll(static wait => wait.IsOver);
-        if (_waits.Count > 0) ServeWaits();
+        _waiting.Expire(Now);
+        if (!_waiting.IsEmpty) ServeWaits();
         WriteDeadLetters();
-        if (_partition.WakeAt is { } wake && !(_armedFor <= wake))
-        {
-            _armedFor = wake;
-            Timers.StartSingleTimer(Wake.Instance, Wake.Instance, wake > Now ? wake - Now : TimeSpan.Zero);
-        }
-        if (_members.Count == 0 && _deadLetters is null && _writingVersion is null && _read is null && _waits.Count == 0)
+        WakeAt(_partition.WakeAt);
+        if (_members.Count == 0 && _deadLetters is null && _writingVersion is null && _read is null && _waiting.IsEmpty)
             Context.Parent.Tell(new SharePartitions.Unused(_key, _requests));
+    }
+
+    private void WakeAt(TimeSpan? time)
+    {
+        if (time is not { } wake || _armedFor <= wake) return;
+        _armedFor = wake;
+        Timers.StartSingleTimer(Wake.Instance, Wake.Instance, wake > Now ? wake - Now : TimeSpan.Zero);
     }
 
     private void WriteDeadLetters()
@@ -290,8 +296,12 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         while (_read is null && _acquires.TryDequeue(out var acquire))
         {
             var from = acquire.IsCancelled ? Offset.None : _partition.NextAvailable(Now);
-            if (from.IsNone || from >= _replica.HighWatermark) acquire.Complete(Acquisition.None);
-            else Read(acquire, from);
+            if (!from.IsNone && from < _replica.HighWatermark) Read(acquire, from);
+            else
+            {
+                _waiting.EndTurn(acquire.Member);
+                acquire.Complete(Acquisition.None);
+            }
         }
     }
 
@@ -320,6 +330,9 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
             _replica.Traffic.Consumed(
                 found.Records.Sum(static records => records.LastOffset - records.FirstOffset + 1), found.Batches.Length);
             acquire.Complete(found);
+            // If the member has left records, turns would only slow the others down.
+            var hasMore = !next.IsNone && next < (_reader.OnlyCommitted ? answer.LastStable : answer.HighWatermark);
+            if (_waiting.EndTurn(acquire.Member) && hasMore) _waiting.CallAll();
         }
         Continue();
     }
@@ -334,7 +347,8 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
             _partition.LogEndsAt(_replica.HighWatermark);
         _watcher.Dispose();
         _watched = Offset.None;
-        EndFirstWait();
+        _waiting.CallFirst(Now);
+        Continue();
     }
 
     /// <summary>Writes the state, once at a time. So a write has all changes since the last one.</summary>
@@ -371,32 +385,18 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 
     private void ServeWaits()
     {
+        WakeAt(_waiting.TurnEndsAt);
+        if (_waiting.TurnEndsAt is not null) return;
         var next = _partition.NextAvailable(Now);
         if (next.IsNone) return; // Until a member gives records back.
         var onlyCommitted = Configs.OnlyCommitted;
         // A new leader may not know yet that old records are committed. Then members wait until its high watermark moves. With read_committed,
         // an open transaction may have old records too.
-        if (next < _partition.End && next < _replica.HighWatermark && !onlyCommitted) EndWaits();
+        if (next < _partition.End && next < _replica.HighWatermark && !onlyCommitted) _waiting.CallAll();
         else if (_watched != next)
         {
             (_watched, _watcher.OnlyCommitted) = (next, onlyCommitted);
             _watcher.Read(next, waits: true);
         }
-    }
-
-    /// <summary>The member that has waited longest comes first, so that idle members get new records in turn. The next one gets what it leaves.</summary>
-    private void EndFirstWait()
-    {
-        _waits.RemoveAll(static wait => wait.IsOver);
-        if (_waits.Count == 0) return;
-        _waits[0].End();
-        _waits.RemoveAt(0);
-        if (_waits.Count > 0) ServeWaits();
-    }
-
-    private void EndWaits()
-    {
-        foreach (var wait in _waits) wait.End();
-        _waits.Clear();
     }
 }

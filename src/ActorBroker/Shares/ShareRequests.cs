@@ -52,6 +52,9 @@ internal sealed class AcquireRecords(ShareKey key, string member, int maxRecords
     /// <summary>The best number of records for a range of the answer.</summary>
     public int RangeSize { get; init; } = int.MaxValue;
 
+    /// <summary>The member will wait if it gets no records, so those that wait already come first.</summary>
+    public bool CanWait { get; init; }
+
     /// <summary>The member has left since.</summary>
     public bool IsCancelled { get; set; }
 
@@ -79,13 +82,21 @@ internal sealed class AwaitRecords(ShareKey key, string member, ShareWait wait) 
 /// <summary>The wait of one ShareFetch for all its partitions.</summary>
 internal sealed class ShareWait(WorkPool? pool = null)
 {
-    private readonly Promise<bool> _ended = new(pool);
+    private readonly Promise<ShareKey?> _ended = new(pool);
+    private int _isOver;
 
-    public bool IsOver => _ended.Task.IsCompleted;
+    public bool IsOver => Volatile.Read(ref _isOver) == 1;
 
-    public Task Ended => _ended.Task;
+    /// <summary>The result is the partition in which the member has the turn, if there is one (<see cref="WaitingMembers"/>).</summary>
+    public Task<ShareKey?> Ended => _ended.Task;
 
-    public void End() => _ended.Set(true);
+    /// <returns>False if the wait was over already.</returns>
+    public bool End(ShareKey? caller = null)
+    {
+        if (Interlocked.Exchange(ref _isOver, 1) == 1) return false;
+        _ended.Set(caller);
+        return true;
+    }
 }
 
 /// <summary>The member's session with this broker has ended. Others get its records.</summary>

@@ -58,6 +58,7 @@ internal sealed class ShareFetchHandler(
         var inTurn = session.InTurn();
         while (!session.IsOver)
         {
+            var rest = wait - time.GetElapsedTime(started);
             var (records, left) = ((long)request.MaxRecords, bytes);
             var size = new DeliverySize(request.ShareAcquireMode is ShareAcquireMode.RecordLimit ? records : long.MaxValue);
             foreach (var partition in inTurn)
@@ -66,6 +67,7 @@ internal sealed class ShareFetchHandler(
                 var acquire = new AcquireRecords(session.KeyOf(partition), session.Member, (int)records, left, pool)
                 {
                     Size = size,
+                    CanWait = rest > TimeSpan.Zero,
                     StartsAtOldest = request.StartsAtOldest,
                     RangeSize = request.BatchSize > 0 ? request.BatchSize : int.MaxValue,
                 };
@@ -74,14 +76,17 @@ internal sealed class ShareFetchHandler(
                 left -= answer.Records.Length;
                 foreach (var range in answer.AcquiredRecords) records -= range.LastOffset - range.FirstOffset + 1;
             }
-            var rest = wait - time.GetElapsedTime(started);
+            rest = wait - time.GetElapsedTime(started);
             if (found.Count > 0 || rest <= TimeSpan.Zero) return;
             var any = new ShareWait(pool);
             using (time.CreateTimer(static any => ((ShareWait)any!).End(), any, rest, Timeout.InfiniteTimeSpan))
             using (context.Closed.UnsafeRegister(static any => ((ShareWait)any!).End(), any))
             {
                 foreach (var partition in inTurn) shares.Send(new AwaitRecords(session.KeyOf(partition), session.Member, any));
-                await any.Ended.ConfigureAwait(false);
+                if (await any.Ended.ConfigureAwait(false) is not { } caller) continue;
+                // That partition keeps records for the member, so other partitions must not fill the response first.
+                var index = Array.IndexOf(inTurn, new(caller.Topic, caller.Partition));
+                (inTurn[0], inTurn[index]) = (inTurn[index], inTurn[0]);
             }
         }
     }
