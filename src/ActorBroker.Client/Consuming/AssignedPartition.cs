@@ -143,12 +143,14 @@ internal sealed class AssignedPartition(TopicPartition id)
     }
 
     /// <summary>The application is about to process a record that it has received before.</summary>
+    /// <param name="closesGaps">A revocation does not drop the record, but waits until it is finished.</param>
     /// <returns><c>false</c>: the record belongs to another member.</returns>
-    public bool Begin()
+    public bool Begin(bool closesGaps)
     {
-        if (IsRevoking) _dropped++;
         _steps++;
-        return !IsRevoking;
+        if (!IsRevoking || closesGaps) return true;
+        _dropped++;
+        return false;
     }
 
     /// <summary>The application no longer finishes records in any order. It gets those again that are not finished.</summary>

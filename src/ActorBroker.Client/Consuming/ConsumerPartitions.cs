@@ -181,13 +181,14 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
     }
 
     /// <summary>The application is about to process a record that it has received before.</summary>
+    /// <param name="closesGaps">A revocation does not drop the record, but waits until it is finished.</param>
     /// <returns><c>false</c>: it must not process the record, because another member gets the partition.</returns>
-    public bool Begin(TopicPartition partition, Offset record)
+    public bool Begin(TopicPartition partition, Offset record, bool closesGaps = false)
     {
         lock (_lock)
         {
             EndStuck(partition, record);
-            if (_partitions.TryGetValue(partition, out var found) && found.Begin()) return true;
+            if (_partitions.TryGetValue(partition, out var found) && found.Begin(closesGaps)) return true;
         }
         RecordsAreFinished.Set();
         return false;

@@ -37,7 +37,8 @@ internal sealed class ConsumedTopic : IWorkSource
 
     public IAsyncEnumerable<Record<byte[]>> ReadAsync(CancellationToken cancellation) => _consumer.TrackAsync(cancellation);
 
-    public bool Begin(Record<byte[]> record) => _consumer.Begin(record);
+    public bool Begin(Record<byte[]> record) =>
+        _consumer.Records.Partitions.Begin(Consumer<byte[]>.PartitionOf(record), new(record.Offset), closesGaps: true);
 
     public Activity? Trace(Record<byte[]> record) => ConsumerTraces.Start(record, _group);
 

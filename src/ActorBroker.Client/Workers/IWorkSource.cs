@@ -8,8 +8,9 @@ internal interface IWorkSource : IAsyncDisposable
     /// <summary>Another call continues after an exception.</summary>
     IAsyncEnumerable<Record<byte[]>> ReadAsync(CancellationToken cancellation);
 
-    /// <summary>A worker is about to process a record of a partition that is not being revoked.</summary>
-    /// <returns><c>false</c>: it is being revoked, so the record counts as dropped.</returns>
+    /// <summary>A worker is about to process a record. A revocation whose report is still on its way waits for this record, because
+    /// other workers may have finished later ones.</summary>
+    /// <returns><c>false</c>: the partition is lost, so no worker may get the record.</returns>
     bool Begin(Record<byte[]> record);
 
     /// <summary>Starts the trace of an attempt to process a record.</summary>
