@@ -72,10 +72,13 @@ public sealed class PipelineTests : IAsyncLifetime
     public async Task Records_have_the_context_of_their_trace_and_measurements_have_OpenTelemetrys_names()
     {
         var (ended, measured) = (new ConcurrentBag<Activity>(), new ConcurrentDictionary<string, double>());
+        // A listener is for the whole process, and each sampled record gets a header that other tests do not expect.
+        var isThisTest = new AsyncLocal<bool> { Value = true };
         using var traces = new ActivityListener
         {
             ShouldListenTo = source => source.Name == ClientTelemetry.Name,
-            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
+            Sample = (ref ActivityCreationOptions<ActivityContext> _) =>
+                isThisTest.Value ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
             ActivityStopped = ended.Add,
         };
         ActivitySource.AddActivityListener(traces);
@@ -97,7 +100,7 @@ public sealed class PipelineTests : IAsyncLifetime
 
         var headers = _broker.HeadersOf("v");
         Assert.Equal(["other", "traceparent"], headers.Select(h => h.Key));
-        var id = Encoding.ASCII.GetString(headers[1].Value!); // Tests that run at the same time have traces too.
+        var id = Encoding.ASCII.GetString(headers[1].Value!);
         await UntilAsync(() => ended.Any(a => a.Id == id && a.DisplayName == "send t" && Equals(a.GetTagItem("messaging.kafka.offset"), 0L)));
         await UntilAsync(() => measured.ContainsKey("messaging.client.operation.duration")); // The last measurement.
         Assert.Equal(1, measured["messaging.client.sent.messages"]);

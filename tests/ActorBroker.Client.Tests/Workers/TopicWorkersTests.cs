@@ -84,7 +84,9 @@ public sealed class TopicWorkersTests() : TestKit("""akka.scheduler.implementati
         using var traces = new ActivityListener
         {
             ShouldListenTo = source => source.Name == ClientTelemetry.Name,
-            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
+            // A listener is for the whole process, and each sampled record gets a header that other tests do not expect.
+            Sample = (ref ActivityCreationOptions<ActivityContext> options) =>
+                options.Parent.TraceId.ToHexString() == Trace ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
             ActivityStopped = activity =>
             {
                 if (activity.TraceId.ToHexString() == Trace) ended.Enqueue(activity);
@@ -116,10 +118,17 @@ public sealed class TopicWorkersTests() : TestKit("""akka.scheduler.implementati
     [Fact]
     public async Task A_record_that_is_not_confirmed_in_time_is_tried_again()
     {
-        Start(new() { ConfirmTimeout = TimeSpan.FromSeconds(10) });
+        var workers = Start(new() { ConfirmTimeout = TimeSpan.FromSeconds(10) });
         _source.Send("a", "a1");
         var late = await DeliveryAsync("a1");
-        var again = await LaterAsync("a1");
+        // The clock waits for the actor, and stops at the second attempt. Otherwise that could time out before the test gets it.
+        await UntilAsync(async () =>
+        {
+            Scheduler.Advance(TimeSpan.FromSeconds(1));
+            await workers.Ask<ActorIdentity>(new Identify(null), Patience);
+            return _source.Attempts == 2;
+        });
+        var again = await DeliveryAsync("a1");
         Confirm(late);
         Assert.Empty(_source.Finished);
         Confirm(again);
@@ -297,6 +306,8 @@ public sealed class TopicWorkersTests() : TestKit("""akka.scheduler.implementati
 
         public ConcurrentQueue<long> Dropped { get; } = [];
 
+        public int Attempts { get; private set; }
+
         public bool IsPaused { get; private set; }
 
         public bool IsDisposed { get; private set; }
@@ -314,7 +325,11 @@ public sealed class TopicWorkersTests() : TestKit("""akka.scheduler.implementati
 
         public IAsyncEnumerable<Record<byte[]>> ReadAsync(CancellationToken cancellation) => _records.Reader.ReadAllAsync(cancellation);
 
-        public bool Begin(Record<byte[]> record) => true;
+        public bool Begin(Record<byte[]> record)
+        {
+            Attempts++;
+            return true;
+        }
 
         public Activity? Trace(Record<byte[]> record) => ConsumerTraces.Start(record, "group");
 
