@@ -108,7 +108,7 @@ public sealed class GroupConsumerTests(ConsumerBroker broker) : IClassFixture<Co
             other.Subscribe("stuck");
             await UntilAsync(() => other.Assigned.Count == 1);
             Assert.Equal("0", (await FirstAsync(other)).Value);
-            Assert.Empty(stuck.Assigned);
+            await UntilAsync(() => stuck.Assigned.Count == 0); // It drops the partition when its request to leave is answered.
             await Assert.ThrowsAsync<KafkaException>(() => stuck.CommitAsync(records.Current, _limit));
         }
         Assert.True(await records.MoveNextAsync());

@@ -43,7 +43,9 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
     public async Task Workers_get_records_in_advance_only_while_they_are_fast()
     {
         await broker.ProduceAsync(_name, Enumerable.Range(0, 100), partition: _ => 0);
-        var flow = _client.CreateShareFlow(_name, _name, maxOpen: 2, maxOpenTime: null, configure: null, maxAhead: 20);
+        // On the real clock, two answers count as fast for only 100 ms.
+        await using var client = new ActorBrokerClient(broker.Options with { Time = new StoppedTime() });
+        var flow = client.CreateShareFlow(_name, _name, maxOpen: 2, maxOpenTime: null, configure: null, maxAhead: 20);
         List<AcquiredRange> open = [(await flow.ReadAsync(_limit))!, (await flow.ReadAsync(_limit))!];
         var next = flow.ReadAsync(_limit).AsTask();
         await Assert.ThrowsAsync<TimeoutException>(() => next.WaitAsync(TimeSpan.FromMilliseconds(200)));
@@ -94,6 +96,7 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
         dead.Subscribe($"{_name}-dead");
         var keys = await dead.ReadAsync(_limit).Take(5).Select(letter => letter.Key!.Text).ToListAsync(_limit);
         Assert.Equal(["1", "2", "3", "old", "text"], keys.Order(StringComparer.Ordinal));
+        await FinishedAsync(6); // The dead letters say nothing about the record that succeeds.
         Assert.Equal([0, 1, 2, 2, 3, 3], _seen.Order());
         await program.StopAsync(_limit);
     }
@@ -206,4 +209,10 @@ public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<Con
         _seen.Enqueue(delivery.Message);
         handle(delivery);
     });
+
+    /// <summary>No time elapses, but timers fire, so that the client repeats requests and sends heartbeats.</summary>
+    private sealed class StoppedTime : TimeProvider
+    {
+        public override long GetTimestamp() => 0;
+    }
 }
