@@ -15,14 +15,22 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActorBroker.ActorTests.Coordinators;
 
 /// <summary>The plugin under a coordinator that stores words. These tests also pin what the plugin expects of Akka's persistent actors:
-/// many writes in flight, and results in any order.</summary>
+/// many writes in flight, and results in any order. Timers run in virtual time, because a request waits only a second for a
+/// recovery.</summary>
 public sealed class CoordinatorJournalTests : TestKit
 {
     public CoordinatorJournalTests()
         : base(ConfigurationFactory.ParseString("""
             akka.test.single-expect-default = 30s
+            akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit"
             akka.persistence.max-concurrent-recoveries = 1
-            """).WithFallback(ReplicaDispatchers.Config)) => Sys.ActorOf(UndeliveredRequests.Props());
+            """).WithFallback(ReplicaDispatchers.Config))
+    {
+        Sys.ActorOf(UndeliveredRequests.Props()).Tell(new Identify(null));
+        ExpectMsg<ActorIdentity>(); // When it answers, it also receives dead letters.
+    }
+
+    private TestScheduler Scheduler => (TestScheduler)Sys.Scheduler;
 
     [Fact]
     public void The_next_actor_recovers_the_events_in_their_order_from_many_reads()
@@ -128,8 +136,13 @@ public sealed class CoordinatorJournalTests : TestKit
         var append = probe.ExpectMsg<AppendRequest>();
         Sys.Stop(first);
         Start(replica);
-        probe.ExpectNoMsg(TimeSpan.FromMilliseconds(200));
+        for (var attempt = 0; attempt < 10; attempt++)
+        {
+            Scheduler.Advance(TimeSpan.FromSeconds(1));
+            probe.ExpectNoMsg(TimeSpan.FromMilliseconds(20));
+        }
         append.Appended(Offset.Zero, Offset.Zero);
+        Later(() => probe.HasMessages);
         probe.ExpectMsg<ReadRequest>();
     }
 
@@ -143,8 +156,10 @@ public sealed class CoordinatorJournalTests : TestKit
         Assert.Equal(new Offset(5), second.From);
         words.Tell(new Store("a"));
         UndeliveredRequests.Refuse(second, ErrorCode.NotLeaderOrFollower, replica.Ref);
+        Later(() => HasMessages);
         Assert.NotEqual(ErrorCode.None, ExpectMsg<(string, ErrorCode)>().Item2);
         Watch(words);
+        Later(() => HasMessages);
         ExpectTerminated(words);
     }
 
@@ -166,6 +181,9 @@ public sealed class CoordinatorJournalTests : TestKit
         var read = replica.ExpectMsg<ReadRequest>();
         words.Tell(new RecoveryTick(snapshot: false));
         words.Tell(new Store("a"));
+        words.Tell(new Identify(null));
+        ExpectMsg<ActorIdentity>(); // The actor has started the timer of the request.
+        Scheduler.Advance(TimeSpan.FromSeconds(1));
         ExpectMsg(("a", ErrorCode.CoordinatorLoadInProgress));
         AnswerEmpty(read);
         words.Tell(new Store("b"));
@@ -176,6 +194,15 @@ public sealed class CoordinatorJournalTests : TestKit
     private static LocalReplica ReplicaOf(IActorRef actor) => new(new("words", 0), new TopicId(7), actor, TopicRecordRules.Default);
 
     private static void AnswerEmpty(ReadRequest read) => read.Answer(ErrorCode.None, Offset.Zero, Offset.Zero, Offset.Zero, Offset.Zero);
+
+    /// <summary>Time passes until the condition holds, because an actor may start its timer late.</summary>
+    private void Later(Func<bool> condition) => AwaitCondition(
+        () =>
+        {
+            Scheduler.Advance(TimeSpan.FromSeconds(1));
+            return condition();
+        },
+        RemainingOrDefault, TimeSpan.FromMilliseconds(20));
 
     private IActorRef Start(LocalReplica replica) => Sys.ActorOf(Words.Props(
         new(new(new(3), replica), TestAppender.Of(), TimeSpan.FromMinutes(1), NullLogger.Instance, new(Words.Decode, BufferBytes: 1000)),

@@ -10,6 +10,9 @@ namespace ActorBroker.ActorTests.Groups;
 /// <summary>The APIs of groups with their handlers, coordinators and logs. Requests and responses are encoded.</summary>
 public class GroupApiTests : GroupsTestKit
 {
+    /// <summary>This group has the same coordinator as the group g.</summary>
+    private const string Neighbour = "j";
+
     private static readonly byte[] Subscription = [0, 1, 0, 0, 0, 1, 0, 1, (byte)'t', 255, 255, 255, 255, 0, 0, 0, 0];
 
     /// <param name="protocol">The coordinator does not know the default, so a client assigns the partitions.</param>
@@ -78,6 +81,8 @@ public class GroupApiTests : GroupsTestKit
         var found = await Ask(new FindCoordinatorRequest(CoordinatorType.Group, [group]), 4);
         Assert.Equal(ErrorCode.None, found.Coordinators[0].ErrorCode);
         await Fetch(group);
+        // Tests also name groups of other partitions, whose coordinators load on their own.
+        await UntilAsync(async () => (await Ask(new ListGroupsRequest(), 5)).ErrorCode is ErrorCode.None);
     }
 
     [Theory]
@@ -343,7 +348,7 @@ public class GroupApiTests : GroupsTestKit
         var member = await StableMember("g");
         ReplicaOf("g").Tell(new FakeReplica.Uncommitted(1, CanCommit: false));
         RestartBroker();
-        await UntilAsync(async () => (await Ask(new HeartbeatRequest("other", 1, "m"), 4)).ErrorCode == ErrorCode.UnknownMemberId);
+        await UntilAsync(async () => (await Ask(new HeartbeatRequest(Neighbour, 1, "m"), 4)).ErrorCode == ErrorCode.UnknownMemberId);
         Assert.Equal(ErrorCode.CoordinatorLoadInProgress, await Heartbeat());
         ReplicaOf("g").Tell(new FakeReplica.Uncommitted(0));
         await UntilAsync(async () => await Heartbeat() == ErrorCode.None);
@@ -359,7 +364,7 @@ public class GroupApiTests : GroupsTestKit
         await StableMember("g");
         ReplicaOf("g").Tell(new FakeReplica.Uncommitted(1, CanCommit: false));
         RestartBroker();
-        await UntilAsync(async () => (await Ask(new HeartbeatRequest("other", 1, "m"), 4)).ErrorCode == ErrorCode.UnknownMemberId);
+        await UntilAsync(async () => (await Ask(new HeartbeatRequest(Neighbour, 1, "m"), 4)).ErrorCode == ErrorCode.UnknownMemberId);
         CommitTransaction("g", producer: 9);
         ReplicaOf("g").Tell(new FakeReplica.Uncommitted(0));
         Assert.Equal(42, await Offset("g"));

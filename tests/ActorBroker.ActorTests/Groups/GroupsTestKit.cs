@@ -54,7 +54,8 @@ public abstract class GroupsTestKit : TestKit, IDisposable
         Publish(new MetadataEvent.ClusterCreated("test"), new MetadataEvent.BrokerRegistered(
             new BrokerImage(Self, 1, [new BrokerEndpoint("PLAINTEXT", "broker.test", 9092)], null)));
         Publish(NewTopic("t", 2));
-        Sys.ActorOf(UndeliveredRequests.Props());
+        Sys.ActorOf(UndeliveredRequests.Props()).Tell(new Identify(null));
+        ExpectMsg<ActorIdentity>(Patience); // When it answers, it also receives dead letters.
         StartGroups();
     }
 

@@ -52,7 +52,7 @@ public abstract class ReplicaTest : IAsyncLifetime
         }
     }
 
-    public Task InitializeAsync()
+    public async Task InitializeAsync()
     {
         Replicas.Lease.Publish(TimeSpan.MaxValue);
         var disks = new DiskQueues(_system.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 4, TimeProvider.System);
@@ -61,9 +61,9 @@ public abstract class ReplicaTest : IAsyncLifetime
             Fetchers = Fetchers,
             Handles = Handles,
         };
-        _system.ActorOf(UndeliveredRequests.Props(), "undelivered");
+        // When it answers, it also receives dead letters.
+        await _system.ActorOf(UndeliveredRequests.Props(), "undelivered").Ask<ActorIdentity>(new Identify(null), Patience);
         Region = new LocalReplicaRegion(_system.ActorOf(LocalReplicaRegion.Props(environment), "replicas"));
-        return Task.CompletedTask;
     }
 
     public Task DisposeAsync() => _system.Terminate();
