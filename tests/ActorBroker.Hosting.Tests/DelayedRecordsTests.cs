@@ -44,6 +44,19 @@ public sealed class DelayedRecordsTests : IDisposable
         Assert.Equal(_time.GetUtcNow().ToUnixTimeMilliseconds(), late.Timestamp.UnixTimestampMs);
     }
 
+    /// <summary>The broker has computed the timer's delay before the advance, and no later advance ends it.</summary>
+    [Fact]
+    public async Task A_record_appears_if_the_clock_advances_while_the_broker_starts_its_timer()
+    {
+        const int DelayMs = 777; // No other timer has this delay.
+        await using var broker = await EmbeddedBroker.StartAsync(new() { Time = new HastyTime(TimeSpan.FromMilliseconds(DelayMs)) });
+        await CreateAsync(broker, DelayMs);
+        using var producer = Producer(broker);
+        using var consumer = ConsumerOf(broker);
+        await producer.ProduceAsync(Topic, Message("k", "due"));
+        Assert.Equal("due", consumer.Consume(Clients.Patience)?.Message.Value);
+    }
+
     [Fact]
     public async Task All_records_of_a_topic_wait_for_its_delay()
     {
@@ -244,5 +257,25 @@ public sealed class DelayedRecordsTests : IDisposable
         var message = new Message<string, string> { Key = key, Value = value, Headers = [] };
         foreach (var header in headers) message.Headers.Add(header.Key, Encoding.UTF8.GetBytes(header.Value));
         return message;
+    }
+
+    /// <summary>Advances by the delay just before a timer with that delay starts.</summary>
+    private sealed class HastyTime(TimeSpan delay) : FakeTimeProvider(DateTimeOffset.UtcNow)
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            new HastyTimer(base.CreateTimer(callback, state, dueTime, period), this, delay);
+    }
+
+    private sealed class HastyTimer(ITimer timer, FakeTimeProvider time, TimeSpan delay) : ITimer
+    {
+        public bool Change(TimeSpan dueTime, TimeSpan period)
+        {
+            if (dueTime == delay) time.Advance(delay);
+            return timer.Change(dueTime, period);
+        }
+
+        public void Dispose() => timer.Dispose();
+
+        public ValueTask DisposeAsync() => timer.DisposeAsync();
     }
 }

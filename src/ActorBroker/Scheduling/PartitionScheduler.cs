@@ -244,7 +244,10 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
         if (_round is not null || isMissing || dueBy < now) return; // An append or a read starts the next round.
         var waitMs = Math.Min((_schedule!.NextDueMs ?? long.MaxValue) - now, MaxTimerMs);
         if (waitMs == MaxTimerMs && !_last.Sent.IsEmpty) Run(Step.End);
-        if (_schedule.NextDueMs is not null) Timers.StartSingleTimer(Due.Instance, Due.Instance, TimeSpan.FromMilliseconds(waitMs));
+        if (_schedule.NextDueMs is null) return;
+        Timers.StartSingleTimer(Due.Instance, Due.Instance, TimeSpan.FromMilliseconds(waitMs));
+        // A test may have advanced its clock since it was read. If that clock then stands still, the timer never fires.
+        if (NowMs - now >= waitMs) Self.Tell(Due.Instance);
     }
 
     private void Copy()
