@@ -76,8 +76,11 @@ public sealed class ClusterFaultTests
         await ProduceAsync(cluster, "t", "first");
         await cluster.CrashAsync(3);
         cluster.ReplaceDisk(3, new InMemoryFileSystem(TimeProvider.System));
+        cluster.LogOf(3).Clear(); // The first process began with an empty disk too.
         await cluster.StartOneAsync(3).WaitAsync(BrokerCluster.Patience);
         await cluster.LogOf(3).UntilAsync("Voter with an empty disk");
+        // The broker serves without its vote. If another voter crashed before the new disk counts, no majority would be left.
+        await cluster.LogOf(3).UntilAsync("its vote counts");
         await cluster.UntilAsync(image => image.Topic("t")!.Partitions.All(p => p.Isr.Length == 3));
 
         // Now the journal and the partition need broker 3 for a majority.

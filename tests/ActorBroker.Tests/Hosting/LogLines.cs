@@ -11,6 +11,9 @@ internal sealed class LogLines(int broker) : ILoggerFactory
 
     public bool Has(string text) => _lines.Any(line => line.Contains(text, StringComparison.Ordinal));
 
+    /// <summary>Forgets the lines so far, so that those of an earlier process are not taken for those of the next one.</summary>
+    public void Clear() => _lines.Clear();
+
     /// <summary>Waits until a line has this text, because a result may be visible before it is logged.</summary>
     public Task UntilAsync(string text) => UntilAnyAsync([this], text);
 
