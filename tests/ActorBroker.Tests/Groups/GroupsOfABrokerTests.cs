@@ -25,8 +25,12 @@ public sealed class GroupsOfABrokerTests : IDisposable
             members.All(each => (each.Generation, each.Partitions.Length) == (
                 members[0].Generation, Partitions / members.Length));
 
-        await Task.WhenAll(all.Select(each => each.JoinAsync()));
-        await Task.WhenAll(all.Select(each => each.StayAsync(() => IsShared(all))));
+        // A member that has joined first must not wait for the others, because their rebalance waits for it.
+        await Task.WhenAll(all.Select(async each =>
+        {
+            await each.JoinAsync();
+            await each.StayAsync(() => IsShared(all));
+        }));
         Assert.Equal(EveryPartition, all.SelectMany(each => each.Partitions).Order());
         var generation = a.Generation;
 
