@@ -20,8 +20,9 @@ public sealed class BrokerLeaseTests
         await client.ProduceAsync("t", 0, "before");
 
         // The response to a heartbeat would renew the lease, so the broker sends none before the requests.
-        cluster.TimeOf(leader).HoldTimers();
-        await client.FetchAsync("t", 0, 0); // Meanwhile the broker handles the timers that have fired already.
+        await cluster.TimeOf(leader).HoldTimersAsync();
+        // The actor that sends them answers when it has handled the timers that have fired already.
+        await cluster[leader].System.ActorSelection("/user/broker/follower").ResolveOne(BrokerCluster.Patience);
         cluster.TimeOf(leader).Pause(TimeSpan.FromMinutes(1));
         Assert.Equal(ErrorCode.NotLeaderOrFollower, await client.ErrorOfProduceAsync("t", 0, TestBatch.Of("refused")));
         Assert.Equal(ErrorCode.NotLeaderOrFollower, (await client.FetchAsync("t", 0, 0)).Head.ErrorCode);

@@ -7,8 +7,9 @@ internal sealed class JumpingTime : TimeProvider
     private long _aheadTicks;
     private long _paused;
 
-    /// <summary>The callbacks of timers that have fired since <see cref="HoldTimers"/>. It is null while timers run as usual.</summary>
+    /// <summary>The callbacks of timers that have fired since <see cref="HoldTimersAsync"/>; null while timers run as usual.</summary>
     private List<Action>? _held;
+    private int _running;
     private readonly Lock _gate = new();
 
     /// <summary>The difference between this clock and the correct time.</summary>
@@ -24,10 +25,11 @@ internal sealed class JumpingTime : TimeProvider
     /// <summary>Simulates a pause of the process.</summary>
     public void Pause(TimeSpan time) => Interlocked.Add(ref _paused, (long)(time.TotalSeconds * TimestampFrequency));
 
-    /// <summary>No timer runs its callback until <see cref="ReleaseTimers"/>.</summary>
-    public void HoldTimers()
+    /// <summary>No timer runs its callback until <see cref="ReleaseTimers"/>. Waits for the callbacks that have begun.</summary>
+    public Task HoldTimersAsync()
     {
         lock (_gate) _held = [];
+        return UntilAsync(() => Volatile.Read(ref _running) == 0);
     }
 
     public void ReleaseTimers()
@@ -46,7 +48,15 @@ internal sealed class JumpingTime : TimeProvider
         {
             _held?.Add(callback);
             if (_held is not null) return;
+            Interlocked.Increment(ref _running);
         }
-        callback();
+        try
+        {
+            callback();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _running);
+        }
     }
 }

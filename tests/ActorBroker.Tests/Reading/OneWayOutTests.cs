@@ -78,7 +78,8 @@ public sealed class OneWayOutTests : AcceptanceTest
             [new(ConfigResourceType.Topic, "x", [new("exchange.type", "fanout"), new("exchange.bindings", "t")])]));
         using var reader = await TestKafkaClient.ConnectAsync(cluster[target]);
         await UntilAsync(async () => (await reader.ReadValuesAsync("t", 0)).Contains("saved"));
-        Assert.NotEqual(new BrokerId(first), cluster[target].Host.Metadata.Current.Topic("x")!.Partitions[0].Leader);
+        // The record may be faster than the metadata.
+        await cluster.UntilAsync(next => next.Topic("x")!.Partitions[0].Leader != new BrokerId(first));
     }
 
     /// <summary>Flips one bit of the text while the broker is stopped. After a clean stop, the next start does not check the log.</summary>

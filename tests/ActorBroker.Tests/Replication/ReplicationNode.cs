@@ -37,7 +37,7 @@ internal sealed class ReplicationNode : IAsyncDisposable, IDataDirectories
         (Id, _disk) = (id, disk);
         var (time, log) = (TimeProvider.System, logging.CreateLogger($"broker {id}"));
         _system = ActorSystem.Create($"broker-{id}", ReplicaDispatchers.Config);
-        var quotas = new ReplicationQuotas(id, options.Settings);
+        var quotas = Quotas = new ReplicationQuotas(id, options.Settings);
         var fetch = FetchOptions.From(options.Settings, options.InterBroker);
         var fetchers = _system.ActorOf(
             ReplicaFetchers.Props(new FetcherEnvironment(id, fetch, new SocketFetchSources(fetch, time), time, log) { Quotas = quotas }),
@@ -80,6 +80,8 @@ internal sealed class ReplicationNode : IAsyncDisposable, IDataDirectories
     public BrokerId Id { get; }
 
     public FetchSessions Sessions { get; } = new(10, TimeProvider.System, Random.Shared.Next);
+
+    public ReplicationQuotas Quotas { get; }
 
     public MetadataCache Metadata { get; } = new();
 

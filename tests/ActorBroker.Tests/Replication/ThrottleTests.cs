@@ -27,8 +27,12 @@ public sealed class ThrottleTests
         cluster.Configure(ConfigResource.Broker(new(broker)), (rate, "10000"));
         cluster.Configure(
             ConfigResource.Topic("slow"), (ThrottledReplicas.OfLeaders, "0:1"), (ThrottledReplicas.OfFollowers, "0:2"));
+        // A broker takes the rate of an image after its replicas have carried it out, so a move in that image would begin unthrottled.
+        var quotas = cluster[broker].Quotas;
+        await UntilAsync(() => (rate == ThrottledReplicas.LeaderRate ? quotas.Leader : quotas.Follower).PerSecond == 10_000);
         cluster.Move("slow", 2);
         cluster.Move("fast", 2);
+        await cluster.WhenMetadataIsAppliedAsync(); // Broker 2 has opened both logs.
         await UntilAsync(() => !cluster.Partition("fast").IsMoving);
         Assert.True(cluster.Partition("slow").IsMoving);
         Assert.InRange(cluster[2].LogOf("slow").LogEndOffset.Value, 0, Records - 1);

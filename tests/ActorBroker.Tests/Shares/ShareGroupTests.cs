@@ -193,7 +193,12 @@ public sealed class ShareGroupTests : AcceptanceTest
         await b.LeaveAsync();
         Assert.Equal(ErrorCode.None, (await Client.AskAsync(new AlterShareGroupOffsetsRequest("g", [new("t", [new(0, new(99))])]))).ErrorCode);
         var c = await ShareMember.JoinAsync(Client, "c", "t");
-        Assert.Empty(await c.FetchAsync(100));
+        // The group goes back to the log's end when a fetch waits there, and a short one may be over before the group has started.
+        await UntilAsync(async () =>
+        {
+            Assert.Empty(await c.FetchAsync(100));
+            return await StartAsync() == 1;
+        });
         await Client.ProduceAsync("t", 0, "2");
         Assert.Equal(["2"], Values(await c.FetchAsync(LongMs)));
     }

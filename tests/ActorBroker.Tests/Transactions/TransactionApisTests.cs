@@ -153,8 +153,15 @@ public sealed class TransactionApisTests : IAsyncLifetime
         Assert.Equal(2, (await FetchAsync(1, IsolationLevel.ReadCommitted)).Head.LastStableOffset.Value);
     }
 
-    private Task FindCoordinatorAsync(CoordinatorType type) => Waiting.UntilAsync(async () =>
-        (await _client.AskAsync(new FindCoordinatorRequest(type, [Id]))).Coordinators[0].ErrorCode == ErrorCode.None);
+    /// <summary>Creates the coordinators' topic, and waits until all of them have loaded it. Until then they may refuse requests.</summary>
+    private async Task FindCoordinatorAsync(CoordinatorType type)
+    {
+        await Waiting.UntilAsync(async () =>
+            (await _client.AskAsync(new FindCoordinatorRequest(type, [Id]))).Coordinators[0].ErrorCode == ErrorCode.None);
+        await Waiting.UntilAsync(async () => ErrorCode.None == (type == CoordinatorType.Group
+            ? (await _client.AskAsync(new ListGroupsRequest())).ErrorCode
+            : (await _client.AskAsync(new ListTransactionsRequest([], []))).ErrorCode));
+    }
 
     private async Task InitAsync()
     {
