@@ -18,6 +18,8 @@ public sealed class SecureClusterTests : IAsyncLifetime
             Enumerable.Range(0, 2).Select(id => EmbeddedBroker.StartAsync(BrokerOptions.Load(Write(id))))).WaitAsync(TimeSpan.FromSeconds(90)));
         await RunAsync(0, "admin", "users set alice --password secret");
         await RunAsync(0, "admin", "acls add --allow-principal User:alice --operation All --topic * --group * --transactional-id *");
+        // Broker 0 has answered when it had the changes itself. The other broker may get them later.
+        await _brokers[1].Host.Metadata.WhenAtLeastAsync(_brokers[0].Host.Metadata.Current.Version).WaitAsync(TimeSpan.FromSeconds(90));
     }
 
     public async Task DisposeAsync()

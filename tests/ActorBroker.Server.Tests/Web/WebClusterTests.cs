@@ -33,6 +33,8 @@ public sealed class WebClusterTests : IAsyncLifetime
         await RunAsync("topics create orders --replica-assignment 0,1");
         await RunAsync("topics create secrets --replica-assignment 0,1");
         await RunAsync("acls add --allow-principal User:alice --operation Read --operation Write --topic orders");
+        // Broker 0 has answered when it had the changes itself. The other broker may get them later.
+        await _brokers[1].Host.Metadata.WhenAtLeastAsync(_brokers[0].Host.Metadata.Current.Version).WaitAsync(TimeSpan.FromSeconds(90));
         await using var groups = new GroupMetrics(_brokers[0], NullLoggerFactory.Instance);
         await using var server = WebServer.Start(_brokers[0], groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
         using var http = new HttpClient { BaseAddress = new((await server.UrlAsync())!) };
@@ -40,7 +42,8 @@ public sealed class WebClusterTests : IAsyncLifetime
         foreach (var partition in new[] { 0, 1 })
         {
             Assert.Equal(HttpStatusCode.OK, (await http.PostAsync($"/api/topics/orders/records?partition={partition}", new StringContent($"of {partition}"))).StatusCode);
-            Assert.Contains($"of {partition}", await http.GetStringAsync($"/api/topics/orders/records?partition={partition}"), StringComparison.Ordinal);
+            var page = await http.GetStringAsync($"/api/topics/orders/records?partition={partition}&waitMs=60000");
+            Assert.Contains($"of {partition}", page, StringComparison.Ordinal);
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"/api/topics/secrets/records?partition={partition}")).StatusCode);
         }
     }

@@ -83,7 +83,8 @@ public sealed class WebLoginTests : IDisposable
         {
             ("/api/topics/orders", null, "TOPIC_AUTHORIZATION_FAILED"), ("/api/topics/orders/records", null, "TOPIC_AUTHORIZATION_FAILED"),
             ("/api/topics/orders/records", new StringContent("x"), "TOPIC_AUTHORIZATION_FAILED"),
-            ("/api/groups/g/poll?topic=orders", new StringContent(""), "GROUP_AUTHORIZATION_FAILED"), ("/metrics", null, "CLUSTER_AUTHORIZATION_FAILED"),
+            ("/api/groups/g/poll?topic=orders&waitMs=60000", new StringContent(""), "GROUP_AUTHORIZATION_FAILED"),
+            ("/metrics", null, "CLUSTER_AUTHORIZATION_FAILED"),
         })
         {
             var (status, text) = await SendAsync(http, "alice", path, body);
@@ -107,7 +108,7 @@ public sealed class WebLoginTests : IDisposable
         await AllowAsync(broker, "--operation Read --topic orders");
 
         Assert.Equal((HttpStatusCode.OK, "[\"orders\"]"), await SendAsync(http, "alice", "/api/topics"));
-        var (status, page) = await SendAsync(http, "alice", "/api/topics/orders/records");
+        var (status, page) = await SendAsync(http, "alice", "/api/topics/orders/records?waitMs=60000");
         Assert.Equal(HttpStatusCode.OK, status);
         Assert.Contains("hello", page, StringComparison.Ordinal);
         (status, var problem) = await SendAsync(http, "alice", "/api/topics/orders/records", new StringContent("x"));
@@ -126,12 +127,23 @@ public sealed class WebLoginTests : IDisposable
         await using var groups = new GroupMetrics(broker, NullLoggerFactory.Instance);
         await using var server = WebServer.Start(broker, groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
         using var http = await ConnectAsync(server);
-        using var request = new HttpRequestMessage(HttpMethod.Get, "/api/dashboard/live/overview");
-        request.Headers.Authorization = Basic("alice:secret");
-        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        // A dashboard opens after the first reading of the cluster, which may take longer than a login lasts.
+        await UntilAsync(async () =>
+        {
+            using var early = await OpenAsync();
+            return early.StatusCode != HttpStatusCode.ServiceUnavailable;
+        });
+        using var response = await OpenAsync();
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);
         var followed = response.Content.CopyToAsync(Stream.Null);
         Assert.Same(followed, await Task.WhenAny(followed, Task.Delay(TimeSpan.FromSeconds(60))));
+
+        async Task<HttpResponseMessage> OpenAsync()
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Get, "/api/dashboard/live/overview");
+            request.Headers.Authorization = Basic("alice:secret");
+            return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        }
     }
 
     [Fact]

@@ -19,8 +19,8 @@ public sealed class GroupMetricsTests(WebFixture web) : IClassFixture<WebFixture
         await ProduceDamagedAsync("damaged", DateTimeOffset.UtcNow.AddMinutes(-5).ToUnixTimeMilliseconds());
         await GroupOffsets.CommitAsync(
             new(web.Client, "stuck"), Committer.NoMember, new Dictionary<TopicPartition, Offset> { [new("damaged", 0)] = Offset.Zero }, default);
-        var scrape = await Scrape.ReadAsync(web.Http);
-        Assert.InRange(scrape["""actorbroker_consumergroup_lag_seconds{consumergroup="stuck",topic="damaged",partition="0"}"""], 300, 600);
+        const string Lag = """actorbroker_consumergroup_lag_seconds{consumergroup="stuck",topic="damaged",partition="0"}""";
+        Assert.InRange((await Scrape.ReadAsync(web.Http, Lag))[Lag], 300, 600);
         var group = await web.Http.GetFromJsonAsync<JsonElement>("/api/groups/stuck");
         Assert.InRange(group.GetProperty("partitions")[0].GetProperty("lagSeconds").GetDouble(), 300, 600);
     }
@@ -32,7 +32,8 @@ public sealed class GroupMetricsTests(WebFixture web) : IClassFixture<WebFixture
         await web.RunAsync("", "groups", "alter", "team", "--config", "share.auto.offset.reset=earliest");
         await web.RunAsync("1\n2\n3\n", "produce", "tasks");
         await web.RunAsync("", "consume", "tasks", "--share-group", "team", "--max-messages", "1");
-        Assert.Equal(2, (await Scrape.ReadAsync(web.Http))["""kafka_consumergroup_lag{consumergroup="team",topic="tasks",partition="0"}"""]);
+        const string Lag = """kafka_consumergroup_lag{consumergroup="team",topic="tasks",partition="0"}""";
+        Assert.Equal(2, (await Scrape.ReadAsync(web.Http, Lag))[Lag]);
         using var dashboard = new StreamReader(await web.Http.GetStreamAsync("/api/dashboard/live/groups?filter=team"));
         await UntilAsync(async () => (await dashboard.ReadLineAsync())!.Contains("\"lag\":2", StringComparison.Ordinal));
     }

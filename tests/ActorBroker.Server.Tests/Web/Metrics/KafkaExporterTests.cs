@@ -11,8 +11,7 @@ public sealed class KafkaExporterTests(WebFixture web) : IClassFixture<WebFixtur
         await web.RunAsync("", "consume", "orders", "--group", "billing", "--from-beginning", "--max-messages", "1");
 
         const string Lag = """kafka_consumergroup_lag{consumergroup="billing",topic="orders",partition="1"}""";
-        var scrape = await Scrape.ReadAsync(web.Http);
-        while (double.IsNaN(scrape[Lag])) scrape = await Scrape.ReadAsync(web.Http); // A busy broker omits groups that take too long.
+        var scrape = await Scrape.ReadAsync(web.Http, Lag);
         Assert.Equal(1, scrape["kafka_brokers"]);
         Assert.Equal(1, scrape[$$"""kafka_broker_info{id="0",address="{{web.Broker.BootstrapServers}}"}"""]);
         Assert.Equal(2, scrape["""kafka_topic_partitions{topic="orders"}"""]);

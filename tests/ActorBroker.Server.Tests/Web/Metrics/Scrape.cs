@@ -9,6 +9,14 @@ internal sealed class Scrape(string text)
 
     public static async Task<Scrape> ReadAsync(HttpClient http) => new(await http.GetStringAsync("/metrics"));
 
+    /// <summary>The first answer with this series. A busy broker omits the groups that take too long.</summary>
+    public static async Task<Scrape> ReadAsync(HttpClient http, string series)
+    {
+        Scrape scrape = null!; // The first attempt sets it.
+        await UntilAsync(async () => !double.IsNaN((scrape = await ReadAsync(http))[series]), series);
+        return scrape;
+    }
+
     /// <summary>Each metric has one type, before its first value.</summary>
     public IEnumerable<string> Names => _lines.Where(line => line.StartsWith("# TYPE ", StringComparison.Ordinal)).Select(line => line.Split(' ')[2]);
 
