@@ -28,9 +28,9 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         read.CanCommit = state is not LeaderState { HasMinInSync: false };
         var error = state.CheckFetch(
             read.From, read.KnownEpoch, read.ReadsToLogEnd, out var upTo, fromFollower: read.MayReadFollower && !read.IsFollower);
-        // A client without leader epochs may come from this leader's successor, and would reset a valid offset (KIP-320).
-        if (error == ErrorCode.OffsetOutOfRange && read.From > state.LogEnd && read.KnownEpoch.IsNone
-            && !environment.Replicas.Lease.IsConfirmed)
+        // A client that names no leader epoch may come from this leader's successor, and would reset a valid offset (KIP-320).
+        if (error is ErrorCode.None or ErrorCode.OffsetOutOfRange && read.KnownEpoch.IsNone
+            && (read.From > state.LogEnd || read.LastFetchedEpoch > state.LeaderEpoch) && !environment.Replicas.Lease.IsConfirmed)
             error = ErrorCode.NotLeaderOrFollower;
         // Before the offset is out of range: the log of a follower that diverges may be longer than this one.
         if (error is ErrorCode.None or ErrorCode.OffsetOutOfRange && Diverges(read)) error = ErrorCode.None;

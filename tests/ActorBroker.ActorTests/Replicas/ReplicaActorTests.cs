@@ -143,6 +143,25 @@ public sealed class ReplicaActorTests : ReplicaTest
         Assert.Equal(ErrorCode.None, (await Read(replica, TestRead.At(4))).Error);
     }
 
+    /// <summary>Producers have made the old leader's log longer than the consumer's offset. The .NET client names only the epoch of its
+    /// last record.</summary>
+    [Fact]
+    public async Task A_leader_that_may_have_been_replaced_does_not_tell_a_reader_of_a_later_epoch_that_the_log_was_truncated()
+    {
+        var replica = await AssignAsync(Assignment(epoch: new(5)));
+        await Append(replica, TestAppend.Of(4));
+        Assert.Equal(ErrorCode.None, await ReadAfter(new(6))); // That epoch was one of a deleted topic, so the reader must start anew.
+        Replicas.Lease.Publish(TimeSpan.MaxValue, confirmedUntil: TimeSpan.MinValue);
+        Assert.Equal((ErrorCode.NotLeaderOrFollower, ErrorCode.None), (await ReadAfter(new(6)), await ReadAfter(new(5))));
+
+        async Task<ErrorCode> ReadAfter(Epoch epoch)
+        {
+            var read = TestRead.At(4);
+            read.LastFetchedEpoch = epoch;
+            return (await Read(replica, read)).Error;
+        }
+    }
+
     [Fact]
     public async Task Reading_outside_the_log_or_with_another_epoch_is_refused()
     {
