@@ -321,6 +321,19 @@ public sealed class ConsumerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_deleted_topic_does_not_hide_that_the_commit_for_another_one_must_be_repeated()
+    {
+        var errors = new Queue<ErrorCode>([ErrorCode.NotCoordinator, ErrorCode.None]);
+        _broker.On<OffsetCommitRequest, OffsetCommitResponse>(
+            _ => new([new("", [new(0, ErrorCode.UnknownTopicId)], new(1)), new("", [new(0, errors.Dequeue())], new(2))]));
+        var error = await Assert.ThrowsAsync<KafkaException>(() => GroupOffsets.CommitAsync(
+            new(_client, "g"), Committer.NoMember, new Dictionary<TopicPartition, Offset> { [new("deleted", 0)] = new(1), [T0] = new(1) },
+            None, topicIds: new() { ["deleted"] = new(1), ["t"] = new(2) }));
+        Assert.Equal(ErrorCode.UnknownTopicId, error.Code);
+        Assert.Empty(errors);
+    }
+
+    [Fact]
     public async Task A_member_whose_join_is_not_answered_leaves_when_it_is_closed()
     {
         var epochs = new ConcurrentQueue<int>();

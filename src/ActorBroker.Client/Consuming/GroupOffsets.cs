@@ -82,6 +82,8 @@ internal static class GroupOffsets
         response.Groups[0].Topics.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).Prepend(response.Groups[0].ErrorCode)
             .FirstOrDefault(e => e != ErrorCode.None);
 
+    /// <summary>A deleted topic comes last, because the commit for the others may have to be repeated.</summary>
     private static ErrorCode FirstError(OffsetCommitResponse response) =>
-        response.Topics.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).FirstOrDefault(e => e != ErrorCode.None);
+        response.Topics.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).OrderBy(e => e == ErrorCode.UnknownTopicId)
+            .FirstOrDefault(e => e != ErrorCode.None);
 }
