@@ -5,12 +5,12 @@ namespace ActorBroker.Client.Streams;
 internal sealed class RunningSources
 {
     private readonly HashSet<IAsyncDisposable> _runs = [];
-    private bool _isClosing;
+    private TimeSpan? _closingLimit;
 
     /// <returns><c>false</c>: the system is stopping, so the run must not join its group.</returns>
     public bool TryAdd(IAsyncDisposable run)
     {
-        lock (_runs) return !_isClosing && _runs.Add(run);
+        lock (_runs) return _closingLimit is null && _runs.Add(run);
     }
 
     public void Remove(IAsyncDisposable run)
@@ -18,11 +18,19 @@ internal sealed class RunningSources
         lock (_runs) _runs.Remove(run);
     }
 
+    /// <summary>For how long a run that ends may wait for the rest of its stream. During the shutdown it needs half of the time to leave
+    /// its group.</summary>
+    public TimeSpan Shorten(TimeSpan wait)
+    {
+        lock (_runs) return _closingLimit / 2 is { } half && half < wait ? half : wait;
+    }
+
     /// <summary>Ends when all runs have committed and left their groups.</summary>
-    public Task CloseAsync()
+    /// <param name="limit">The shutdown goes on after this time.</param>
+    public Task CloseAsync(TimeSpan limit)
     {
         IAsyncDisposable[] runs;
-        lock (_runs) (_isClosing, runs) = (true, [.. _runs]);
+        lock (_runs) (_closingLimit, runs) = (limit, [.. _runs]);
         return Task.WhenAll(runs.Select(run => run.DisposeAsync().AsTask()));
     }
 }

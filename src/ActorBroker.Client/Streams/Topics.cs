@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using ActorBroker.Client.Hosting;
 using ActorBroker.Client.Shares;
 using ActorBroker.Client.Streams;
 using Akka;
@@ -64,7 +65,7 @@ public static class Topics
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxOpenRecords);
         return SourceLoop<SharedRecord<T>>.ToSource(system, closing => ShareAsync(
             () => ActorBrokerClient.Get(system).CreateShareFlow(group, topic, maxOpenRecords, maxOpenTime: null, configure),
-            serializer ?? Serializers.Default<T>(), closing));
+            serializer ?? Serializers.Default<T>(), SystemClient.Get(system).Sources, closing));
     }
 
     /// <summary>Sends records, each to its topic and in the order of the stream. The task ends with the stream when all are acknowledged, or fails with
@@ -137,7 +138,8 @@ public static class Topics
 
     /// <param name="join">The member joins when the stream asks for the first record, so that it acquires none in vain.</param>
     private static async IAsyncEnumerable<SharedRecord<T>> ShareAsync<T>(
-        Func<ShareFlow> join, IAsyncSerializer<T> serializer, [EnumeratorCancellation] CancellationToken cancellation)
+        Func<ShareFlow> join, IAsyncSerializer<T> serializer, RunningSources running,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         var flow = join();
         try
@@ -152,7 +154,7 @@ public static class Topics
         }
         finally
         {
-            flow.Close(LastAnswers);
+            flow.Close(running.Shorten(LastAnswers));
             await flow.Ended.ConfigureAwait(false);
         }
     }

@@ -135,6 +135,16 @@ public sealed class StreamTests : IAsyncLifetime
         }
     }
 
+    /// <summary>By default the wait for answers is as long as the phase, so a member with an open record would not leave in time.</summary>
+    [Fact]
+    public async Task At_the_shutdown_a_source_waits_for_its_stream_for_at_most_half_of_the_phase()
+    {
+        var (sources, phase) = (new Client.Streams.RunningSources(), TimeSpan.FromSeconds(5));
+        Assert.Equal(phase, sources.Shorten(phase));
+        await sources.CloseAsync(phase);
+        Assert.Equal((phase / 2, phase / 5), (sources.Shorten(phase), sources.Shorten(phase / 5)));
+    }
+
     public async Task InitializeAsync()
     {
         _broker = await EmbeddedBroker.StartAsync();
