@@ -109,7 +109,7 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
                 $"{options.Name} lacks {required}. If a client has created it by reading, delete it, and the plugin creates it anew. "
                 + "Otherwise choose another topic.");
         var wanted = options.ConfigsFor(topic.Partitions[0].ReplicaNodes.Length);
-        if (Missing(wanted.Where(config => config.Key is "flush.messages" or "min.insync.replicas")) is { Length: > 0 } durable)
+        if (Missing(wanted.Where(config => IsWeaker(config.Key, config.Value))) is { Length: > 0 } durable)
             Log.LessDurable(client.Options.Logging.CreateLogger(typeof(ActorBrokerPersistence).ToString()), options.Name, durable);
         var maxBatchBytes = Math.Min(Number("max.message.bytes"), Number("segment.bytes"));
         return new(
@@ -117,6 +117,12 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
             [.. topic.Partitions.Select(each => new PartitionWriter(client, new(options.Name, each.Index), topic.TopicId, closing))]);
 
         int Number(string name) => int.Parse(configs[name]!, CultureInfo.InvariantCulture);
+
+        bool IsWeaker(string name, string expected) =>
+            long.TryParse(expected, CultureInfo.InvariantCulture, out var number)
+            && long.TryParse(configs.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var actual)
+                ? (name is "flush.messages" && actual > number) || (name is "min.insync.replicas" && actual < number)
+                : name is "flush.messages" or "min.insync.replicas";
 
         string Missing(IEnumerable<KeyValuePair<string, string>> expected) => string.Join(
             ", ", expected.Where(each => configs.GetValueOrDefault(each.Key) != each.Value).Select(each => $"{each.Key}={each.Value}"));

@@ -184,6 +184,48 @@ public sealed class JournalTests(PersistenceBroker broker) : PersistenceTest(bro
         Assert.Contains($"{Topic} lacks flush.messages=1,", $"{(await warning).Message}");
     }
 
+    [Fact]
+    public async Task More_replicas_in_sync_than_the_plugin_wants_are_no_reason_for_a_warning()
+    {
+        const string Configs = "akka.persistence.journal.actorbroker.topic-configs";
+        await Start($"{Configs} = [\"flush.messages=100\", \"min.insync.replicas=3\"]").EntityAsync("a");
+        var node = Start($"akka.loglevel = WARNING\n{Configs} = [\"min.insync.replicas=2\"]");
+        var warning = FirstEventAsync<Warning>(node.System);
+        await node.EntityAsync("a");
+        Assert.Contains($"{Topic} lacks flush.messages=1, which", $"{(await warning).Message}");
+    }
+
+    [Theory]
+    [InlineData(AclOperation.Describe)]
+    [InlineData(AclOperation.Create)]
+    [InlineData(AclOperation.DescribeConfigs)]
+    public async Task A_user_without_a_right_is_told_the_topic_and_the_rights_that_are_enough(AclOperation denied)
+    {
+        await using var secured = await EmbeddedBroker.StartAsync(
+            new() { Configs = { ["authorizer.class.name"] = "acls", ["allow.everyone.if.no.acl.found"] = "true" } });
+        await using var client = await ActorBrokerClient.ConnectAsync(secured.BootstrapServers);
+        AclOperation[] named = [AclOperation.Read, AclOperation.Write, AclOperation.DescribeConfigs, AclOperation.Create];
+        await client.Admin.CreateAclsAsync(
+        [
+            .. named.Select(right => Of(right, AclPermission.Allow)), Of(denied, AclPermission.Deny),
+            // Without an ACL for the cluster, everyone could create any topic.
+            Of(AclOperation.Alter, AclPermission.Allow) with { ResourceType = AclResourceType.Cluster, ResourceName = "kafka-cluster" },
+        ]);
+        var node = Start($"actorbroker.client.bootstrap.servers = \"{secured.BootstrapServers}\"");
+
+        var error = await Assert.ThrowsAsync<KafkaException>(() => node.EntityAsync("a"));
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, error.Code);
+        Assert.Contains($"Read, Write, DescribeConfigs and, at first, Create for {Topic}.", error.Message);
+
+        await client.Admin.DeleteAclsAsync(AclFilter.All with { PermissionType = AclPermission.Deny });
+        Assert.Empty(await (await node.EntityAsync("a")).PersistAsync("1"));
+        Assert.Equal(["1"], (await node.EntityAsync("a")).Recovered.Events);
+        await node.System.Terminate();
+
+        Acl Of(AclOperation operation, AclPermission permission) =>
+            new(AclResourceType.Topic, Topic, AclPatternType.Literal, "User:*", "*", operation, permission);
+    }
+
     [Theory]
     [InlineData("partitons = 3", "has no key partitons")]
     [InlineData("serializer = nosuch", "has no serializer nosuch")]
