@@ -4,8 +4,6 @@ namespace ActorBroker.TestKit;
 /// <remarks>It does not stand still, because the broker retries some steps after a few milliseconds, and would wait for the test.</remarks>
 public sealed class TestClock : TimeProvider
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);
-
     private readonly HashSet<AdvancingTimer> _timers = [];
     private long _aheadTicks;
 
@@ -34,9 +32,6 @@ public sealed class TestClock : TimeProvider
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(by, DateTimeOffset.MaxValue - GetUtcNow());
-        // The broker may have answered the test's last request just now. A timer that it has computed for that request, but starts only
-        // after the advance, would be late by the whole advance.
-        Task.Delay(Pause).Wait();
         lock (_timers)
         {
             Interlocked.Add(ref _aheadTicks, by.Ticks);
@@ -48,6 +43,10 @@ public sealed class TestClock : TimeProvider
     /// periods that an advance skips.</summary>
     private sealed class AdvancingTimer : ITimer
     {
+        /// <summary>The timer whose callback runs on this thread, and how far its clock was ahead when it fired.</summary>
+        [ThreadStatic]
+        private static (AdvancingTimer? Timer, long AheadTicks) t_firing;
+
         private readonly TestClock _clock;
         private readonly ITimer _timer;
         private long _dueTicks;
@@ -65,7 +64,9 @@ public sealed class TestClock : TimeProvider
             lock (_clock._timers)
             {
                 if (_isDisposed) return false;
-                (_dueTicks, _period) = (_clock.GetTimestamp() + dueTime.Ticks, period);
+                // Akka's periodic timers start again at the end of their callback. An advance during the callback counts for the next tick.
+                var missed = t_firing.Timer == this ? _clock._aheadTicks - t_firing.AheadTicks : 0;
+                (_dueTicks, _period) = (_clock.GetTimestamp() + dueTime.Ticks - missed, period);
                 if (dueTime == Timeout.InfiniteTimeSpan) _clock._timers.Remove(this);
                 else
                 {
@@ -109,8 +110,10 @@ public sealed class TestClock : TimeProvider
                     return;
                 }
                 Change(_period > TimeSpan.Zero ? _period : Timeout.InfiniteTimeSpan, _period);
+                t_firing = (this, _clock._aheadTicks);
             }
             callback(state);
+            t_firing = default;
         }
     }
 }

@@ -5,6 +5,7 @@ using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Reading;
 using ActorBroker.Replicas;
+using ActorBroker.Threads;
 using Akka.Actor;
 using static ActorBroker.Shares.ShareMessages;
 
@@ -280,7 +281,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         if (time is not { } wake || _armedFor <= wake) return;
         _armedFor = wake;
-        Timers.StartSingleTimer(Wake.Instance, Wake.Instance, wake > Now ? wake - Now : TimeSpan.Zero);
+        Timers.StartUntil(Wake.Instance, wake, _environment.Time);
     }
 
     private void WriteDeadLetters()

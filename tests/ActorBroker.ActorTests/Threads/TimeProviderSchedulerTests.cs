@@ -106,7 +106,49 @@ public sealed class TimeProviderSchedulerTests : IDisposable
         Assert.Equal(_time.GetUtcNow(), _system.Scheduler.Now);
     }
 
+    [Fact]
+    public async Task A_timer_for_a_deadline_is_not_late_if_the_clock_advances_while_it_starts()
+    {
+        var time = new AdvancingAtTimer();
+        using var system = TimeProviderScheduler.CreateSystem(time, () => ActorSystem.Create("jump", _system.Settings.Config));
+        var deadline = time.GetElapsedTime(0) + (10 * Second);
+        var rung = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var alarm = system.ActorOf(Props.Create(() => new Alarm(time, rung)));
+        await alarm.Ask(deadline, Timeout.InfiniteTimeSpan);
+        Assert.False(rung.Task.IsCompleted);
+        time.Advance(deadline - time.GetElapsedTime(0));
+        await rung.Task.WaitAsync(TimeSpan.FromSeconds(60));
+    }
+
     private void Run() => _runs++;
+
+    private sealed class AdvancingAtTimer : FakeTimeProvider
+    {
+        public TimeSpan Next { get; set; }
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Advance(Next);
+            Next = TimeSpan.Zero;
+            return base.CreateTimer(callback, state, dueTime, period);
+        }
+    }
+
+    private sealed class Alarm : ReceiveActor, IWithTimers
+    {
+        public Alarm(AdvancingAtTimer time, TaskCompletionSource rung)
+        {
+            Receive<TimeSpan>(deadline =>
+            {
+                time.Next = Second;
+                Timers.StartUntil("ring", deadline, time);
+                Sender.Tell("started");
+            });
+            Receive<string>(_ => rung.SetResult());
+        }
+
+        public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
+    }
 
     /// <summary>Runs its callbacks when the test calls <see cref="RunAll"/>, even those of disposed timers.</summary>
     private sealed class LateTimers : TimeProvider

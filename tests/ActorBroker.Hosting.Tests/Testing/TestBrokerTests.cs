@@ -165,6 +165,26 @@ public sealed class TestBrokerTests(TestBrokerTests.Shared shared) : IClassFixtu
         while (reader.Position(new("t", 0)) != 1) await reader.SeekToBeginningAsync(patience.Token);
     }
 
+    /// <summary>The broker's periodic timers do so, and a test may advance the clock twice in a row.</summary>
+    [Fact]
+    public async Task A_timer_that_starts_again_in_its_callback_does_not_miss_an_advance_meanwhile()
+    {
+        await using var broker = await TestBroker.StartAsync();
+        var (ticks, hour) = (0, TimeSpan.FromHours(1));
+        ITimer? timer = null;
+        timer = broker.Clock.CreateTimer(_ => Tick(), null, hour, Timeout.InfiniteTimeSpan);
+        broker.Clock.Advance(hour);
+        await UntilAsync(() => Volatile.Read(ref ticks) == 2);
+        await timer.DisposeAsync();
+
+        void Tick()
+        {
+            if (Interlocked.Increment(ref ticks) > 1) return;
+            broker.Clock.Advance(hour);
+            timer!.Change(hour, Timeout.InfiniteTimeSpan);
+        }
+    }
+
     [Fact]
     public async Task A_timer_of_the_clock_fires_once_when_an_advance_passes_its_time()
     {
