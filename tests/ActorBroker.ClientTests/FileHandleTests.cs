@@ -24,6 +24,8 @@ public sealed class FileHandleTests
             await UntilAsync(() => broker.Log.Contains("ulimit -n", StringComparison.Ordinal), () => broker.Log);
             await clients[0].SendAsync(_apiVersionsRequest);
             Assert.InRange(await clients[0].ReceiveAsync(new byte[1000]), 1, 1000);
+            // kcat gives up if its connection is closed, which happens until the broker has noticed the end of the others.
+            foreach (var client in clients) await EndAsync(client).WaitAsync(ChildProcess.Patience);
         }
         finally
         {
@@ -59,6 +61,20 @@ public sealed class FileHandleTests
         await using var broker = ChildProcess.Start("sh", ["-c", "ulimit -n 200; exec \"$0\" serve", Repository.Broker]);
         Assert.Equal(2, await broker.ExitAsync());
         Assert.Contains("ulimit -n is 200", broker.Errors, StringComparison.Ordinal);
+    }
+
+    /// <summary>Returns when the broker has closed its side of the connection too.</summary>
+    private static async Task EndAsync(Socket client)
+    {
+        try
+        {
+            client.Shutdown(SocketShutdown.Send);
+            while (await client.ReceiveAsync(new byte[1000]) > 0) { }
+        }
+        catch (SocketException)
+        {
+            // The broker has reset the connection.
+        }
     }
 
     private static async Task<Socket> ConnectAsync(int port)

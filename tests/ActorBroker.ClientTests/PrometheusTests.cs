@@ -40,9 +40,14 @@ public sealed class PrometheusTests
         // As in Grafana's dashboard 7589.
         Assert.Equal(1, await ValueAsync("""sum(kafka_topic_partitions{instance="kafka",topic=~"orders"}) by (topic)"""));
 
-        async Task<double> ValueAsync(string query) => double.Parse(
-            (await GetAsync("query?query=" + Uri.EscapeDataString(query))).GetProperty("result")[0].GetProperty("value")[1].GetString()!,
-            CultureInfo.InvariantCulture);
+        // A scrape that takes longer than its interval fails, and all series are stale until the next one succeeds.
+        async Task<double> ValueAsync(string query)
+        {
+            JsonElement result = default;
+            await UntilAsync(async () =>
+                (result = (await GetAsync("query?query=" + Uri.EscapeDataString(query))).GetProperty("result")).GetArrayLength() > 0);
+            return double.Parse(result[0].GetProperty("value")[1].GetString()!, CultureInfo.InvariantCulture);
+        }
 
         async Task<JsonElement> GetAsync(string path)
         {
