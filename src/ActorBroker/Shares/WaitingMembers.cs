@@ -2,8 +2,8 @@ using ActorBroker.Core.Shares;
 
 namespace ActorBroker.Shares;
 
-/// <summary>The members that wait for records of one share partition, in the order of their arrival. New records go to the first one: it is
-/// called, and has the turn until it has asked for them. Without the turn, the member that has just finished a record would often be faster.</summary>
+/// <summary>The members that wait for records of one share partition, in the order of their arrival. New records go to the first one: it
+/// is called, and has the turn until it has asked for them. Otherwise the member that has just finished a record would often win.</summary>
 internal sealed class WaitingMembers(ShareKey key)
 {
     /// <summary>A called member may never ask, for example because it has lost its right to read.</summary>
@@ -26,7 +26,8 @@ internal sealed class WaitingMembers(ShareKey key)
         if (TurnEndsAt <= now) _turn = null;
     }
 
-    public bool AreAheadOf(string member) => _turn is { } turn ? turn.Member != member : _line.Exists(static request => !request.Wait.IsOver);
+    public bool AreAheadOf(string member) =>
+        _turn is { } turn ? turn.Member != member : _line.Exists(static request => !request.Wait.IsOver);
 
     public void CallFirst(TimeSpan now)
     {
