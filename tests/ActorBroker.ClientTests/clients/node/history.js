@@ -2,6 +2,12 @@
 // Clients of the chaos test with kafkajs. They print the same events as history.py.
 
 const { Kafka, logLevel } = require('kafkajs')
+const Broker = require('kafkajs/src/broker')
+
+// kafkajs 2.2.4 takes a broker for connected before it has answered ApiVersions. If that broker is paused or cut off just then, another
+// request fails with "Broker not connected", which kafkajs never retries, and the client ends.
+const { isConnected } = Broker.prototype
+Broker.prototype.isConnected = function () { return isConnected.call(this) && this.lookupRequest.name !== 'notInitializedLookup' }
 
 const emit = (fields) => process.stdout.write(JSON.stringify(fields) + '\n')
 const now = () => Number(process.hrtime.bigint())
