@@ -82,6 +82,12 @@ public class MetadataActorTests() : TestKit(
         var first = ExpectMsg<Replica.Assign>();
         foreach (var retention in new[] { "1", "2", "3" })
             Change(metadata, Configured(ConfigResource.Topic("t"), "retention.ms", retention));
+        // The actor applies the images by a message to itself, which may be behind the first question, but not behind the second.
+        for (var i = 0; i < 2; i++)
+        {
+            metadata.Tell(new Identify(null));
+            ExpectMsg<ActorIdentity>();
+        }
         ExpectNoMsg(TimeSpan.FromMilliseconds(50));
         metadata.Tell(new Replica.Assigned(first.Id));
         Assert.Equal(3, ExpectMsg<Replica.Assign>().Log.RetentionMs);
