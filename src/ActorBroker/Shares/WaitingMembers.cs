@@ -39,7 +39,7 @@ internal sealed class WaitingMembers(ShareKey key)
         }
     }
 
-    /// <summary>Nobody gets a turn, so the members ask at the same time.</summary>
+    /// <summary>Ends all waits and reserves no records, so the fetches of all members acquire records concurrently.</summary>
     public void CallAll()
     {
         foreach (var request in _line) request.Wait.End();
