@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 
 namespace ActorBroker.Core.Configs;
 
@@ -23,8 +23,8 @@ public abstract record ConfigRule
     /// <summary>A list with at least one of these values.</summary>
     public static ConfigRule ListOf(params string[] values) => new Choice(values, true);
 
-    /// <summary>Replicas in the format of <see cref="Replication.ThrottledReplicas"/>.</summary>
-    public static readonly ConfigRule Replicas = new ReplicaPairs();
+    /// <summary>Replicas in the format of <see cref="ThrottledReplicas"/>.</summary>
+    public static readonly ConfigRule ReplicaList = new ReplicaPairs();
 
     /// <summary><c>earliest</c>, <c>latest</c>, or <c>by_duration:</c> with a duration by ISO 8601 (KIP-1106).</summary>
     public static readonly ConfigRule OffsetReset = new ResetStrategy();

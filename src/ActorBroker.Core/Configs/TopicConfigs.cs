@@ -89,7 +89,7 @@ public static class TopicConfigs
             "flush.ms", Long, AtLeast(0), "Flush to the disk when a record has waited so long.", "log.flush.interval.ms",
             "log.flush.scheduler.interval.ms"),
         Key(
-            "follower.replication.throttled.replicas", List, Replicas,
+            "follower.replication.throttled.replicas", List, ReplicaList,
             "Replicas that fetch at most with follower.replication.throttled.rate, as PARTITION:BROKER; *: all."),
         Key(
             "index.interval.bytes", Int, AtLeast(0), "Bytes of log between two entries of the offset index.",
@@ -98,7 +98,7 @@ public static class TopicConfigs
             KeyIndex, ConfigType.Boolean, Any,
             "The records of one key can be read without the others, and the leader checks the headers of conditional appends."),
         Key(
-            "leader.replication.throttled.replicas", List, Replicas,
+            "leader.replication.throttled.replicas", List, ReplicaList,
             "Replicas from which others fetch at most with leader.replication.throttled.rate, as PARTITION:BROKER; *: all."),
         Fixed("local.retention.bytes", Long, AtLeast(-2), "-2", NoRemoteStorage),
         Fixed("local.retention.ms", Long, AtLeast(-2), "-2", NoRemoteStorage),

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Core.Balancing;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

@@ -3,8 +3,8 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups.Classic;
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Groups.Records;
-using ActorBroker.Core.Groups.Shares;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Codecs;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

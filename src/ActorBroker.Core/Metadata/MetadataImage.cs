@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Quorum;
 using ActorBroker.Hosting;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;

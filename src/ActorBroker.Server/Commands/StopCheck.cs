@@ -2,7 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Hosting;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

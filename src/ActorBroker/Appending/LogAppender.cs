@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using ActorBroker.Scheduling;
-using ActorBroker.Security.Rights;
+using ActorBroker.Security.Acls;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Membership;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;

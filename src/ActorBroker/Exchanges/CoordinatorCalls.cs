@@ -2,10 +2,9 @@ using ActorBroker.Controller;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
-using ActorBroker.Kafka.Groups;
-using ActorBroker.Kafka.Produce;
-using ActorBroker.Kafka.Transactions;
+using ActorBroker.Groups;
 using ActorBroker.Protocol;
+using ActorBroker.Transactions;
 using Akka.Actor;
 using static ActorBroker.Exchanges.PositionMessages;
 

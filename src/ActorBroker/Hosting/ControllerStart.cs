@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Membership;
 using ActorBroker.Protocol;

@@ -1,9 +1,9 @@
-using ActorBroker.Kafka.Produce;
+using ActorBroker.Appending.Handlers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
+using ActorBroker.Security.Acls;
 using ActorBroker.Security.Quotas;
-using ActorBroker.Security.Rights;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

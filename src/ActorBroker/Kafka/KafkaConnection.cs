@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
-using ActorBroker.Kafka.Produce;
 using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Connections;

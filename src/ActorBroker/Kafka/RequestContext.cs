@@ -5,8 +5,8 @@ using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
+using ActorBroker.Security.Acls;
 using ActorBroker.Security.Quotas;
-using ActorBroker.Security.Rights;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

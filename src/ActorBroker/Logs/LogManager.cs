@@ -1,4 +1,4 @@
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;

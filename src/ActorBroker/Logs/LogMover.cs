@@ -1,4 +1,4 @@
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Regions;
 using Akka.Actor;

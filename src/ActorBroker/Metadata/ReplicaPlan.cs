@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;

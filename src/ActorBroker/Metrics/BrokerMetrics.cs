@@ -1,6 +1,10 @@
 using System.Diagnostics.Metrics;
+using ActorBroker.Controller;
+using ActorBroker.Exchanges;
 using ActorBroker.Hosting;
 using ActorBroker.Kafka;
+using ActorBroker.Logs;
+using ActorBroker.Replicas;
 
 namespace ActorBroker.Metrics;
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;

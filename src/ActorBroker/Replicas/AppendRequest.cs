@@ -31,7 +31,7 @@ internal abstract class AppendRequest(AppendOrigin origin)
     public TimeSpan Timeout { get; set; }
 
     /// <summary>The broker refuses all appends with this error now. The replica gets the request all the same, to remember the
-    /// refusal (<see cref="Core.Replication.RefusedBatches"/>).</summary>
+    /// refusal (<see cref="Core.Replicas.RefusedBatches"/>).</summary>
     public ErrorCode Refusal { get; set; }
 
     /// <summary>The leader epoch in which the batch may be appended; none: in any.</summary>

@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Journal.Keys;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;

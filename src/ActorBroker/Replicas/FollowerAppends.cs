@@ -1,4 +1,4 @@
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;

@@ -1,5 +1,5 @@
 using ActorBroker.Core;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;

@@ -1,6 +1,6 @@
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Replicas;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Groups;
+using ActorBroker.Core.Retention;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Retention;

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Retention;
 using ActorBroker.Groups;
 using ActorBroker.Protocol;
 using Akka.Actor;

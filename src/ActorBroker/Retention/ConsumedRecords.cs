@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Retention;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;

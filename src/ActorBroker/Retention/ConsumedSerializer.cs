@@ -1,5 +1,5 @@
 using ActorBroker.Core.Controller.Codecs;
-using ActorBroker.Core.Groups;
+using ActorBroker.Core.Retention;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Serialization;
 using Akka.Actor;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Coordinators;
-using ActorBroker.Core.Groups;
+using ActorBroker.Core.Retention;
 using ActorBroker.Core.Shares;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;

@@ -2,6 +2,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Hosting.Options;
 using ActorBroker.InProcess;
 using ActorBroker.Kafka;
+using ActorBroker.Metadata.Handlers;
 using ActorBroker.Protocol.Connections;
 using Akka.Actor;
 using Akka.TestKit.Xunit2;

@@ -1,6 +1,6 @@
 using ActorBroker.ActorTests.Controller;
 using ActorBroker.ActorTests.Replicas;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;

@@ -1,7 +1,6 @@
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
-using ActorBroker.Kafka.Transactions;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Transactions;

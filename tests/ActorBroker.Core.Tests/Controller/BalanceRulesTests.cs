@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Balancing;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Tests.Controller;

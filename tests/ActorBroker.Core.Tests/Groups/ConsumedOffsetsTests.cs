@@ -1,4 +1,4 @@
-using ActorBroker.Core.Groups;
+using ActorBroker.Core.Retention;
 using ActorBroker.Protocol;
 using FsCheck;
 using FsCheck.Fluent;

@@ -1,6 +1,6 @@
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Quorum;
 using ActorBroker.Core.Tests.Controller;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Text;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Tests.Quorum;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Tests.Quorum;

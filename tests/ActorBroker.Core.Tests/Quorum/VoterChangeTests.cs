@@ -1,4 +1,4 @@
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Tests.Quorum;

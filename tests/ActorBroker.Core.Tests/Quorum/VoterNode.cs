@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Tests.Quorum;

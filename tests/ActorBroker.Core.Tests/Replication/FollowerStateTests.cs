@@ -1,4 +1,4 @@
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 using static ActorBroker.Core.Tests.Replication.TestPartition;
 

@@ -1,4 +1,4 @@
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 using FsCheck;
 using FsCheck.Fluent;

@@ -1,5 +1,5 @@
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 using static ActorBroker.Core.Tests.Replication.TestPartition;
 

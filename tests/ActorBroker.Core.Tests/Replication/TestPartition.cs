@@ -1,5 +1,5 @@
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Tests.Replication;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
+using ActorBroker.Appending.Handlers;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
-using ActorBroker.Kafka.Produce;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

@@ -3,7 +3,7 @@ using ActorBroker.Core.Scheduling;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Security.Rights;
+using ActorBroker.Security.Acls;
 using ActorBroker.Tests.Hosting;
 
 namespace ActorBroker.Tests.Security;

@@ -3,7 +3,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Security.Rights;
+using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Tests.Security;
 

@@ -1,5 +1,5 @@
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Quorum;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using static ActorBroker.Core.Controller.ControllerCommand;

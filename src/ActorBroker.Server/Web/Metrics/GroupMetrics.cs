@@ -5,6 +5,7 @@ using ActorBroker.Client.Connections;
 using ActorBroker.Core.Groups;
 using ActorBroker.Metrics;
 using ActorBroker.Protocol;
+using ActorBroker.Replicas;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Server.Web.Metrics;

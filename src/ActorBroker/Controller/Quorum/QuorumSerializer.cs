@@ -1,4 +1,4 @@
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Serialization;
 using Akka.Actor;

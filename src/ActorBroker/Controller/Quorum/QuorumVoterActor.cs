@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using Akka.Actor;

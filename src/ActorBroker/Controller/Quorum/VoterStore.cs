@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Akka.Configuration;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.RegularExpressions;
 using ActorBroker.Core.Configs;
-using ActorBroker.Core.Quorum;
+using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;
 using Akka.Configuration;
 

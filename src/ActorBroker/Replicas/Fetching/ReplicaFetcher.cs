@@ -1,5 +1,5 @@
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;

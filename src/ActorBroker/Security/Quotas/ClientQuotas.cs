@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Replication;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Core.Security.Quotas;
 using ActorBroker.Metadata;
 

@@ -1,0 +1,41 @@
+namespace ActorBroker.Core.Controller.Quorum;
+
+/// <summary>When a voter uses its disk again after an operation failed, and when it logs the failure. Time is time since some
+/// start.</summary>
+/// <remarks>Each attempt reads the whole journal, so the pauses grow. They stay short enough that a voter is back soon after the disk
+/// has room again.</remarks>
+public sealed class DiskBackoff
+{
+    public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500), LongestPause = TimeSpan.FromSeconds(10);
+
+    public static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(5);
+
+    private TimeSpan _pause;
+    private TimeSpan _until;
+    private TimeSpan? _logged;
+
+    /// <summary>The last disk operation failed.</summary>
+    public bool HasFailed => _pause > TimeSpan.Zero;
+
+    public bool IsPausing(TimeSpan now) => HasFailed && now < _until;
+
+    /// <summary>Notes a failed operation.</summary>
+    /// <returns>Log it.</returns>
+    public bool Failed(TimeSpan now)
+    {
+        _pause = HasFailed ? TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks, LongestPause.Ticks)) : FirstPause;
+        _until = now + _pause;
+        if (now - _logged < LogInterval) return false;
+        _logged = now;
+        return true;
+    }
+
+    /// <summary>Notes a successful write.</summary>
+    /// <returns>Log it: the operation before failed.</returns>
+    public bool Succeeded()
+    {
+        var hadFailed = HasFailed;
+        (_pause, _logged) = (TimeSpan.Zero, null);
+        return hadFailed;
+    }
+}

@@ -1,0 +1,14 @@
+namespace ActorBroker.Core.Controller.Quorum;
+
+/// <summary>The id of a journal is a random number. A recovery keeps its lower half and raises its upper half, so every message with a
+/// journal's id also says which journals it has replaced.</summary>
+public static class JournalId
+{
+    /// <summary>The id of the journal that is recovered from <paramref name="journal"/>.</summary>
+    /// <param name="random">Makes two recoveries from different disks of one journal differ.</param>
+    public static UInt128 After(UInt128 journal, uint random) => journal + new UInt128(1UL + random, 0);
+
+    /// <summary>The first journal comes from one or more recoveries of the second.</summary>
+    public static bool Replaces(UInt128 journal, UInt128 older) =>
+        older != UInt128.Zero && (ulong)journal == (ulong)older && (long)(ulong)((journal - older) >> 64) > 0;
+}

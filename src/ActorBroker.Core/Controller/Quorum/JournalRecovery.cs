@@ -1,0 +1,118 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Core.Controller.Quorum;
+
+/// <summary>
+/// Makes a new journal of one voter's disk, after the disks of a majority were lost. That voter is the only one of the new journal, and
+/// all its entries count as committed. The cluster keeps its id, so the other brokers can return with the partitions that they still have.
+/// </summary>
+/// <remarks>
+/// The lost voters may have committed changes that this disk lacks, and clients and logs may have seen them. So every counter jumps past
+/// the values that the old journal can have used: epochs of the quorum and of leaders, producer ids, and the version of the metadata.
+/// The id of the new journal says that it replaces the old one (<see cref="JournalId"/>): a disk with the old journal is not counted by a
+/// candidate that has an answer of the new one, and is replaced when the new leader writes to it.
+/// </remarks>
+public sealed class JournalRecovery
+{
+    private const int EpochJump = 100_000;
+    private const long CounterJump = 1_000_000_000;
+
+    private readonly BrokerId _self;
+    private readonly QuorumVoter _voter;
+    private readonly ClusterState _state;
+
+    /// <param name="voter">Has the journal.</param>
+    /// <param name="intact">Other voters that still have their partitions. Brokers that are no voters are expected to have theirs.</param>
+    /// <exception cref="WireException">An entry is damaged, or newer than this program.</exception>
+    public JournalRecovery(BrokerId self, QuorumVoter voter, IEnumerable<BrokerId> intact)
+    {
+        (_self, _voter) = (self, voter);
+        Lost = [.. voter.Voters!.Disks.Keys.Where(id => id != self).Except(intact)];
+        _state = ClusterState.Empty;
+        if (voter.Snapshot is { } snapshot)
+        {
+            var wire = new WireReader(snapshot.State.Span);
+            _state = ClusterSnapshot.Read(ref wire).Restore();
+        }
+        foreach (var entry in voter.Entries.Where(entry => entry.Voters is null))
+        {
+            var wire = new WireReader(entry.Events.Span);
+            foreach (var change in MetadataEventCodec.ReadAll(ref wire)) _state = _state.Apply(change);
+        }
+    }
+
+    /// <summary>The metadata as the disk has them.</summary>
+    public MetadataImage Image => _state.Image;
+
+    /// <summary>The brokers whose partitions are taken to be lost.</summary>
+    public ImmutableArray<BrokerId> Lost { get; }
+
+    /// <summary>Partitions whose remaining replicas were not in sync: their newest records are lost.</summary>
+    public ImmutableArray<TopicPartition> Behind => Where(p => Remaining(p.Replicas).Length > 0 && Remaining([.. p.Isr, .. p.Elr]).IsEmpty);
+
+    /// <summary>Partitions without a remaining replica: all their records are lost.</summary>
+    public ImmutableArray<TopicPartition> Gone => Where(p => Remaining(p.Replicas).IsEmpty);
+
+    /// <summary>The changes of the disk. The snapshot replaces the old journal in one step, so a crash leaves one of the two.</summary>
+    /// <param name="random">See <see cref="JournalId.After"/>.</param>
+    public ImmutableArray<VoterEffect> Effects(uint random)
+    {
+        var epoch = new Epoch(_voter.Meta.VotedEpoch.Value + EpochJump);
+        var voters = new VoterSet(
+            JournalId.After(_voter.Voters!.Journal, random),
+            ImmutableSortedDictionary<BrokerId, VoterDisk>.Empty.Add(_self, new VoterDisk(_voter.Meta.Disk, IsFounding: true)));
+        var state = Changes().Aggregate(_state, (before, change) => before.Apply(change));
+        using var wire = new WireWriter();
+        (ClusterSnapshot.Of(state) with { Version = Image.Version + CounterJump, FirstEpoch = Jumped(state.FirstEpoch) }).Write(wire);
+        return
+        [
+            new VoterEffect.SaveMeta(_voter.Meta with { VotedEpoch = epoch, VotedFor = CandidateId.None }),
+            new VoterEffect.SaveSnapshot(new QuorumSnapshot(_voter.Tail.End + 1, epoch, voters, wire.WrittenSpan.ToArray())),
+        ];
+    }
+
+    private IEnumerable<MetadataEvent> Changes()
+    {
+        // The next controller records the voters anew, and awaits those of its configuration.
+        yield return new MetadataEvent.VotersRecorded(RecordedVoters.None);
+        yield return new MetadataEvent.ProducerIdsAllocated(BrokerId.None, _state.NextProducerId + CounterJump);
+        foreach (var broker in Image.Brokers.Values.Where(b => Lost.Contains(b.Id)))
+            yield return new MetadataEvent.BrokerChanged(broker.Id, broker.Epoch, IsFenced: true, broker.IsStopping, broker.IsDraining);
+        foreach (var topic in Image.Topics.Values)
+            yield return new MetadataEvent.PartitionsChanged(topic.Id, [.. topic.Partitions.Select(Recovered)]);
+    }
+
+    /// <summary>A lost broker returns with an empty disk. If it were still in sync or the last leader, it could lead, and the remaining
+    /// replicas would truncate all their records.</summary>
+    private PartitionImage Recovered(PartitionImage p)
+    {
+        var next = p with { LeaderEpoch = Jumped(p.LeaderEpoch), PartitionEpoch = p.PartitionEpoch + 1 };
+        if (!p.Replicas.Any(Lost.Contains)) return next;
+        var last = p.Leader.IsNone ? p.LastLeader : p.Leader;
+        if (Remaining(p.Replicas).IsEmpty)
+            return next with { Leader = BrokerId.None, LastLeader = last, Isr = [], Elr = [.. p.Isr.Union(p.Elr)] };
+        var (isr, elr) = (Remaining(p.Isr), Remaining(p.Elr));
+        ImmutableArray<BrokerId> best = Remaining([.. last.IsNone ? [] : new[] { last }, .. isr, .. elr, .. p.Replicas]);
+        return next with
+        {
+            Isr = isr,
+            Elr = elr,
+            Leader = isr.IsEmpty ? BrokerId.None : best.First(isr.Contains),
+            LastLeader = isr.IsEmpty ? best[0] : BrokerId.None,
+            UncleanEpoch = next.LeaderEpoch,
+        };
+    }
+
+    private static Epoch Jumped(Epoch epoch) => new(epoch.Value + EpochJump);
+
+    private ImmutableArray<BrokerId> Remaining(ImmutableArray<BrokerId> brokers) => brokers.RemoveAll(Lost.Contains);
+
+    private ImmutableArray<TopicPartition> Where(Func<PartitionImage, bool> isMeant) =>
+    [
+        .. Image.Topics.Values.OrderBy(t => t.Name, StringComparer.Ordinal)
+            .SelectMany(t => t.Partitions.Where(isMeant).Select(p => new TopicPartition(t.Name, p.Index))),
+    ];
+}

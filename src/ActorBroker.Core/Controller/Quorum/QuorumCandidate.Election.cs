@@ -1,0 +1,128 @@
+using System.Collections.Immutable;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller.Quorum;
+
+/// <summary>Wins the election and copies the newest log.</summary>
+public sealed partial class QuorumCandidate
+{
+    /// <summary>The voter with the newest log.</summary>
+    private VoterProgress? _source;
+    private LogTail _sourceTail;
+
+    /// <summary>The voters with which the campaign began, in the order of their ids.</summary>
+    private ImmutableArray<VoterAddress> _expected = [];
+    private readonly SnapshotParts _snapshot = new();
+
+    /// <summary>Asks the voters that were not asked yet, or were asked at another address.</summary>
+    private void RequestVotes(ImmutableArray<VoterAddress> voters, TimeSpan now)
+    {
+        foreach (var address in voters)
+        {
+            if (!_voters.TryGetValue(address.Id, out var voter)) _voters.Add(address.Id, voter = new VoterProgress(address));
+            else if (voter.Vote is not null || voter.Address == address) continue;
+            voter.Address = address;
+            RequestVote(voter, now);
+        }
+    }
+
+    private void Voted(VoterProgress voter, QuorumAnswer.Voted vote, TimeSpan now)
+    {
+        voter.Vote = vote;
+        if (Stage != CandidateStage.Voting) return;
+        var votes = _voters.Values.Where(v => v.Vote is not null).Select(v => v.Vote!).ToList();
+        // There is only one journal, unless a voter has another cluster's disk or one from before a recovery.
+        var journals = votes.Where(v => v.Voters is not null).ToLookup(v => v.Voters!.Journal);
+        foreach (var journal in journals)
+        {
+            if (_journals.Any(other => JournalId.Replaces(other, journal.Key))) continue;
+            var newest = journal.First();
+            foreach (var other in journal)
+                if (other.Tail.IsNewerThan(newest.Tail)) newest = other;
+            var voters = newest.Voters!;
+            if (!IsOwn(voters)) continue;
+            RequestVotes(voters.Addresses([.. _voters.Values.Select(v => v.Address)]), now);
+            // A disk that does not count gives no vote. Its log may be copied nevertheless: leaders wrote it.
+            if (votes.Count(v => voters.Counts(v.Voter.Id, v.Voter.Disk, v.Voter.IsConfirmed)) < voters.Majority) continue;
+            Stage = CandidateStage.Fetching;
+            (_source, _sourceTail) = (_voters[newest.Voter.Id], newest.Tail);
+            _snapshot.Clear();
+            Fetch(now);
+            return;
+        }
+        if (journals.Count == 0 && votes.Count == _voters.Count)
+            Lead(VoterSet.Founding(votes.Select(v => KeyValuePair.Create(v.Voter.Id, v.Voter.Disk))), now);
+    }
+
+    /// <summary>The journal has the voters that this broker expected, or this broker's own disk has it. Otherwise it may be that of
+    /// another cluster whose only voter has the address of one of ours, and would elect this candidate alone.</summary>
+    private bool IsOwn(VoterSet voters) =>
+        voters.Disks.Keys.SequenceEqual(_expected.Select(voter => voter.Id))
+        || (_voters.GetValueOrDefault(_self.Broker)?.Journal is { } own
+            && (own == voters.Journal || JournalId.Replaces(voters.Journal, own)));
+
+    /// <summary>The state of each voter, for the log entry that says why there is no controller.</summary>
+    public string Describe()
+    {
+        var journal = _log.Voters?.Journal
+            ?? _voters.Values.GroupBy(v => v.Journal).Where(g => g.Key != UInt128.Zero).MaxBy(g => g.Count())?.Key
+            ?? UInt128.Zero;
+        return string.Join("; ", _voters.Values.Select(v => $"{v.Id} " + (
+            v.Disk is null ? v.Address.IsKnown ? "does not answer" : "has no address in controller.quorum.voters"
+            : v.Journal == UInt128.Zero ? "has an empty disk"
+            : _journals.Any(other => JournalId.Replaces(other, v.Journal)) ? "has the journal from before a recovery"
+            : v.Journal != journal ? "has another cluster's disk"
+            : v.Vote is { Voters: { } voters } vote && !voters.Counts(v.Id, vote.Voter.Disk, vote.Voter.IsConfirmed)
+                ? "lost its disk, and has not got the journal from the others yet"
+            : "answers")));
+    }
+
+    /// <summary>If the voter stops answering, the shell campaigns again after a while.</summary>
+    private void Fetch(TimeSpan now) => Send(
+        _source!, new QuorumRequest.Fetch(_self, Epoch, ++_requests, _log.End, _snapshot.Received), now);
+
+    private void Fetched(VoterProgress voter, QuorumAnswer.Fetched fetched, TimeSpan now)
+    {
+        if (Stage != CandidateStage.Fetching || voter != _source) return;
+        // Only this candidate could change the voter's log in this epoch, unless the voter has lost its disk.
+        if (voter.Disk != voter.Vote!.Voter.Disk) return;
+        if (fetched.Part is { } part && part.End > _log.End)
+        {
+            if (_snapshot.Add(part) is not { } snapshot)
+            {
+                Fetch(now);
+                return;
+            }
+            _log.Install(snapshot);
+        }
+        if (fetched.Start != _log.End) return;
+        foreach (var entry in fetched.Entries) _log.Append(entry);
+        if (_log.End < _sourceTail.End)
+        {
+            Fetch(now);
+            return;
+        }
+        Invariant.Holds(_log.Tail == _sourceTail);
+        Lead(Moved(_log.Voters!), now);
+    }
+
+    /// <summary>If this broker is not where the journal has it, the cluster has moved, and the journal gets the new addresses.</summary>
+    private VoterSet Moved(VoterSet voters) =>
+        voters.Disks.GetValueOrDefault(_self.Broker).Address is { } stored && !_expected.Contains(stored)
+        && _expected.All(voter => voter.IsKnown) && voters.Disks.Keys.SequenceEqual(_expected.Select(voter => voter.Id))
+            ? voters.With(_expected)
+            : voters;
+
+    private void Lead(VoterSet voters, TimeSpan now)
+    {
+        Stage = CandidateStage.Leading;
+        Committed = _log.Start;
+        _epochStart = _log.End;
+        foreach (var id in _voters.Keys.Except(voters.Disks.Keys).ToList()) _voters.Remove(id);
+        foreach (var address in voters.Addresses([.. _voters.Values.Select(v => v.Address)]))
+            if (!_voters.TryAdd(address.Id, new VoterProgress(address))) _voters[address.Id].Address = address;
+        foreach (var voter in _voters.Values) (voter.Next, voter.Awaited) = (_log.End, 0);
+        _log.Append(new QuorumEntry(Epoch, ReadOnlyMemory<byte>.Empty, voters));
+        ReplicateToAll(now);
+    }
+}

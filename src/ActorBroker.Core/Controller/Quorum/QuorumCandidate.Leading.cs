@@ -1,0 +1,156 @@
+using System.Collections.Immutable;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller.Quorum;
+
+/// <summary>Replicates the log to the voters, commits, and changes the voters.</summary>
+public sealed partial class QuorumCandidate
+{
+    /// <summary>A voter that has not answered for so many request timeouts is missing.</summary>
+    private const int TimeoutsUntilMissing = 4;
+
+    private VoterChange? _change;
+
+    /// <summary>The newest voters in the log, committed or not. Only a leader knows them.</summary>
+    public ImmutableArray<VoterAddress> Voters => [.. _log.Voters!.Disks.Keys.Select(id => _voters[id].Address)];
+
+    private TimeSpan Patience => TimeoutsUntilMissing * _requestTimeout;
+
+    /// <summary>Adds a voter when it has caught up; see <see cref="VoterChange"/>.</summary>
+    /// <returns>Without an error: the last entry has the new voters, and <see cref="CandidateEffect.Committed"/> follows.</returns>
+    public VoterOutcome AddVoter(VoterAddress voter, TimeSpan now) => Change(voter, adds: true, UInt128.Zero, now);
+
+    /// <summary>Removes a voter; see <see cref="VoterChange"/>.</summary>
+    /// <param name="disk">Of the voter; 0: any.</param>
+    /// <inheritdoc cref="AddVoter"/>
+    public VoterOutcome RemoveVoter(BrokerId voter, UInt128 disk, TimeSpan now) =>
+        Change(VoterAddress.Unknown(voter), adds: false, disk, now);
+
+    /// <summary>Only a leader knows it.</summary>
+    public QuorumStatus Status(TimeSpan now)
+    {
+        var voters = _log.Voters!;
+        return new(_self.Broker, Epoch, Committed, [.. voters.Disks.Select(v => StatusOf(_voters[v.Key], v.Value.Disk))]);
+
+        VoterStatus StatusOf(VoterProgress voter, UInt128 disk) => new(
+            voter.Address, disk, voter.Disk is null ? Offset.None : voter.Match, now - voter.LastAnswerAt,
+            voter.CountsIn(voters) && voter.Match > _epochStart && (voter.Awaited == 0 || now - voter.LastAnswerAt <= Patience));
+    }
+
+    private VoterOutcome Change(VoterAddress voter, bool adds, UInt128 disk, TimeSpan now)
+    {
+        Invariant.Holds(MayAppend);
+        var voters = _log.Voters!;
+        if (VoterChange.Check(voters, voter.Id, adds, disk) is { IsOk: false } refused) return new(refused, IsPending: false);
+        if (_change is not null && _change.Voter != voter.Id)
+            return new(new Verdict(ErrorCode.RequestTimedOut, $"{_change}. Voters change one at a time: try again afterwards."), false);
+        var change = _change ??= BeginChange(voter, adds, now);
+        change.RepeatedAt = now;
+        var outcome = change.Decide(voters, _voters, Committed, Patience, now);
+        if (outcome.Verdict.IsOk && !VotersAreCommitted())
+            outcome = new(new Verdict(ErrorCode.RequestTimedOut, "The last change of the voters is not committed yet."), IsPending: true);
+        if (outcome.IsPending) return outcome;
+        if (outcome.Verdict.IsOk)
+        {
+            voters = voters.With(Voters);
+            var changed = _voters[voter.Id];
+            _log.Append(new QuorumEntry(
+                Epoch, ReadOnlyMemory<byte>.Empty, adds ? voters.Add(changed.Address, changed.Disk!.Value) : voters.Remove(voter.Id)));
+        }
+        EndChange();
+        ReplicateToAll(now);
+        return outcome;
+    }
+
+    private VoterChange BeginChange(VoterAddress voter, bool adds, TimeSpan now)
+    {
+        var change = new VoterChange(voter.Id, adds, _requests + 1, now);
+        if (adds) _voters.Add(voter.Id, new VoterProgress(voter) { Next = _log.End });
+        foreach (var asked in _voters.Values)
+            if (!asked.IsForeign(_log.Voters!.Journal)) Replicate(asked, now);
+        return change;
+    }
+
+    private void EndChange()
+    {
+        if (!_log.Voters!.Disks.ContainsKey(_change!.Voter)) _voters.Remove(_change.Voter);
+        _change = null;
+    }
+
+    private void Advance(VoterProgress voter, TimeSpan now)
+    {
+        var hasNews = Commit();
+        hasNews |= RecordNewDisk(voter);
+        if (hasNews) ReplicateToAll(now);
+        else if (voter.Awaited == 0) ReplicateIfBehind(voter, now);
+        if (voter.IsForeign(_log.Voters!.Journal) && _foreign.Add(voter.Id))
+            _effects.Enqueue(new CandidateEffect.ForeignVoter(voter.Id));
+    }
+
+    private bool Commit()
+    {
+        var voters = _log.Voters!;
+        var ends = _voters.Values.Where(v => v.CountsIn(voters)).Select(v => v.Match).OrderDescending().ToList();
+        if (ends.Count < voters.Majority) return false;
+        var end = ends[voters.Majority - 1];
+        if (end <= Committed || end <= _epochStart) return false;
+        var hadWon = MayAppend;
+        Committed = end;
+        _effects.Enqueue(
+            hadWon ? new CandidateEffect.Committed(end)
+            : new CandidateEffect.Won(Epoch, _log.Snapshot, _log.Between(_log.Start, end)));
+        return true;
+    }
+
+    /// <summary>
+    /// Records the new disk of a voter that has caught up; see <see cref="VoterSet"/>. One disk at a time, each after the one before
+    /// is committed: two changes at once could make two majorities without a common voter.
+    /// </summary>
+    private bool RecordNewDisk(VoterProgress voter)
+    {
+        if (!MayAppend || voter.Disk is not { } disk || voter.HasForgotten) return false;
+        if (!_log.Voters!.Disks.TryGetValue(voter.Id, out var known) || known.Disk == disk) return false;
+        if (voter.Match < _log.End || voter.SnapshotEnd < _log.Start || !VotersAreCommitted()) return false;
+        _log.Append(new QuorumEntry(Epoch, ReadOnlyMemory<byte>.Empty, _log.Voters.With(voter.Id, disk)));
+        return true;
+    }
+
+    private bool VotersAreCommitted()
+    {
+        for (var at = Committed; at < _log.End; at += 1)
+            if (_log[at].Voters is not null) return false;
+        return true;
+    }
+
+    private void ReplicateToAll(TimeSpan now)
+    {
+        foreach (var voter in _voters.Values)
+            if (voter.Awaited == 0) ReplicateIfBehind(voter, now);
+    }
+
+    private void ReplicateIfBehind(VoterProgress voter, TimeSpan now)
+    {
+        if (voter.IsForeign(_log.Voters!.Journal)) return;
+        if (voter.Next < _log.End || voter.SnapshotEnd < _log.Start || voter.SentCommitted < Committed) Replicate(voter, now);
+    }
+
+    private void Replicate(VoterProgress voter, TimeSpan now)
+    {
+        // A voter that has not answered in this epoch may have the snapshot: it gets entries first.
+        if (voter.Disk is not null && voter.SnapshotEnd < _log.Start)
+        {
+            var position = voter.Snapshot.End == _log.Start ? voter.Snapshot.Position : 0;
+            var part = SnapshotPart.Of(_log.Snapshot!, position, _limits.SnapshotBytes);
+            Send(voter, new QuorumRequest.Install(_self, Epoch, ++_requests, part), now);
+            return;
+        }
+        if (voter.Next < _log.Start) voter.Next = _log.Start;
+        var entries = _log.From(voter.Next, _limits.EntryBytes);
+        voter.SentCommitted = Offset.Min(Committed, voter.Next + entries.Length);
+        Send(voter, new QuorumRequest.Append(
+            _self, Epoch, ++_requests, _log.Voters!.Journal, voter.Next, _log.EpochBefore(voter.Next), entries, Committed)
+        {
+            RestoredDisk = voter.HasForgotten ? voter.Disk!.Value : UInt128.Zero,
+        }, now);
+    }
+}

@@ -1,0 +1,258 @@
+using System.Collections.Immutable;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller.Quorum;
+
+/// <summary>
+/// A voter of the metadata quorum: one broker's copy of the controller's journal, and its vote. No clock, disk or sending here: what a
+/// step asks for is queued and taken with <see cref="TryTakeEffect"/>.
+/// </summary>
+/// <remarks>
+/// <list type="table">
+/// <listheader><term>state of the disk</term><description>transitions</description></listheader>
+/// <item><term>new: its vote does not count</term><description>a committed entry that records the disk →
+/// confirmed</description></item>
+/// <item><term>confirmed, or founding</term><description>the leader finds acknowledged entries missing → new, with another number.
+/// A disk that is lost or damaged comes back as a new one too</description></item>
+/// </list>
+/// <list type="table">
+/// <listheader><term>request</term><description>reaction</description></listheader>
+/// <item><term>of a lower epoch, or of another candidate in the same epoch</term><description>refused</description></item>
+/// <item><term>of a higher epoch</term><description>the voter votes for the candidate, and then handles the
+/// request</description></item>
+/// </list>
+/// Invariants: the epoch of the vote never decreases; committed entries never change; one candidate is accepted in each epoch. What
+/// the vote of a new disk means is at <see cref="VoterSet"/>.
+/// </remarks>
+public sealed class QuorumVoter
+{
+    private readonly BrokerId _self;
+    private readonly QuorumLimits _limits;
+    private readonly QuorumLog _log = new();
+    private readonly SnapshotParts _snapshot = new();
+    private readonly Queue<VoterEffect> _effects = new();
+
+    /// <summary>A voter with an empty disk.</summary>
+    /// <param name="disk">Unique for ever, for example random.</param>
+    public QuorumVoter(BrokerId self, UInt128 disk, QuorumLimits limits)
+    {
+        (_self, _limits, Meta) = (self, limits, VoterMeta.New(disk));
+        _effects.Enqueue(new VoterEffect.SaveMeta(Meta));
+    }
+
+    /// <summary>A voter that starts again.</summary>
+    public QuorumVoter(BrokerId self, StoredVoter stored, QuorumLimits limits)
+    {
+        (_self, _limits, Meta) = (self, limits, stored.Meta);
+        var snapshot = stored.Snapshot;
+        if (snapshot is null) Invariant.Holds(stored.LogStart == Offset.Zero);
+        else _log.Install(snapshot);
+        Committed = _log.Start;
+        Restore(stored);
+    }
+
+    public VoterMeta Meta { get; private set; }
+
+    /// <summary>All entries before this offset are committed, as far as this voter knows since it started.</summary>
+    public Offset Committed { get; private set; }
+
+    public LogTail Tail => _log.Tail;
+
+    public QuorumSnapshot? Snapshot => _log.Snapshot;
+
+    /// <summary>The newest ones in the log, committed or not; null in an empty log.</summary>
+    public VoterSet? Voters => _log.Voters;
+
+    /// <summary>The entries behind the snapshot, committed or not.</summary>
+    public ImmutableArray<QuorumEntry> Entries => _log.Between(_log.Start, _log.End);
+
+    private VoterInfo Info => new(_self, Meta.Disk, Journal, Meta.IsConfirmed, _log.Start);
+
+    private UInt128 Journal => _log.Voters?.Journal ?? UInt128.Zero;
+
+    public bool TryTakeEffect(out VoterEffect effect) => _effects.TryDequeue(out effect!);
+
+    /// <summary>The request comes from the leader of a recovered journal, and this disk has the journal from before the recovery. The shell
+    /// gives the request to a voter with an empty disk instead.</summary>
+    public bool IsReplacedBy(QuorumRequest request) => JournalId.Replaces(request.Journal, Journal);
+
+    public void Receive(QuorumRequest request)
+    {
+        if (request.Epoch < Meta.VotedEpoch || (request.Epoch == Meta.VotedEpoch && request.From != Meta.VotedFor))
+        {
+            Answer(request, new QuorumAnswer.Refused(Info, request.Epoch, request.Number, Meta.VotedEpoch, Meta.VotedFor));
+            return;
+        }
+        if (request.Journal != UInt128.Zero && Journal != UInt128.Zero && request.Journal != Journal)
+        {
+            // This disk holds another cluster's journal, which this leader must not change.
+            Answer(request, new QuorumAnswer.OfOtherJournal(Info, request.Epoch, request.Number));
+            return;
+        }
+        if (request is QuorumRequest.Fetch && request.Epoch != Meta.VotedEpoch) return; // A lost disk gave that vote.
+        if (request.Epoch > Meta.VotedEpoch)
+        {
+            _snapshot.Clear(); // Another leader's snapshot may have other bytes.
+            Save(Meta with { VotedEpoch = request.Epoch, VotedFor = request.From });
+        }
+        switch (request)
+        {
+            case QuorumRequest.Vote:
+                Answer(request, new QuorumAnswer.Voted(Info, request.Epoch, request.Number, _log.Tail, _log.Voters));
+                break;
+            case QuorumRequest.Fetch fetch: Fetch(fetch); break;
+            case QuorumRequest.Append append: Append(append); break;
+            case QuorumRequest.Install install: Install(install); break;
+            default: throw new ArgumentOutOfRangeException(nameof(request), request, "A request without a rule.");
+        }
+    }
+
+    private void Fetch(QuorumRequest.Fetch fetch)
+    {
+        var part = fetch.Start < _log.Start
+            ? SnapshotPart.Of(_log.Snapshot!, fetch.SnapshotPosition, _limits.SnapshotBytes)
+            : null;
+        var start = Offset.Min(Offset.Max(fetch.Start, _log.Start), _log.End);
+        Answer(fetch, new QuorumAnswer.Fetched(
+            Info, fetch.Epoch, fetch.Number, part, start,
+            part is null or { IsLast: true } ? _log.From(start, _limits.EntryBytes) : []));
+    }
+
+    private void Append(QuorumRequest.Append append)
+    {
+        // The run of a candidate is random, and it uses each request number once, so no other disk has this number.
+        if (append.RestoredDisk == Meta.Disk)
+            Save(Meta with { Disk = new UInt128((ulong)append.From.Run, (ulong)append.Number), IsConfirmed = false });
+        if (append.Start > _log.End)
+        {
+            Answer(append, new QuorumAnswer.Diverged(Info, append.Epoch, append.Number, _log.End));
+            return;
+        }
+        // Entries before the start of the log are committed, hence the same on all voters.
+        if (append.Start >= _log.Start && _log.EpochBefore(append.Start) != append.EpochBefore)
+        {
+            var from = Offset.Max(_log.StartOfEpochBefore(append.Start), Committed);
+            Answer(append, new QuorumAnswer.Diverged(Info, append.Epoch, append.Number, from));
+            return;
+        }
+        Write(append.Start, append.Entries);
+        var end = append.Start + append.Entries.Length;
+        Commit(Offset.Min(append.Committed, end));
+        Answer(append, new QuorumAnswer.Appended(Info, append.Epoch, append.Number, end));
+    }
+
+    private void Write(Offset start, ImmutableArray<QuorumEntry> entries)
+    {
+        // A late request may hold entries that the log has: those and all behind them stay.
+        var at = start;
+        while (at < start + entries.Length
+            && (at < _log.Start || (at < _log.End && _log[at].Epoch == entries[checked((int)(at - start))].Epoch))) at += 1;
+        var known = checked((int)(at - start));
+        if (known == entries.Length) return;
+        if (at < _log.End)
+        {
+            Invariant.Holds(at >= Committed);
+            _log.TruncateTo(at);
+            _effects.Enqueue(new VoterEffect.Truncate(at));
+        }
+        foreach (var entry in entries[known..]) _log.Append(entry);
+        _effects.Enqueue(new VoterEffect.Write(at, entries[known..]));
+    }
+
+    private void Install(QuorumRequest.Install install)
+    {
+        var part = install.Part;
+        if (part.End > _log.Start)
+        {
+            if (_snapshot.Add(part) is not { } snapshot)
+            {
+                Answer(install, new QuorumAnswer.Installing(
+                    Info, install.Epoch, install.Number, _snapshot.End, _snapshot.Received));
+                return;
+            }
+            var continues = _log.Contains(snapshot);
+            Invariant.Holds(continues || snapshot.End > Committed);
+            _log.Install(snapshot);
+            _effects.Enqueue(new VoterEffect.SaveSnapshot(snapshot));
+            _effects.Enqueue(continues ? new VoterEffect.DropBefore(snapshot.End) : new VoterEffect.Reset(snapshot.End));
+            if (snapshot.Voters.Contains(_self, Meta.Disk)) Confirm();
+            Committed = Offset.Max(Committed, snapshot.End);
+        }
+        Answer(install, new QuorumAnswer.Appended(Info, install.Epoch, install.Number, part.End));
+    }
+
+    private void Commit(Offset committed)
+    {
+        if (committed <= Committed) return;
+        for (var at = Offset.Max(Committed, _log.Start); at < committed; at += 1)
+            if (_log[at].Voters is { } voters && voters.Contains(_self, Meta.Disk)) Confirm();
+        Committed = committed;
+    }
+
+    private void Confirm()
+    {
+        if (!Meta.IsConfirmed) Save(Meta with { IsConfirmed = true });
+    }
+
+    private void Save(VoterMeta meta)
+    {
+        Meta = meta;
+        _effects.Enqueue(new VoterEffect.SaveMeta(meta));
+    }
+
+    private void Answer(QuorumRequest request, QuorumAnswer answer) =>
+        _effects.Enqueue(new VoterEffect.Send(request.From, answer));
+
+    /// <summary>Restores the stored entries that continue the snapshot. Others are left over from a crash after a snapshot was stored,
+    /// and before the entries that it replaces were dropped.</summary>
+    private void Restore(StoredVoter stored)
+    {
+        var (entries, start, end) = (stored.Entries, stored.LogStart, stored.LogStart + stored.Entries.Length);
+        Invariant.Holds(start <= _log.Start);
+        var covered = checked((int)(_log.Start - start));
+        var continues = covered == 0
+            || (end >= _log.Start && entries[covered - 1].Epoch == _log.Snapshot!.LastEpoch);
+        if (continues)
+            foreach (var entry in entries[covered..]) _log.Append(entry);
+        if (covered > 0) _effects.Enqueue(continues ? new VoterEffect.DropBefore(_log.Start) : new VoterEffect.Reset(_log.Start));
+    }
+}
+
+/// <summary>What <see cref="QuorumVoter"/> asks its shell to do, in this order. Everything stored must be durable before a later
+/// <see cref="Send"/> is sent; several steps may share one flush.</summary>
+public abstract record VoterEffect
+{
+    /// <summary>Replace the stored state; all or nothing.</summary>
+    public sealed record SaveMeta(VoterMeta Meta) : VoterEffect;
+
+    /// <summary>Replace the stored snapshot; all or nothing. The log keeps its entries for now.</summary>
+    public sealed record SaveSnapshot(QuorumSnapshot Snapshot) : VoterEffect;
+
+    /// <summary>The snapshot has the entries before <paramref name="Start"/>: delete them. An empty log starts there.</summary>
+    public sealed record DropBefore(Offset Start) : VoterEffect;
+
+    /// <summary>Delete all entries. The log starts at <paramref name="Start"/>.</summary>
+    public sealed record Reset(Offset Start) : VoterEffect;
+
+    public sealed record Truncate(Offset End) : VoterEffect;
+
+    /// <summary>Append entries to the log, which ends at <paramref name="Start"/>. A crash may leave the first ones of them.</summary>
+    public sealed record Write(Offset Start, ImmutableArray<QuorumEntry> Entries) : VoterEffect;
+
+    public sealed record Send(CandidateId To, QuorumAnswer Answer) : VoterEffect;
+}
+
+/// <summary>What a voter stores beside its log.</summary>
+/// <param name="Disk">Drawn when the disk was empty, or was found to be restored from a backup.</param>
+/// <param name="VotedEpoch">The epoch of its last vote. Lower epochs are refused.</param>
+/// <param name="VotedFor">The candidate of that vote. Others are refused in that epoch.</param>
+/// <param name="IsConfirmed">A committed entry records this disk, and the log holds all entries before it; see
+/// <see cref="VoterSet"/>.</param>
+public sealed record VoterMeta(UInt128 Disk, Epoch VotedEpoch, CandidateId VotedFor, bool IsConfirmed)
+{
+    public static VoterMeta New(UInt128 disk) => new(disk, Epoch.None, CandidateId.None, IsConfirmed: false);
+}
+
+/// <summary>All that a voter finds on its disk when it starts.</summary>
+public sealed record StoredVoter(
+    VoterMeta Meta, QuorumSnapshot? Snapshot, Offset LogStart, ImmutableArray<QuorumEntry> Entries);

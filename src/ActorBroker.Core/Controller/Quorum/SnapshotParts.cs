@@ -1,0 +1,51 @@
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller.Quorum;
+
+/// <summary>A part of a <see cref="QuorumSnapshot"/>, which may be too large for one message.</summary>
+/// <param name="Length">Of the whole state, in bytes.</param>
+/// <param name="Position">Of this part in the state.</param>
+public sealed record SnapshotPart(
+    Offset End, Epoch LastEpoch, VoterSet Voters, int Length, int Position, ReadOnlyMemory<byte> Bytes)
+{
+    public bool IsLast => Position + Bytes.Length == Length;
+
+    /// <param name="position">Of the part; a position behind the end gives the first part.</param>
+    public static SnapshotPart Of(QuorumSnapshot snapshot, int position, int maxBytes)
+    {
+        var length = snapshot.State.Length;
+        var from = position >= 0 && position < length ? position : 0;
+        return new SnapshotPart(
+            snapshot.End, snapshot.LastEpoch, snapshot.Voters, length, from,
+            snapshot.State.Slice(from, Math.Min(maxBytes, length - from)));
+    }
+}
+
+/// <summary>Assembles a snapshot from its parts, which arrive in order.</summary>
+internal sealed class SnapshotParts
+{
+    private byte[] _state = [];
+    private SnapshotPart? _first;
+
+    /// <summary>The position of the next part.</summary>
+    public int Received { get; private set; }
+
+    /// <summary>Of the snapshot whose parts are here.</summary>
+    public Offset End => _first?.End ?? Offset.None;
+
+    public void Clear() => (_state, _first, Received) = ([], null, 0);
+
+    /// <summary>Adds the next part, and ignores others. The first part of a snapshot replaces the parts of another one.</summary>
+    /// <returns>The snapshot, if this was its last part.</returns>
+    public QuorumSnapshot? Add(SnapshotPart part)
+    {
+        if (part.Position == 0) (_state, _first, Received) = (new byte[part.Length], part, 0);
+        if (_first is null || part.Position != Received || part.End != _first.End || part.Length != _state.Length) return null;
+        part.Bytes.Span.CopyTo(_state.AsSpan(Received));
+        Received += part.Bytes.Length;
+        if (Received < part.Length) return null;
+        var whole = new QuorumSnapshot(_first.End, _first.LastEpoch, _first.Voters, _state);
+        Clear();
+        return whole;
+    }
+}

@@ -1,0 +1,72 @@
+using System.Collections.Immutable;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller.Quorum;
+
+/// <summary>The addition or removal of one voter, while the leader checks that it is safe (KIP-853).</summary>
+/// <remarks>The new voters count as soon as they are in the log, so a change that a majority of them can't commit would stop the cluster.
+/// Therefore a majority of them must answer a request that was sent after the change began, and a new voter must have the journal first.
+/// Nothing is stored before that, so the change ends without a trace with its leader, or when its sender stops repeating it.</remarks>
+/// <param name="firstRequest">The number of the leader's first request after the change began.</param>
+internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, TimeSpan began)
+{
+    private readonly TimeSpan _began = began;
+
+    public BrokerId Voter { get; } = voter;
+
+    public bool Adds { get; } = adds;
+
+    /// <summary>When the sender last repeated the change.</summary>
+    public TimeSpan RepeatedAt { get; set; } = began;
+
+    /// <summary>Checks what depends only on the voters.</summary>
+    /// <param name="disk">Of the voter to remove; 0: any.</param>
+    public static Verdict Check(VoterSet voters, BrokerId voter, bool adds, UInt128 disk)
+    {
+        var isVoter = voters.Disks.TryGetValue(voter, out var known);
+        if (adds) return isVoter ? new(ErrorCode.DuplicateVoter, $"Broker {voter} is a voter already.") : Verdict.Ok;
+        if (!isVoter)
+            return new(ErrorCode.VoterNotFound, $"Broker {voter} is no voter; the voters are {string.Join(", ", voters.Disks.Keys)}.");
+        if (disk != UInt128.Zero && disk != known.Disk)
+            return new(ErrorCode.VoterNotFound, $"Voter {voter} has the directory id {new TopicId(known.Disk)}, not {new TopicId(disk)}.");
+        return voters.Disks.Count == 1 ? new(ErrorCode.InvalidRequest, $"Broker {voter} is the last voter. Add another one first.")
+            : Verdict.Ok;
+    }
+
+    /// <param name="progress">Of the voters, and of the broker to add.</param>
+    /// <param name="patience">How long a voter may take to answer.</param>
+    /// <returns>Without an error: the leader may append the new voters.</returns>
+    public VoterOutcome Decide(
+        VoterSet voters, IReadOnlyDictionary<BrokerId, VoterProgress> progress, Offset committed, TimeSpan patience, TimeSpan now)
+    {
+        var mayWait = now - _began <= patience;
+        var others = voters.Disks.Keys.Where(id => id != Voter).ToImmutableArray();
+        var missing = others.RemoveAll(id => Answers(progress[id]) && progress[id].CountsIn(voters));
+        var count = others.Length + (Adds ? 1 : 0);
+        if (count - missing.Length <= count / 2)
+            return new(
+                new(
+                    ErrorCode.InvalidRequest,
+                    $"After this change, a majority of the {count} voters would be missing: broker {string.Join(", ", missing)} does not "
+                    + "answer, or its vote does not count yet. Start that broker, or remove it from the voters first."),
+                mayWait);
+        if (!Adds) return default;
+        var added = progress[Voter];
+        if (added.IsForeign(voters.Journal))
+            return new(new(ErrorCode.InconsistentClusterId, $"Broker {Voter} has the journal of another cluster's controller."), false);
+        if (!Answers(added))
+            return new(new(ErrorCode.RequestTimedOut, $"Broker {added.Address} does not answer; its log may say why."), mayWait);
+        return added.Match >= committed && !added.HasForgotten ? default : new(
+            new(ErrorCode.RequestTimedOut,
+                $"Broker {Voter} has not caught up: it has {added.Match} of {committed} entries of the journal."),
+            IsPending: true);
+
+        bool Answers(VoterProgress voter) => voter.LastAnswered >= firstRequest && now - voter.LastAnswerAt <= patience;
+    }
+
+    public override string ToString() => Adds ? $"Broker {Voter} is being added to the voters" : $"Voter {Voter} is being removed";
+}
+
+/// <summary>The result of one attempt to change the voters.</summary>
+/// <param name="IsPending">The verdict says what the change waits for. The sender repeats the change soon, or it ends.</param>
+public readonly record struct VoterOutcome(Verdict Verdict, bool IsPending);

@@ -1,0 +1,95 @@
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Controller.Quorum;
+
+/// <summary>The state of one voter, as a candidate sees it in its epoch. A voter gets one request at a time: entries that are
+/// appended meanwhile go with the next one.</summary>
+internal sealed class VoterProgress(VoterAddress address)
+{
+    /// <summary>What the voter had acknowledged when the awaited request was sent: its snapshot, and all entries before those of the
+    /// request.</summary>
+    private (Offset SnapshotEnd, bool HasEarlierEntries) _expected;
+
+    public BrokerId Id => Address.Id;
+
+    public VoterAddress Address { get; set; } = address;
+
+    /// <summary>The disk that answered; null: none yet in this epoch.</summary>
+    public UInt128? Disk { get; private set; }
+
+    /// <summary>The journal on that disk; 0: none, or not known yet. See <see cref="VoterSet.Journal"/>.</summary>
+    public UInt128 Journal { get; private set; }
+
+    public bool IsConfirmed { get; private set; }
+
+    /// <summary>The disk has lost what it acknowledged in this epoch, so it was restored from a backup. It does not count.</summary>
+    public bool HasForgotten { get; private set; }
+
+    public Offset SnapshotEnd { get; private set; }
+
+    /// <summary>The voter's log equals the leader's before this offset.</summary>
+    public Offset Match { get; private set; }
+
+    /// <summary>The offset of the next entry to send.</summary>
+    public Offset Next { get; set; }
+
+    /// <summary>The snapshot that is being sent, and the position of its next part.</summary>
+    public (Offset End, int Position) Snapshot { get; set; } = (Offset.None, 0);
+
+    /// <summary>The committed offset that was sent last.</summary>
+    public Offset SentCommitted { get; set; }
+
+    /// <summary>The last vote in this epoch.</summary>
+    public QuorumAnswer.Voted? Vote { get; set; }
+
+    /// <summary>Number of the request without an answer; 0: none.</summary>
+    public long Awaited { get; set; }
+
+    public TimeSpan SentAt { get; private set; }
+
+    /// <summary>The highest number of an answered request; 0: none.</summary>
+    public long LastAnswered { get; private set; }
+
+    public TimeSpan LastAnswerAt { get; private set; }
+
+    public void Sent(QuorumRequest request, TimeSpan now)
+    {
+        (Awaited, SentAt) = (request.Number, now);
+        _expected = (SnapshotEnd, request is QuorumRequest.Append append && append.Start <= Match);
+    }
+
+    /// <summary>Notes the voter's state.</summary>
+    /// <returns><c>false</c>: the answer is late, or from another disk than the last one. That disk may be lost.</returns>
+    public bool Answered(QuorumAnswer answer, TimeSpan now)
+    {
+        var voter = answer.Voter;
+        if (Disk != voter.Disk)
+        {
+            if (Disk is not null && answer.Number != Awaited) return false;
+            (Disk, Journal, IsConfirmed, HasForgotten) = (voter.Disk, UInt128.Zero, false, false);
+            (SnapshotEnd, Match, _expected) = (Offset.Zero, Offset.Zero, default);
+        }
+        else if (answer.Number == Awaited
+            && (voter.SnapshotEnd < _expected.SnapshotEnd || (answer is QuorumAnswer.Diverged && _expected.HasEarlierEntries)))
+        {
+            (HasForgotten, SnapshotEnd, Match) = (true, Offset.Zero, Offset.Zero);
+        }
+        (LastAnswered, LastAnswerAt) = (Math.Max(LastAnswered, answer.Number), now);
+        if (voter.Journal != UInt128.Zero) Journal = voter.Journal;
+        IsConfirmed |= voter.IsConfirmed;
+        SnapshotEnd = Offset.Max(SnapshotEnd, voter.SnapshotEnd);
+        return true;
+    }
+
+    /// <summary>The voter has the disk of another cluster. A disk from before a recovery is not foreign: the voter replaces it.</summary>
+    public bool IsForeign(UInt128 journal) => Journal != UInt128.Zero && Journal != journal && !JournalId.Replaces(journal, Journal);
+
+    /// <summary>The acknowledgements of the disk that answered count towards a majority.</summary>
+    public bool CountsIn(VoterSet voters) => Disk is { } disk && !HasForgotten && voters.Counts(Id, disk, IsConfirmed);
+
+    public void MatchesTo(Offset end)
+    {
+        Match = Offset.Max(Match, end);
+        Next = Offset.Max(Next, Match);
+    }
+}

@@ -1,0 +1,40 @@
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Replicas;
+
+/// <summary>Fetches that wait for more records. There are few: at most one for each connection that reads this
+/// partition.</summary>
+internal sealed class DelayedFetches
+{
+    private readonly record struct Delayed(Ticket Fetch, bool ToLogEnd);
+
+    private readonly List<Delayed> _delayed = [];
+
+    public void Add(Ticket fetch, bool toLogEnd) => _delayed.Add(new(fetch, toLogEnd));
+
+    public void Remove(Ticket fetch)
+    {
+        for (var i = 0; i < _delayed.Count; i++)
+        {
+            if (_delayed[i].Fetch != fetch) continue;
+            _delayed[i] = _delayed[^1];
+            _delayed.RemoveAt(_delayed.Count - 1);
+            return;
+        }
+    }
+
+    /// <summary>Reports bytes that can be read from now on: by fetches that read to the log end, or by the others.</summary>
+    public void Progress(bool toLogEnd, long bytes, Queue<ReplicaEffect> effects)
+    {
+        for (var i = 0; i < _delayed.Count; i++)
+            if (_delayed[i].ToLogEnd == toLogEnd)
+                effects.Enqueue(new(ReplicaEffectKind.FetchProgress, _delayed[i].Fetch, ErrorCode.None, bytes));
+    }
+
+    /// <summary>All fetches read again and no longer wait.</summary>
+    public void ReadAgain(Queue<ReplicaEffect> effects)
+    {
+        foreach (var delayed in _delayed) effects.Enqueue(new(ReplicaEffectKind.FetchAgain, delayed.Fetch, ErrorCode.None, 0));
+        _delayed.Clear();
+    }
+}

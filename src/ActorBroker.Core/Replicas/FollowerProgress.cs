@@ -1,0 +1,66 @@
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Replicas;
+
+/// <summary>What a leader knows of one follower from its fetches in this leader epoch.</summary>
+/// <param name="now">A new follower has the full lag time to catch up.</param>
+internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
+{
+    private Offset _leaderEndAtLastFetch = Offset.None;
+    private TimeSpan _lastFetchAt = now;
+    private TimeSpan _caughtUpAt = now;
+
+    public BrokerId Id { get; } = id;
+
+    public bool InSync { get; private set; }
+
+    /// <summary>The leader has proposed it for the ISR. The controller may already have accepted that.</summary>
+    public bool IsProposed { get; set; }
+
+    /// <summary>The controller would refuse this follower for the ISR, because its disk has failed or is full.</summary>
+    public bool IsOffline { get; set; }
+
+    /// <summary>Broker epoch of the newest fetch; -1: not known.</summary>
+    public long BrokerEpoch { get; private set; } = -1;
+
+    /// <summary>Log end offset; <see cref="Offset.None"/> until the first fetch.</summary>
+    public Offset LogEnd { get; private set; } = Offset.None;
+
+    public Offset LogStart { get; private set; } = Offset.None;
+
+    /// <summary>The follower has compacted its log up to this offset. It is 0 until the follower reports another offset.</summary>
+    public Offset CleanedUpTo { get; set; }
+
+    /// <summary>The controller has decided on the ISR.</summary>
+    public void SetInSync(bool isInSync)
+    {
+        // A follower that leaves the ISR may have lost records, so its position is unknown until it fetches again.
+        if (InSync && !isInSync) LogEnd = LogStart = _leaderEndAtLastFetch = Offset.None;
+        (InSync, IsProposed) = (isInSync, false);
+    }
+
+    /// <summary>The controller has refused a proposal. A follower in it must fetch again before the next one. Otherwise a broker that has
+    /// restarted and does not reach the leader would be in each proposal, and no other change of the ISR would be accepted.</summary>
+    public void Refused()
+    {
+        if (IsProposed) LogEnd = Offset.None;
+        IsProposed = false;
+    }
+
+    public void Fetched(Offset end, Offset start, Offset leaderEnd, long brokerEpoch, TimeSpan now)
+    {
+        BrokerEpoch = brokerEpoch;
+        // While the leader keeps appending, a follower has caught up if it reaches the log end of its previous fetch.
+        if (end >= leaderEnd) _caughtUpAt = now;
+        else if (!_leaderEndAtLastFetch.IsNone && end >= _leaderEndAtLastFetch && _lastFetchAt > _caughtUpAt)
+            _caughtUpAt = _lastFetchAt;
+        (LogEnd, LogStart, _leaderEndAtLastFetch, _lastFetchAt) = (end, start, leaderEnd, now);
+    }
+
+    /// <summary>Returns whether the follower has not caught up for <paramref name="maxLag"/>.</summary>
+    public bool Lags(Offset leaderEnd, TimeSpan now, TimeSpan maxLag) => LogEnd < leaderEnd && now - _caughtUpAt > maxLag;
+
+    /// <summary>Returns whether the follower has all committed records, and those from before the leader epoch.</summary>
+    public bool HasCaughtUp(Offset highWatermark, Offset epochStart) =>
+        !LogEnd.IsNone && LogEnd >= highWatermark && LogEnd >= epochStart;
+}

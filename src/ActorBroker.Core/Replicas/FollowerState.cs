@@ -1,0 +1,75 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Core.Replicas;
+
+/// <summary>A replica that copies the log of its leader in one leader epoch.</summary>
+public sealed class FollowerState : ReplicaState
+{
+    /// <summary>The follower has copied records in this leader epoch while the leader's log lacked tombstones below this offset.</summary>
+    private Offset _acceptedRemovals;
+
+    internal FollowerState(ReplicaState previous, PartitionImage image, Offset logEnd)
+        : base(previous, image.LeaderEpoch, logEnd) => Leader = image.Leader;
+
+    /// <summary><see cref="BrokerId.None"/> while the partition has no leader.</summary>
+    public BrokerId Leader { get; }
+
+    /// <summary>Returns whether a fetch response still fits: the follower sent the request in this leader epoch, and its log ends
+    /// where it did then.</summary>
+    public bool Expects(Epoch leaderEpoch, Offset from) => leaderEpoch == LeaderEpoch && from == LogEnd;
+
+    /// <summary>The log grew by records of the leader.</summary>
+    public void Appended(Offset end, Offset leaderHighWatermark, int bytes)
+    {
+        AddRecords(end, bytes);
+        MoveHighWatermark(Offset.Max(HighWatermark, Offset.Min(leaderHighWatermark, end)));
+    }
+
+    /// <summary>Returns whether the leader may have removed a tombstone or marker that the records of this log need. The follower must
+    /// then delete its log and copy it again.</summary>
+    /// <param name="leader">The bounds of the leader's response.</param>
+    /// <param name="ownRemovedBelow">This log was copied or compacted without the tombstones below this offset.</param>
+    /// <param name="hasOpenTransaction">Replicas keep different records of a committed transaction, so only the leader from which the
+    /// follower has just copied these records is sure to have their marker.</param>
+    /// <remarks>The leader waits for all replicas before it removes anything. So this happens only to a log that was not a replica then:
+    /// the replica was moved away and back while its broker was down, or its first copy was interrupted. A member of the ISR has all
+    /// records below the bound.</remarks>
+    public bool MissesRemovals(CompactionBounds leader, Offset ownRemovedBelow, bool hasOpenTransaction) =>
+        LogStart < LogEnd && LogEnd < leader.RemovedBelow && _acceptedRemovals < leader.RemovedBelow
+        && (ownRemovedBelow < leader.RemovedBelow || hasOpenTransaction);
+
+    /// <summary>The follower continues its log with a response that has these bounds.</summary>
+    public void Accept(CompactionBounds leader) => (CleanedByOthers, _acceptedRemovals) = (leader.RemovableBelow, leader.RemovedBelow);
+
+    /// <summary>Returns where to truncate the log when it diverges from the leader's (KIP-101, KIP-279, KIP-595). After that the
+    /// follower fetches again, and the leader compares the logs again.</summary>
+    /// <param name="leaderEpoch">The largest epoch in the leader's log that is not above the follower's last one.</param>
+    /// <param name="leaderEnd">Where that epoch ends in the leader's log.</param>
+    /// <param name="ownEpoch">The largest epoch in this log that is not above <paramref name="leaderEpoch"/>; if there is none,
+    /// <paramref name="leaderEpoch"/> itself with the log start as its end.</param>
+    /// <param name="ownEnd">Where that epoch ends in this log.</param>
+    /// <remarks>Truncating to the high watermark would lose committed records: a follower receives the high watermark later than the
+    /// leader computes it.</remarks>
+    public Offset TruncationOffset(Epoch leaderEpoch, Offset leaderEnd, Epoch ownEpoch, Offset ownEnd)
+    {
+        // The leader has no epochs to compare. The records below the high watermark are committed.
+        if (leaderEpoch.IsNone || leaderEnd.IsNone) return HighWatermark;
+        // This log has no epochs to compare. A smaller truncation might change nothing, and the next fetch would end here again.
+        if (ownEpoch.IsNone || ownEnd.IsNone) return LogStart;
+        // The leader does not have what follows the earlier epoch here. The next fetch compares that epoch.
+        if (ownEpoch != leaderEpoch) return Offset.Min(ownEnd, LogEnd);
+        return Offset.Min(Offset.Min(leaderEnd, ownEnd), LogEnd);
+    }
+
+    /// <summary>The log was truncated to <paramref name="end"/>.</summary>
+    public void Truncated(Offset end)
+    {
+        Invariant.Holds(end <= LogEnd);
+        ReplaceLog(Offset.Min(LogStart, end), end, Offset.Min(HighWatermark, end));
+    }
+
+    /// <summary>All records were deleted, and the follower copies the leader's log from its start.</summary>
+    public void Restarted(Offset start) => ReplaceLog(start, start, start);
+}

@@ -1,0 +1,252 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Replicas;
+
+/// <summary>
+/// A replica that leads its partition in one leader epoch. It accepts appends, tracks the followers, and moves the high watermark
+/// to the smallest log end offset of the ISR. The high watermark does not move while the ISR is smaller than
+/// <c>min.insync.replicas</c>.
+/// </summary>
+/// <remarks>The leader proposes another ISR, and the controller decides. There is one proposal at a time. Until its outcome is
+/// known, the high watermark waits for the replicas of both sets, because the controller may elect any of them.</remarks>
+public sealed class LeaderState : ReplicaState
+{
+    private readonly List<FollowerProgress> _followers = [];
+    private readonly DelayedProduces _produces = new();
+    private readonly List<Ticket> _expired = [];
+
+    /// <summary>The replicas that a reassignment adds. They don't count for <see cref="HasMinInSync"/>, so that a partition with too few
+    /// replicas takes records while it gets more. It is 0 while there are eligible leader replicas, which must have all committed
+    /// records.</summary>
+    private int _adding;
+
+    internal LeaderState(ReplicaState previous, PartitionImage image, Offset logEnd, int minInSync, TimeSpan now)
+        : base(previous, image.LeaderEpoch, logEnd)
+    {
+        (EpochStart, MinInSync) = (LogEnd, minInSync);
+        SetReplicas(image, now);
+        AdvanceHighWatermark();
+    }
+
+    /// <summary>Where the log ended when this leader epoch began. A follower must have these records to join the ISR.</summary>
+    public Offset EpochStart { get; }
+
+    /// <summary>Partition epoch of the known replicas and ISR.</summary>
+    public int PartitionEpoch { get; private set; } = -1;
+
+    /// <summary><c>min.insync.replicas</c>.</summary>
+    public int MinInSync { get; private set; }
+
+    /// <summary>All replicas, the leader included.</summary>
+    public int ReplicaCount => _followers.Count + 1;
+
+    /// <summary>Size of the ISR, the leader included.</summary>
+    public int IsrCount { get; private set; }
+
+    /// <summary>The ISR is large enough for acks=all. If the partition has fewer replicas than <c>min.insync.replicas</c>, all of
+    /// them are enough.</summary>
+    public bool HasMinInSync => IsrCount >= Math.Min(MinInSync, ReplicaCount - _adding);
+
+    /// <summary>The proposal whose outcome is not known.</summary>
+    public IsrProposal? PendingProposal { get; private set; }
+
+    /// <summary>The answer to an acks=all produce when its records are committed.</summary>
+    public ErrorCode CommittedAnswer => HasMinInSync ? ErrorCode.None : ErrorCode.NotEnoughReplicasAfterAppend;
+
+    public override TimeSpan NextDeadline => _produces.NextDeadline;
+
+    /// <summary>Takes over replicas and ISR, if they are newer and of the same leader epoch.</summary>
+    /// <returns>Whether they were.</returns>
+    public bool Update(PartitionImage image, TimeSpan now)
+    {
+        if (image.LeaderEpoch != LeaderEpoch || image.Leader != Self || image.PartitionEpoch <= PartitionEpoch) return false;
+        SetReplicas(image, now);
+        AdvanceHighWatermark();
+        return true;
+    }
+
+    public void SetMinInSync(int minInSync)
+    {
+        MinInSync = minInSync;
+        AdvanceHighWatermark();
+    }
+
+    /// <summary>The log grew by one batch, or by several that were written together.</summary>
+    public void Appended(Offset end, int bytes)
+    {
+        AddRecords(end, bytes);
+        AdvanceHighWatermark();
+    }
+
+    /// <summary>Returns whether the whole ISR has the records before <paramref name="end"/>.</summary>
+    public bool IsCommitted(Offset end) => end <= HighWatermark;
+
+    /// <summary>Answers the produce when the records before <paramref name="end"/> are committed, or at its deadline.</summary>
+    public void DelayProduce(Ticket produce, Offset end, TimeSpan deadline)
+    {
+        Invariant.Holds(!IsCommitted(end) && end <= LogEnd);
+        _produces.Add(produce, end, deadline);
+    }
+
+    /// <summary>Answers the produces whose deadline has passed.</summary>
+    /// <remarks>Produces keep waiting while the ISR is too small: if it recovers before their deadline, the clients need not send
+    /// them again.</remarks>
+    public void Expire(TimeSpan now)
+    {
+        _produces.TakeExpired(now, _expired);
+        var error = HasMinInSync ? ErrorCode.RequestTimedOut : ErrorCode.NotEnoughReplicasAfterAppend;
+        foreach (var produce in _expired) AnswerProduce(produce, error);
+        _expired.Clear();
+    }
+
+    public bool IsInSync(BrokerId id) => Find(id) is { InSync: true };
+
+    /// <summary>A follower fetches from <paramref name="end"/>, so it has the records before that offset. The caller must have
+    /// checked first that the logs do not diverge.</summary>
+    /// <param name="start">Log start offset of the follower.</param>
+    /// <param name="brokerEpoch">Broker epoch of the follower; -1: not known.</param>
+    /// <returns><see cref="ErrorCode.UnknownTopicOrPartition"/> if the broker has no replica of this partition,
+    /// <see cref="ErrorCode.StaleBrokerEpoch"/> if it sent the request before its last restart.</returns>
+    public ErrorCode FollowerFetched(BrokerId id, Offset end, Offset start, TimeSpan now, long brokerEpoch = -1)
+    {
+        var follower = Find(id);
+        if (follower is null) return ErrorCode.UnknownTopicOrPartition;
+        if (brokerEpoch < follower.BrokerEpoch) return ErrorCode.StaleBrokerEpoch;
+        if (end > LogEnd) return ErrorCode.OffsetOutOfRange;
+        follower.Fetched(end, start, LogEnd, brokerEpoch, now);
+        AdvanceHighWatermark();
+        return ErrorCode.None;
+    }
+
+    /// <summary>A follower whose fetch <see cref="FollowerFetched"/> has accepted has compacted its log up to this offset.</summary>
+    public void FollowerCleaned(BrokerId id, Offset upTo)
+    {
+        if (Find(id) is not { } follower || follower.CleanedUpTo == upTo) return;
+        follower.CleanedUpTo = Offset.Min(upTo, follower.LogEnd); // The report may be older than a truncation.
+        FindCleanedByOthers();
+    }
+
+    /// <summary>Proposes an ISR without the followers that lag, and with those that have caught up; null if the ISR is
+    /// right.</summary>
+    /// <param name="maxLag"><c>replica.lag.time.max.ms</c>.</param>
+    /// <param name="isActive">Whether the broker is registered and not fenced. The controller refuses others.</param>
+    /// <param name="isSilent">Whether the broker has stopped sending fetches. Such a follower may not lag at all.</param>
+    public IsrProposal? ProposeIsr(TimeSpan now, TimeSpan maxLag, Func<BrokerId, bool> isActive, Func<BrokerId, bool>? isSilent = null)
+    {
+        if (PendingProposal is not null) return null;
+        var isOther = false;
+        foreach (var follower in _followers)
+        {
+            follower.IsProposed = follower is { InSync: false, IsOffline: false }
+                && follower.HasCaughtUp(HighWatermark, EpochStart) && isActive(follower.Id);
+            isOther |= follower.IsProposed || (follower.InSync && Lags(follower));
+        }
+        if (!isOther) return null;
+        var isr = ImmutableArray.CreateBuilder<InSyncReplica>();
+        isr.Add(new InSyncReplica(Self, -1));
+        foreach (var follower in _followers)
+        {
+            if (follower.IsProposed) isr.Add(new InSyncReplica(follower.Id, follower.BrokerEpoch));
+            // Without the broker epoch: if this follower has restarted meanwhile, the controller still accepts the other changes.
+            else if (follower.InSync && !Lags(follower)) isr.Add(new InSyncReplica(follower.Id, -1));
+        }
+        return PendingProposal = new IsrProposal(LeaderEpoch, PartitionEpoch, isr.DrainToImmutable());
+
+        bool Lags(FollowerProgress follower) =>
+            follower.Lags(LogEnd, now, maxLag) || (follower.LogEnd < LogEnd && isSilent?.Invoke(follower.Id) == true);
+    }
+
+    /// <summary>The controller has answered a proposal. The new ISR itself comes with <see cref="Update"/>.</summary>
+    /// <returns>Whether the same proposal must be sent again, because its outcome is unknown.</returns>
+    public bool ProposalAnswered(IsrProposal proposal, ErrorCode error)
+    {
+        if (!ReferenceEquals(proposal, PendingProposal)) return false;
+        switch (error)
+        {
+            case ErrorCode.IneligibleReplica or ErrorCode.OperationNotAttempted:
+                // The controller changed nothing, so the proposed replicas can't be elected.
+                foreach (var follower in _followers) follower.Refused();
+                PendingProposal = null;
+                AdvanceHighWatermark();
+                return false;
+            // The controller accepted the proposal, or has newer metadata, which will arrive. Until then both sets hold the high
+            // watermark.
+            case ErrorCode.None or ErrorCode.NewLeaderElected or ErrorCode.FencedLeaderEpoch or ErrorCode.InvalidUpdateVersion
+                or ErrorCode.InvalidRequest or ErrorCode.UnknownTopicId or ErrorCode.UnknownTopicOrPartition
+                or ErrorCode.StaleBrokerEpoch:
+                return false;
+            default: return true;
+        }
+    }
+
+    /// <summary>Returns the replica from which a consumer in this rack should read (KIP-392): one of the ISR that has the
+    /// offset.</summary>
+    /// <param name="rackOf">The rack of each active broker; null for others.</param>
+    /// <returns><see cref="BrokerId.None"/>: the consumer reads from the leader.</returns>
+    public BrokerId PreferredReadReplica(string rack, Offset from, Func<BrokerId, string?> rackOf)
+    {
+        if (rack.Length == 0 || rackOf(Self) == rack) return BrokerId.None;
+        FollowerProgress? preferred = null;
+        foreach (var follower in _followers)
+        {
+            if (!follower.InSync || follower.LogEnd.IsNone || rackOf(follower.Id) != rack) continue;
+            if (from < follower.LogStart || from > follower.LogEnd) continue;
+            if (preferred is null || follower.LogEnd > preferred.LogEnd) preferred = follower;
+        }
+        return preferred?.Id ?? BrokerId.None;
+    }
+
+    internal void EndProduces(ErrorCode error)
+    {
+        while (_produces.TryTakeCommitted(LogEnd, out var produce)) AnswerProduce(produce, error);
+    }
+
+    private FollowerProgress? Find(BrokerId id)
+    {
+        foreach (var follower in _followers)
+            if (follower.Id == id) return follower;
+        return null;
+    }
+
+    private void SetReplicas(PartitionImage image, TimeSpan now)
+    {
+        Invariant.Holds(image.Replicas.Contains(Self) && image.Isr.Contains(Self));
+        _followers.RemoveAll(follower => !image.Replicas.Contains(follower.Id));
+        foreach (var id in image.Replicas)
+            if (id != Self && Find(id) is null) _followers.Add(new FollowerProgress(id, now));
+        (IsrCount, _adding) = (1, image.Elr.IsEmpty ? image.Adding.Length : 0);
+        foreach (var follower in _followers)
+        {
+            follower.SetInSync(image.Isr.Contains(follower.Id));
+            follower.IsOffline = image.Offline.Contains(follower.Id);
+            if (follower.InSync) IsrCount++;
+        }
+        (PartitionEpoch, PendingProposal) = (image.PartitionEpoch, null);
+        FindCleanedByOthers();
+    }
+
+    private void FindCleanedByOthers()
+    {
+        var cleaned = new Offset(long.MaxValue);
+        foreach (var follower in _followers) cleaned = Offset.Min(cleaned, follower.CleanedUpTo);
+        CleanedByOthers = cleaned;
+    }
+
+    private void AdvanceHighWatermark()
+    {
+        if (!HasMinInSync) return;
+        var committed = LogEnd;
+        // A follower that has not fetched in this leader epoch has no known log end, which holds the high watermark where it is.
+        foreach (var follower in _followers)
+            if (follower.InSync || follower.IsProposed) committed = Offset.Min(committed, follower.LogEnd);
+        MoveHighWatermark(Offset.Max(HighWatermark, committed));
+        while (_produces.TryTakeCommitted(HighWatermark, out var produce)) AnswerProduce(produce, CommittedAnswer);
+    }
+}
+
+/// <summary>The ISR that a leader proposes to the controller (AlterPartition).</summary>
+/// <param name="PartitionEpoch">The newest that the leader knows. The controller refuses the proposal if it has a newer
+/// one.</param>
+public sealed record IsrProposal(Epoch LeaderEpoch, int PartitionEpoch, ImmutableArray<InSyncReplica> Isr);

@@ -1,0 +1,50 @@
+using System.Collections.Immutable;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Replicas;
+using ActorBroker.Transactions;
+
+namespace ActorBroker.Appending.Handlers;
+
+/// <summary>One partition of a <see cref="PendingProduce"/>.</summary>
+internal sealed class PartitionAppend(PendingProduce request) : AppendRequest(AppendOrigin.Producer)
+{
+    private const long NoTimestamp = -1;
+    private const short FirstVersionWithTransactionAbortable = 11;
+
+    private int _index;
+
+    public override bool IsCopy => false;
+
+    public void Start(int index)
+    {
+        Reset();
+        _index = index;
+    }
+
+    public ProduceResponse.Partition ToResponse() => new()
+    {
+        Index = _index,
+        ErrorCode = TransactionErrors.For(
+            Error, knowsFenced: true, knowsAbortable: request.Version >= FirstVersionWithTransactionAbortable),
+        BaseOffset = BaseOffset,
+        LogAppendTimeMs = Error == ErrorCode.None ? LogAppendTimeMs : NoTimestamp,
+        LogStartOffset = LogStart,
+        RecordErrors = RecordErrors.IsDefaultOrEmpty ? [] : ToResponse(RecordErrors),
+        ErrorMessage = Message,
+    };
+
+    /// <summary>Releases the reference to the frame.</summary>
+    public void End() => Batch = default;
+
+    /// <summary>From now on the connection may use this object for another batch.</summary>
+    protected override void Answered() => request.PartAnswered();
+
+    private static ProduceResponse.RecordError[] ToResponse(ImmutableArray<RecordError> errors)
+    {
+        var response = new ProduceResponse.RecordError[errors.Length];
+        for (var i = 0; i < response.Length; i++) response[i] = new(errors[i].Index, errors[i].Message);
+        return response;
+    }
+}

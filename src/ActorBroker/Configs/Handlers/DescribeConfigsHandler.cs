@@ -1,0 +1,100 @@
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Kafka;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Configs.Handlers;
+
+/// <summary>DescribeConfigs: key 32, versions 1-4.</summary>
+internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptions options, BrokerLoggers loggers)
+    : ApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>
+{
+    /// <summary>Any name is that of a group with the default configs, so the existing resources do not limit such a response.</summary>
+    private const int MaxGroups = 1000;
+
+    private static readonly Verdict TooManyGroups = new(ErrorCode.PolicyViolation, $"One request describes at most {MaxGroups} groups.");
+
+    protected override ValueTask<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest request, RequestContext context)
+    {
+        var image = metadata.Current;
+        var groups = 0;
+        return new(new DescribeConfigsResponse(Array.ConvertAll(request.Resources, resource =>
+            Describe(resource, request, image, isTooMany: resource.ResourceType == ConfigResourceType.Group && ++groups > MaxGroups))));
+    }
+
+    private DescribeConfigsResponse.Result Describe(
+        DescribeConfigsRequest.Resource requested, DescribeConfigsRequest request, MetadataImage image, bool isTooMany)
+    {
+        var resource = new ConfigResource(requested.ResourceType, requested.ResourceName);
+        var verdict = isTooMany ? TooManyGroups : Check(resource, image);
+        var keys = requested.ConfigurationKeys is { Length: > 0 } names ? names.ToHashSet(StringComparer.Ordinal) : null;
+        return new DescribeConfigsResponse.Result
+        {
+            ErrorCode = verdict.Error,
+            ErrorMessage = verdict.Message,
+            ResourceType = requested.ResourceType,
+            ResourceName = requested.ResourceName,
+            Configs = verdict.IsOk
+                ? [.. Configs(resource, request, image).Where(config => keys is null || keys.Contains(config.Name))]
+                : [],
+        };
+    }
+
+    private IEnumerable<DescribeConfigsResponse.Config> Configs(
+        ConfigResource resource, DescribeConfigsRequest request, MetadataImage image) =>
+        resource.Type == ConfigResourceType.BrokerLogger
+            ? loggers.Describe()
+            : Entries(resource, image).Select(entry => ToResponse(entry, request));
+
+    /// <summary>Only the broker itself knows its configuration file.</summary>
+    private Verdict Check(ConfigResource resource, MetadataImage image)
+    {
+        if (resource.Type == ConfigResourceType.BrokerLogger) return loggers.Check(resource.Name);
+        var verdict = ConfigRules.CheckResource(image, resource);
+        return verdict.IsOk && resource.Type == ConfigResourceType.Broker && resource != ConfigResource.AllBrokers
+            && resource != ConfigResource.Broker(options.Id)
+            ? new Verdict(
+                ErrorCode.InvalidRequest, $"This is broker {options.Id}; ask broker {resource.Name} for its own configs.")
+            : verdict;
+    }
+
+    private IEnumerable<ConfigEntry> Entries(ConfigResource resource, MetadataImage image)
+    {
+        if (resource.Type == ConfigResourceType.Topic)
+        {
+            var overrides = image.ConfigsOf(resource);
+            return TopicConfigs.All.Select(
+                key => ConfigLayers.DescribeTopic(key, overrides, image, options.Id, options.Settings));
+        }
+        if (resource.Type == ConfigResourceType.Group)
+        {
+            var overrides = image.ConfigsOf(resource);
+            return GroupConfigs.All.Select(
+                key => ConfigLayers.DescribeGroup(key, overrides, image, options.Id, options.Settings));
+        }
+        // The resource of all brokers has only the configs that were set there.
+        var isAll = resource == ConfigResource.AllBrokers;
+        var broker = isAll ? BrokerId.None : options.Id;
+        return ConfigLayers.KeysOfBroker(image, broker, options.Settings)
+            .Where(key => !isAll || image.ConfigsOf(resource).ContainsKey(key.Name))
+            .Select(key => ConfigLayers.DescribeBroker(key, image, broker, options.Settings));
+    }
+
+    private static DescribeConfigsResponse.Config ToResponse(ConfigEntry entry, DescribeConfigsRequest request) => new()
+    {
+        Name = entry.Key.Name,
+        Value = entry.Value,
+        ReadOnly = entry.IsReadOnly,
+        ConfigSource = entry.Source,
+        IsSensitive = entry.IsSensitive,
+        Synonyms = request.IncludeSynonyms
+            ? [.. entry.Synonyms.Select(s => new DescribeConfigsResponse.Synonym(s.Key, s.Value, s.Source))]
+            : [],
+        ConfigType = entry.Key.Type,
+        Documentation = request.IncludeDocumentation ? entry.Doc : null,
+    };
+}

@@ -1,0 +1,50 @@
+using System.Diagnostics.Metrics;
+using System.Globalization;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Controller;
+
+/// <summary>Metrics of the whole cluster. Only the controller's broker reports them, except for the controller's id, which each broker reports as it
+/// knows it.</summary>
+internal static class ClusterMetrics
+{
+    public static void AddTo(Meter meter, MetadataCache metadata, BrokerId self)
+    {
+        meter.CreateObservableGauge(
+            "kafka_brokers",
+            () => OfController(() => [new Measurement<int>(metadata.Current.ServingBrokers.Count())]),
+            description: "Number of brokers that serve clients");
+        meter.CreateObservableGauge(
+            "kafka_broker_info",
+            () => OfController(() => metadata.Current.ServingBrokers.Select(broker => new Measurement<int>(
+                1, new("id", broker.Id.ToString()), new("address", AddressOf(broker.Endpoints[0]))))),
+            description: "The address of each broker");
+        meter.CreateObservableGauge(
+            "kafka_topic_partitions",
+            () => OfController(() => metadata.Current.Topics.Values.Select(topic => new Measurement<int>(
+                topic.Partitions.Length, new KeyValuePair<string, object?>("topic", topic.Name)))),
+            description: "Number of partitions of each topic");
+        meter.CreateObservableGauge(
+            "kafka_controller_kafkacontroller_offlinepartitionscount",
+            () => OfController(() => [new Measurement<int>(metadata.Current.Topics.Values.Sum(topic => topic.Partitions.Count(p => p.Leader.IsNone)))]),
+            description: "Number of partitions without a leader");
+        meter.CreateObservableGauge(
+            "kafka_controller_kafkacontroller_activecontrollercount",
+            () => metadata.Controller == self ? 1 : 0,
+            description: "1 if this broker runs the controller");
+        meter.CreateObservableGauge(
+            "actorbroker_controller_id",
+            () => metadata.Controller.Value,
+            description: "Id of the broker that runs the controller; -1: none answers this broker");
+        meter.CreateObservableCounter(
+            "kafka_controller_kafkacontroller_newactivecontrollerscount",
+            () => metadata.ControllerChanges,
+            description: "How often the controller has moved to another broker, as this broker knows it");
+
+        IEnumerable<Measurement<int>> OfController(Func<IEnumerable<Measurement<int>>> values) => metadata.Controller == self ? values() : [];
+    }
+
+    private static string AddressOf(Core.Metadata.BrokerEndpoint endpoint) =>
+        string.Create(CultureInfo.InvariantCulture, $"{endpoint.Host}:{endpoint.Port}");
+}

@@ -1,0 +1,41 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Security;
+
+namespace ActorBroker.Controller;
+
+/// <summary>Sends administrators' requests to the controller, and logs their changes.</summary>
+internal static class ControllerRequests
+{
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(5);
+
+    public static readonly Verdict TimedOut = new(
+        ErrorCode.RequestTimedOut,
+        "The controller did not answer in time; the change may still take effect. Check its result before you try again.");
+
+    /// <param name="timeoutMs">The client's timeout. With 0 or less, the request gets the time that a healthy controller needs.</param>
+    public static TimeSpan TimeoutOf(int timeoutMs) =>
+        timeoutMs <= 0 ? DefaultTimeout : TimeSpan.FromMilliseconds(Math.Min(timeoutMs, MaxTimeout.TotalMilliseconds));
+
+    /// <param name="context">The request, for the audit log.</param>
+    /// <param name="timeoutMs">See <see cref="TimeoutOf"/>.</param>
+    /// <param name="failed">Makes the answer if the controller does not answer in time.</param>
+    public static async ValueTask<TAnswer> AskAsync<TAnswer>(
+        this IController controller, RequestContext context, ControllerCommand command, int timeoutMs, Func<Verdict, TAnswer> failed)
+        where TAnswer : ControllerAnswer
+    {
+        TAnswer answer;
+        try
+        {
+            answer = await controller.AskAsync<TAnswer>(command, TimeoutOf(timeoutMs)).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            answer = failed(TimedOut);
+        }
+        AuditLog.Changed(context, command, answer);
+        return answer;
+    }
+}

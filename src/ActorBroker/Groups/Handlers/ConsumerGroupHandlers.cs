@@ -1,0 +1,96 @@
+using System.Collections.Immutable;
+using ActorBroker.Core;
+using ActorBroker.Core.Groups;
+using ActorBroker.Core.Groups.Consumers;
+using ActorBroker.Core.Groups.Records;
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Groups.Handlers;
+
+/// <summary>ConsumerGroupHeartbeat: key 68, versions 0-1 (KIP-848).</summary>
+/// <param name="newId">Creates ids for new members that have none (v0).</param>
+internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Guid> newId)
+    : ApiHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>
+{
+    /// <summary>From this version on, a client chooses its member id (KIP-1082).</summary>
+    private const short FirstVersionWithOwnMemberId = 1;
+
+    protected override async ValueTask<ConsumerGroupHeartbeatResponse> HandleAsync(
+        ConsumerGroupHeartbeatRequest request, RequestContext context)
+    {
+        if (ProblemWith(request, context.Version) is { } problem)
+            return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = problem };
+        var memberId = request.MemberId.Length > 0 ? request.MemberId : newId().ToString();
+        var (clientId, principal) = (context.ClientId, context.Principal); // The connection uses the context again.
+        var reply = await groups.CallAsync(
+            request.GroupId,
+            ticket => new GroupInput.ConsumerHeartbeat(ticket, memberId, request.MemberEpoch, request.InstanceId, request.RackId,
+                request.RebalanceTimeoutMs < 0 ? null : TimeSpan.FromMilliseconds(request.RebalanceTimeoutMs), clientId, context.Client.Host,
+                request.SubscribedTopicNames?.ToImmutableArray(), request.SubscribedTopicRegex, request.ServerAssignor,
+                request.TopicPartitions?.Select(topic => new TopicPartitions(topic.TopicId, [.. topic.Partitions])).ToImmutableArray())
+            {
+                Principal = principal,
+            },
+            context.Closed).ConfigureAwait(false);
+        return reply is GroupReply.Heartbeat heartbeat ? ResponseOf(heartbeat) : new() { ErrorCode = reply.Error };
+    }
+
+    private static ConsumerGroupHeartbeatResponse ResponseOf(GroupReply.Heartbeat heartbeat) => new()
+    {
+        ErrorCode = heartbeat.Error,
+        ErrorMessage = heartbeat.Message,
+        MemberId = heartbeat.MemberId,
+        MemberEpoch = heartbeat.MemberEpoch,
+        HeartbeatIntervalMs = (int)heartbeat.HeartbeatInterval.TotalMilliseconds,
+        Assignment = heartbeat.Assignment?.Select(topic => new TopicIdPartitions(topic.Topic, [.. topic.Partitions])).ToArray(),
+    };
+
+    private static string? ProblemWith(ConsumerGroupHeartbeatRequest request, short version)
+    {
+        if (request.GroupId.Length == 0) return "GroupId must not be empty.";
+        if (request.InstanceId is "") return "InstanceId must not be empty.";
+        if (request.RackId is "") return "RackId must not be empty.";
+        if (request.MemberId.Length == 0 && (request.MemberEpoch != 0 || version >= FirstVersionWithOwnMemberId))
+            return "MemberId must not be empty.";
+        return request.MemberEpoch switch
+        {
+            < -2 => $"{request.MemberEpoch} is not a member epoch.",
+            -2 when request.InstanceId is null => "Only a member with an InstanceId can leave for a while.",
+            0 when request.RebalanceTimeoutMs < 0 => "A member that joins must send RebalanceTimeoutMs.",
+            0 when request.TopicPartitions is not { Length: 0 } => "A member that joins must have no TopicPartitions.",
+            0 when request is { SubscribedTopicNames: null, SubscribedTopicRegex: null } =>
+                "A member that joins must subscribe to topics.",
+            _ => null,
+        };
+    }
+}
+
+/// <summary>ConsumerGroupDescribe: key 69, versions 0-1 (KIP-848).</summary>
+internal sealed class ConsumerGroupDescribeHandler(GroupGateway groups)
+    : ApiHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>
+{
+    protected override async ValueTask<ConsumerGroupDescribeResponse> HandleAsync(
+        ConsumerGroupDescribeRequest request, RequestContext context)
+    {
+        return new(await groups.DescribeAsync(
+            request.GroupIds, request.IncludeAuthorizedOperations, "group with the consumer protocol", static group => group.DescribeConsumers(),
+            MemberOf, context.Closed).ConfigureAwait(false));
+    }
+
+    private ConsumerGroupDescribeResponse.Member MemberOf(ConsumerDescription member) => new()
+    {
+        MemberId = member.MemberId,
+        InstanceId = member.InstanceId,
+        RackId = member.RackId,
+        MemberEpoch = member.Epoch,
+        ClientId = member.ClientId,
+        ClientHost = member.ClientHost,
+        SubscribedTopicNames = [.. member.Topics],
+        SubscribedTopicRegex = member.TopicRegex,
+        Assignment = groups.TopicsOf(member.Assigned),
+        TargetAssignment = groups.TopicsOf(member.Target),
+        MemberType = member.IsClassic ? ConsumerMemberType.Classic : ConsumerMemberType.Consumer,
+    };
+}

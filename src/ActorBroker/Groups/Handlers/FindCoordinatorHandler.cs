@@ -1,0 +1,51 @@
+using ActorBroker.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Kafka;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Partitioning;
+
+namespace ActorBroker.Groups.Handlers;
+
+/// <summary>FindCoordinator: key 10, versions 0-6. The coordinator is the leader of the group's partition of <c>__consumer_offsets</c>, or of the
+/// transactional id's partition of <c>__transaction_state</c>. The first request creates the topic. Known gap: not the
+/// coordinators of share partitions, which only brokers use.</summary>
+internal sealed class FindCoordinatorHandler(MetadataCache metadata, InternalTopicCreation internalTopics)
+    : ApiHandler<FindCoordinatorRequest, FindCoordinatorResponse>
+{
+    protected override async ValueTask<FindCoordinatorResponse> HandleAsync(
+        FindCoordinatorRequest request, RequestContext context)
+    {
+        string? topic = request.KeyType switch
+        {
+            CoordinatorType.Group => TopicImage.ConsumerOffsets,
+            CoordinatorType.Transaction => TopicImage.TransactionState,
+            _ => null,
+        };
+        if (topic is null)
+            return All(request, key => FindCoordinatorResponse.Coordinator.None(
+                key, ErrorCode.InvalidRequest, "Only brokers use the coordinators of share partitions. A share group has a coordinator as any group."));
+        await internalTopics.EnsureAsync(topic).ConfigureAwait(false);
+        var image = metadata.Shown;
+        return All(request, key => Find(topic, key, image, metadata.Lease, context.Client));
+    }
+
+    private static FindCoordinatorResponse All(
+        FindCoordinatorRequest request, Func<string, FindCoordinatorResponse.Coordinator> find) =>
+        new(0, Array.ConvertAll(request.CoordinatorKeys, key => find(key)));
+
+    private static FindCoordinatorResponse.Coordinator Find(
+        string topic, string key, MetadataImage image, ServingLease lease, ClientConnection client)
+    {
+        if (image.Topic(topic)?.Partitions is not { } partitions
+            || !image.Brokers.TryGetValue(
+                lease.LeaderOf(partitions[JavaStringHash.PartitionOf(key, partitions.Length)], image), out var broker))
+        {
+            return FindCoordinatorResponse.Coordinator.None(key, ErrorCode.CoordinatorNotAvailable,
+                $"The partition of {topic} that '{key}' belongs to has no leader yet; try again.");
+        }
+        var (host, port) = BrokerAddresses.Of(broker, client);
+        return new(key, broker.Id, host, port, ErrorCode.None, null);
+    }
+}

@@ -1,0 +1,30 @@
+using ActorBroker.Controller;
+using ActorBroker.Kafka;
+using ActorBroker.Metadata;
+using ActorBroker.Shares.Handlers;
+
+namespace ActorBroker.Groups.Handlers;
+
+/// <summary>The handlers of all APIs of groups and their offsets.</summary>
+internal static class GroupHandlers
+{
+    /// <param name="newId">Creates ids for new members.</param>
+    public static IApiHandler[] All(
+        GroupGateway groups, MetadataCache metadata, InternalTopicCreation internalTopics, ShareOffsets shareOffsets, Func<Guid> newId) =>
+    [
+        new FindCoordinatorHandler(metadata, internalTopics),
+        new JoinGroupHandler(groups, newId),
+        new SyncGroupHandler(groups),
+        new HeartbeatHandler(groups),
+        new LeaveGroupHandler(groups),
+        new OffsetCommitHandler(groups),
+        new OffsetFetchHandler(groups),
+        new OffsetDeleteHandler(groups),
+        new ConsumerGroupHeartbeatHandler(groups, newId),
+        new ConsumerGroupDescribeHandler(groups),
+        new DescribeGroupsHandler(groups),
+        new DescribeGroupHistoryHandler(groups),
+        new ListGroupsHandler(groups),
+        new DeleteGroupsHandler(groups, shareOffsets),
+    ];
+}

@@ -1,0 +1,28 @@
+using ActorBroker.Kafka;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security;
+
+namespace ActorBroker.Logs.Handlers;
+
+/// <summary>AlterReplicaLogDirs: key 34, versions 1-2. Requests moves of replicas between this broker's data directories, and does not wait
+/// for them: DescribeLogDirs shows their progress.</summary>
+/// <remarks>Known gap: a restart of the broker cancels the moves that are not finished.</remarks>
+internal sealed class AlterReplicaLogDirsHandler(DataDirectories directories, MetadataCache metadata)
+    : ApiHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>
+{
+    protected override ValueTask<AlterReplicaLogDirsResponse> HandleAsync(AlterReplicaLogDirsRequest request, RequestContext context)
+    {
+        var (image, seen) = (metadata.Current, new HashSet<TopicPartition>());
+        return new(AlterReplicaLogDirsResponse.To(request, (partition, path) =>
+        {
+            // As in Kafka, whose tool then asks again. Only partitions of the cluster are remembered, so the memory has a limit.
+            if (image.Partition(partition) is null) return ErrorCode.ReplicaNotAvailable;
+            if (!seen.Add(partition)) return ErrorCode.InvalidRequest;
+            var error = directories.RequestMove(partition, path);
+            AuditLog.Changed(context, $"move of {partition} to {path}", error);
+            return error;
+        }));
+    }
+}

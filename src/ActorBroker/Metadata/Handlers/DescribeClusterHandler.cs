@@ -1,0 +1,42 @@
+using ActorBroker.Hosting.Options;
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Metadata.Handlers;
+
+/// <summary>DescribeCluster: key 60, versions 0-2.</summary>
+internal sealed class DescribeClusterHandler(MetadataCache metadata, BrokerOptions options)
+    : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>
+{
+    protected override ValueTask<DescribeClusterResponse> HandleAsync(DescribeClusterRequest request, RequestContext context)
+    {
+        if (request.EndpointType != DescribeClusterRequest.Brokers)
+        {
+            // The controller runs on a broker and has no address of its own.
+            return new(new DescribeClusterResponse
+            {
+                ErrorCode = request.EndpointType == DescribeClusterRequest.Controllers
+                    ? ErrorCode.MismatchedEndpointType
+                    : ErrorCode.UnsupportedEndpointType,
+                ErrorMessage = "This is a broker; ask for endpoints of type 1.",
+                EndpointType = request.EndpointType,
+            });
+        }
+        var image = metadata.Shown;
+        return new(new DescribeClusterResponse
+        {
+            ClusterId = image.ClusterId,
+            // An operator must see that there is no controller. Metadata names a broker instead, because clients need one.
+            ControllerId = metadata.Controller.IsNone ? BrokerId.None : BrokerAddresses.Controller(metadata, options.Id),
+            Brokers = [.. (request.IncludeFencedBrokers ? image.DataBrokers : image.ServingBrokers).Select(b =>
+            {
+                var (host, port) = BrokerAddresses.Of(b, context.Client);
+                return new DescribeClusterResponse.Broker(b.Id, host, port, b.Rack, b.IsFenced) { IsDraining = b.IsDraining };
+            })],
+            ClusterAuthorizedOperations = request.IncludeClusterAuthorizedOperations
+                ? AuthorizedOperations.AllOfCluster
+                : AuthorizedOperations.NotRequested,
+        });
+    }
+}

@@ -1,0 +1,37 @@
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security;
+
+namespace ActorBroker.Replicas.Handlers;
+
+/// <summary>DeleteRecords: key 21, versions 0-2. Advances the log start offset of partitions, at most to the high watermark.</summary>
+internal sealed class DeleteRecordsHandler(LocalReplicas replicas) : ApiHandler<DeleteRecordsRequest, DeleteRecordsResponse>
+{
+    protected override async ValueTask<DeleteRecordsResponse> HandleAsync(DeleteRecordsRequest request, RequestContext context)
+    {
+        var topics = new DeleteRecordsResponse.Topic[request.Topics.Length];
+        for (var t = 0; t < topics.Length; t++)
+        {
+            var (name, partitions) = request.Topics[t];
+            topics[t] = new(name,
+                await Task.WhenAll(Array.ConvertAll(partitions, p => DeleteAsync(name, p, request.TimeoutMs, context))).ConfigureAwait(false));
+        }
+        return new DeleteRecordsResponse(topics);
+    }
+
+    private async Task<DeleteRecordsResponse.Partition> DeleteAsync(
+        string topic, DeleteRecordsRequest.Partition requested, int timeoutMs, RequestContext context)
+    {
+        var refusal = !replicas.TryFind(topic, requested.Index, out var replica) ? ErrorCode.None
+            : replica.IsInternal ? ErrorCode.InvalidTopicException
+            // The oldest records of a topic that is only compacted may be the only values of their keys.
+            : replica.Rules.AllowsDeletion ? ErrorCode.None : ErrorCode.PolicyViolation;
+        var deleted = refusal is not ErrorCode.None
+            ? new Replica.RecordsDeleted(refusal, Offset.None)
+            : await replicas.AskAsync(topic, requested.Index, new Replica.DeleteRecords(requested.Offset),
+                static error => new Replica.RecordsDeleted(error, Offset.None), timeoutMs).ConfigureAwait(false);
+        AuditLog.Changed(context, $"deletion of records of {new TopicPartition(topic, requested.Index)} below {requested.Offset}", deleted.Error);
+        return new(requested.Index, deleted.LogStart, deleted.Error);
+    }
+}

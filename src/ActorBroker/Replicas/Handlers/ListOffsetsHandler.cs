@@ -1,0 +1,60 @@
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Replicas.Handlers;
+
+/// <summary>ListOffsets: key 2, versions 1-10. Finds the first and last offsets of partitions, and offsets by timestamp.</summary>
+internal sealed class ListOffsetsHandler(LocalReplicas replicas) : ApiHandler<ListOffsetsRequest, ListOffsetsResponse>
+{
+    private const short FirstVersionWithOffsetNotAvailable = 5;
+
+    /// <summary>The replica id of a client that reads up to the log end offset of any replica.</summary>
+    private const int AnyReplica = -2;
+
+    protected override async ValueTask<ListOffsetsResponse> HandleAsync(ListOffsetsRequest request, RequestContext context)
+    {
+        // Kafka refuses a partition that a request names twice. Each search by a timestamp may read and decompress a batch.
+        var counts = request.Topics.SelectMany(t => t.Partitions, (t, p) => (t.Name, p.Index)).CountBy(each => each).ToDictionary();
+        var topics = new ListOffsetsResponse.Topic[request.Topics.Length];
+        for (var t = 0; t < topics.Length; t++)
+        {
+            var (name, partitions) = request.Topics[t];
+            var found = Array.ConvertAll(partitions, p => counts[(name, p.Index)] == 1
+                ? FindAsync(name, p, request, context.Version)
+                : Task.FromResult(ListOffsetsResponse.Partition.None(p.Index, ErrorCode.InvalidRequest)));
+            topics[t] = new(name, await Task.WhenAll(found).ConfigureAwait(false));
+        }
+        return new ListOffsetsResponse(topics);
+    }
+
+    private async Task<ListOffsetsResponse.Partition> FindAsync(
+        string topic, ListOffsetsRequest.Partition requested, ListOffsetsRequest request, short version)
+    {
+        if (version < FirstVersionWith(requested.Timestamp))
+            return ListOffsetsResponse.Partition.None(requested.Index, ErrorCode.UnsupportedVersion);
+        var question = new Replica.FindOffset(
+            requested.Timestamp, requested.CurrentLeaderEpoch, request.IsolationLevel == IsolationLevel.ReadCommitted)
+        {
+            ToLogEnd = request.ReplicaId != BrokerId.None,
+            MayReadFollower = request.ReplicaId.Value == AnyReplica,
+        };
+        var found = await replicas.AskAsync(topic, requested.Index, question, Replica.OffsetFound.Refused, request.TimeoutMs)
+            .ConfigureAwait(false);
+        var error = found.Error is ErrorCode.OffsetNotAvailable && version < FirstVersionWithOffsetNotAvailable
+            ? ErrorCode.LeaderNotAvailable
+            : found.Error;
+        return new(requested.Index, error, found.TimestampMs, found.Offset, found.Epoch);
+    }
+
+    /// <summary>No version allows other negative numbers.</summary>
+    private static short FirstVersionWith(long timestamp) => timestamp switch
+    {
+        >= ListOffsetsRequest.EarliestTimestamp => 1,
+        ListOffsetsRequest.MaxTimestamp => 7,
+        ListOffsetsRequest.EarliestLocalTimestamp => 8,
+        ListOffsetsRequest.LatestTieredTimestamp => 9,
+        ListOffsetsRequest.EarliestPendingUploadTimestamp => 11,
+        _ => short.MaxValue,
+    };
+}

@@ -1,0 +1,34 @@
+using ActorBroker.Journal.Epochs;
+using ActorBroker.Kafka;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Replicas.Handlers;
+
+/// <summary>
+/// OffsetForLeaderEpoch: key 23, versions 2-4. Finds the end offset of a leader epoch, so that a consumer detects truncation.
+/// </summary>
+internal sealed class OffsetForLeaderEpochHandler(LocalReplicas replicas)
+    : ApiHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>
+{
+    protected override async ValueTask<OffsetForLeaderEpochResponse> HandleAsync(
+        OffsetForLeaderEpochRequest request, RequestContext context)
+    {
+        var topics = new OffsetForLeaderEpochResponse.Topic[request.Topics.Length];
+        for (var t = 0; t < topics.Length; t++)
+        {
+            var (name, partitions) = request.Topics[t];
+            topics[t] = new(name, await Task.WhenAll(Array.ConvertAll(partitions, p => FindAsync(name, p))).ConfigureAwait(false));
+        }
+        return new OffsetForLeaderEpochResponse(topics);
+    }
+
+    private async Task<OffsetForLeaderEpochResponse.Partition> FindAsync(
+        string topic, OffsetForLeaderEpochRequest.Partition requested)
+    {
+        var question = new Replica.FindEpochEnd(requested.LeaderEpoch, requested.CurrentLeaderEpoch);
+        var found = await replicas.AskAsync(
+            topic, requested.Index, question, static error => new Replica.EpochEndFound(error, EpochEnd.Unknown))
+                .ConfigureAwait(false);
+        return new(found.Error, requested.Index, found.End.Epoch, found.End.EndOffset);
+    }
+}

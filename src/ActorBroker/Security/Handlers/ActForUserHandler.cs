@@ -1,0 +1,25 @@
+using System.Net;
+using ActorBroker.Core.Security;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Security.Handlers;
+
+/// <summary>ActForUser, an API of ActorBroker. It needs Alter for the cluster, with which a client could give itself any right by an ACL
+/// too.</summary>
+internal sealed class ActForUserHandler(BrokerOptions options) : ApiHandler<ActForUserRequest, ActForUserResponse>
+{
+    /// <summary>Other brokers use the first listener if none has the configured name.</summary>
+    private readonly string? _betweenBrokers =
+        (options.Listeners.FirstOrDefault(each => each.Name == options.InterBroker.Listener) ?? options.Listeners.FirstOrDefault())?.Name;
+
+    protected override ValueTask<ActForUserResponse> HandleAsync(ActForUserRequest request, RequestContext context)
+    {
+        if (context.Client.Listener != _betweenBrokers) return new(new ActForUserResponse(ErrorCode.ClusterAuthorizationFailed));
+        if (!IPAddress.TryParse(request.Host, out var address)) return new(new ActForUserResponse(ErrorCode.InvalidRequest));
+        context.ActFor(request.User is null ? KafkaPrincipal.Anonymous : new(KafkaPrincipal.User, request.User), AddressText.Of(address));
+        return new(new ActForUserResponse(ErrorCode.None));
+    }
+}

@@ -1,0 +1,28 @@
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Shares.Handlers;
+
+/// <summary>ShareAcknowledge: key 79, versions 1-2 (KIP-932).</summary>
+internal sealed class ShareAcknowledgeHandler(ShareSessions sessions, ShareAcknowledgements acknowledgements)
+    : ApiHandler<ShareAcknowledgeRequest, ShareAcknowledgeResponse>
+{
+    protected override async ValueTask<ShareAcknowledgeResponse> HandleAsync(ShareAcknowledgeRequest request, RequestContext context)
+    {
+        // Only a fetch opens a session.
+        if (request.ShareSessionEpoch == 0) return new() { ErrorCode = ErrorCode.InvalidShareSessionEpoch };
+        var error = sessions.Begin(request.GroupId, request.MemberId, request.ShareSessionEpoch, context, out var session);
+        if (error is not ErrorCode.None) return new() { ErrorCode = error };
+        var results = await acknowledgements.SendAsync(session, request.Topics, context.Closed).ConfigureAwait(false);
+        if (request.ShareSessionEpoch < 0) sessions.End(session);
+        var partitions = results.ConvertAll(result => (result.Partition.Topic, Answer: new ShareAcknowledgeResponse.Partition(
+            result.Partition.Partition, result.Error, null, acknowledgements.LeaderOf(result.Partition, result.Error))));
+        return new()
+        {
+            AcquisitionLockTimeoutMs = acknowledgements.LockTimeoutMsOf(session.Group),
+            Responses = [.. partitions.GroupBy(each => each.Topic, each => each.Answer).Select(topic => new ShareAcknowledgeResponse.Topic(topic.Key, [.. topic]))],
+            NodeEndpoints = acknowledgements.AddressesOf(partitions.Select(each => each.Answer.CurrentLeader), context.Client),
+        };
+    }
+}

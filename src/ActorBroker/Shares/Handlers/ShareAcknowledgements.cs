@@ -1,0 +1,59 @@
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Kafka;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Threads;
+
+namespace ActorBroker.Shares.Handlers;
+
+/// <summary>Sends the acknowledgements of a request to their partitions, and finds the leaders for clients that use a wrong one.</summary>
+internal sealed class ShareAcknowledgements(LocalShares shares, MetadataCache metadata, BrokerSettings settings, WorkPool? pool = null)
+{
+    /// <summary>Waits until the acknowledgements are stored, or until the client closes its connection: after an error the client would think that
+    /// they do not count.</summary>
+    /// <returns>The result of each partition with acknowledgements.</returns>
+    public async Task<List<(TopicIdPartition Partition, ErrorCode Error)>> SendAsync(
+        ShareSession session, ShareAcknowledgeRequest.Topic[] topics, CancellationToken closed)
+    {
+        var sent = new List<(TopicIdPartition, Task<ErrorCode>)>();
+        foreach (var topic in topics)
+        {
+            foreach (var (index, batches) in topic.Partitions)
+            {
+                if (batches.Length == 0) continue;
+                var partition = session.Use(new(topic.TopicId, index));
+                var request = new AcknowledgeRecords(session.KeyOf(partition), session.Member, batches, pool);
+                shares.Send(request);
+                sent.Add((partition, request.Answer));
+            }
+        }
+        var results = new List<(TopicIdPartition, ErrorCode)>(sent.Count);
+        foreach (var (partition, answer) in sent) results.Add((partition, await answer.WaitAsync(closed).ConfigureAwait(false)));
+        return results;
+    }
+
+    /// <summary>How long a member of the group has a record.</summary>
+    public int LockTimeoutMsOf(string group) =>
+        (int)ShareConfigValues.Of(group, metadata.Current, settings).Deliveries.LockDuration.TotalMilliseconds;
+
+    /// <summary>The present leader, if the error says that this broker does not lead the partition.</summary>
+    public LeaderIdAndEpoch LeaderOf(TopicIdPartition partition, ErrorCode error) =>
+        error is ErrorCode.NotLeaderOrFollower && ImageOf(partition) is { } image ? new(image.Leader, image.LeaderEpoch) : new(BrokerId.None, Epoch.None);
+
+    public NodeEndpoint[] AddressesOf(IEnumerable<LeaderIdAndEpoch> leaders, ClientConnection client) =>
+    [
+        .. leaders.Select(leader => leader.LeaderId).Where(id => !id.IsNone && metadata.Shown.Brokers.ContainsKey(id)).Distinct().Select(id =>
+        {
+            var broker = metadata.Shown.Brokers[id];
+            var (host, port) = BrokerAddresses.Of(broker, client);
+            return new NodeEndpoint(id, host, port, broker.Rack);
+        }),
+    ];
+
+    private PartitionImage? ImageOf(TopicIdPartition partition) =>
+        metadata.Shown.Topic(partition.Topic) is { } topic && (uint)partition.Partition < (uint)topic.Partitions.Length
+            ? topic.Partitions[partition.Partition]
+            : null;
+}

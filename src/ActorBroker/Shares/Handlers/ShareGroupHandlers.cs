@@ -1,0 +1,82 @@
+using System.Collections.Immutable;
+using ActorBroker.Controller;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Groups;
+using ActorBroker.Core.Groups.Consumers;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Shares;
+using ActorBroker.Groups;
+using ActorBroker.Groups.Handlers;
+using ActorBroker.Kafka;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Shares.Handlers;
+
+/// <summary>ShareGroupHeartbeat: key 76, version 1 (KIP-932). The first member creates the topic for the deliveries.</summary>
+internal sealed class ShareGroupHeartbeatHandler(
+    GroupGateway groups, InternalTopicCreation internalTopics, MetadataCache metadata, BrokerSettings settings, ILogger log)
+    : ApiHandler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>
+{
+    protected override async ValueTask<ShareGroupHeartbeatResponse> HandleAsync(ShareGroupHeartbeatRequest request, RequestContext context)
+    {
+        if (ProblemWith(request) is { } problem) return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = problem };
+        await internalTopics.EnsureAsync(TopicImage.ShareGroupState).ConfigureAwait(false);
+        var (clientId, principal) = (context.ClientId, context.Principal); // The connection uses the context again.
+        var reply = await groups.CallAsync(
+            request.GroupId,
+            ticket => new GroupInput.ShareHeartbeat(ticket, request.MemberId, request.MemberEpoch, request.RackId, clientId, context.Client.Host,
+                request.SubscribedTopicNames?.ToImmutableArray())
+            {
+                Principal = principal,
+            },
+            context.Closed).ConfigureAwait(false);
+        if (request.MemberEpoch == 0) CheckDeadLetterTopic(request.GroupId);
+        return reply is not GroupReply.Heartbeat heartbeat ? new() { ErrorCode = reply.Error } : new()
+        {
+            ErrorCode = heartbeat.Error,
+            ErrorMessage = heartbeat.Message,
+            MemberId = heartbeat.MemberId,
+            MemberEpoch = heartbeat.MemberEpoch,
+            HeartbeatIntervalMs = (int)heartbeat.HeartbeatInterval.TotalMilliseconds,
+            Assignment = heartbeat.Assignment?.Select(topic => new TopicIdPartitions(topic.Topic, [.. topic.Partitions])).ToArray(),
+        };
+    }
+
+    private void CheckDeadLetterTopic(string group)
+    {
+        var image = metadata.Current;
+        var topic = ShareConfigValues.Of(group, image, settings).DeadLetterTopic;
+        if (topic.Length > 0 && DeadLetterTopic.ProblemWith(topic, image) is { } why) Log.NoDeadLetterTopic(log, group, topic, why);
+    }
+
+    private static string? ProblemWith(ShareGroupHeartbeatRequest request) =>
+        request.GroupId.Length == 0 ? "GroupId must not be empty."
+        : request.MemberId.Length == 0 ? "MemberId must not be empty."
+        : request.RackId is "" ? "RackId must not be empty."
+        : request.MemberEpoch < -1 ? $"{request.MemberEpoch} is not a member epoch."
+        : request is { MemberEpoch: 0, SubscribedTopicNames: null or [] } ? "A member that joins must subscribe to topics."
+        : null;
+}
+
+/// <summary>ShareGroupDescribe: key 77, version 1 (KIP-932).</summary>
+internal sealed class ShareGroupDescribeHandler(GroupGateway groups) : ApiHandler<ShareGroupDescribeRequest, ShareGroupDescribeResponse>
+{
+    protected override async ValueTask<ShareGroupDescribeResponse> HandleAsync(ShareGroupDescribeRequest request, RequestContext context) =>
+        new(await groups.DescribeAsync(
+            request.GroupIds, request.IncludeAuthorizedOperations, "share group", static group => group.DescribeShares(), MemberOf, context.Closed)
+            .ConfigureAwait(false));
+
+    private ShareGroupDescribeResponse.Member MemberOf(ConsumerDescription member) => new()
+    {
+        MemberId = member.MemberId,
+        RackId = member.RackId,
+        MemberEpoch = member.Epoch,
+        ClientId = member.ClientId,
+        ClientHost = member.ClientHost,
+        SubscribedTopicNames = [.. member.Topics],
+        Assignment = groups.TopicsOf(member.Assigned),
+    };
+}

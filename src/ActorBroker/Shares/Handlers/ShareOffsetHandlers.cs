@@ -1,0 +1,137 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Groups;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Groups;
+using ActorBroker.Kafka;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security;
+using static ActorBroker.Shares.ShareMessages;
+
+namespace ActorBroker.Shares.Handlers;
+
+/// <summary>Reads and changes where share groups start, for administrators.</summary>
+internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, MetadataCache metadata)
+{
+    /// <summary>The names of topics, at the time of a request.</summary>
+    public MetadataImage Image => metadata.Current;
+
+    public Task<StatesListed> ListAsync(string group) =>
+        shares.AskAsync(new ListStates(group), static error => new StatesListed(error, []));
+
+    /// <summary>Only the offsets of a share group without members can be changed: members would still get records from the old ones.</summary>
+    public async Task<ErrorCode> CheckEmptyAsync(string group, CancellationToken closed)
+    {
+        var (error, found) = await groups.ReadAsync(group, each => each?.DescribeShares(), closed).ConfigureAwait(false);
+        return error is not ErrorCode.None ? error
+            : found is null ? ErrorCode.GroupIdNotFound
+            : found.State is GroupState.Empty ? ErrorCode.None
+            : ErrorCode.NonEmptyGroup;
+    }
+
+    public async Task<ErrorCode> ReplaceAsync(string group, ImmutableArray<NewStart> starts) => starts.IsEmpty
+        ? ErrorCode.None
+        : (await shares.AskAsync(new ReplaceStates(group, starts), static error => new StateWritten(error)).ConfigureAwait(false)).Error;
+
+    /// <summary>Deletes what the group has read, if it is an empty share group.</summary>
+    public async Task<ErrorCode> DeleteAllAsync(string group, CancellationToken closed)
+    {
+        if (await CheckEmptyAsync(group, closed).ConfigureAwait(false) is not ErrorCode.None) return ErrorCode.None; // The group itself refuses.
+        var listed = await ListAsync(group).ConfigureAwait(false);
+        return listed.Error is not ErrorCode.None
+            ? listed.Error
+            : await ReplaceAsync(group, [.. listed.States.Select(state => new NewStart(state.Topic, state.Partition, Offset.None))]).ConfigureAwait(false);
+    }
+}
+
+/// <summary>DescribeShareGroupOffsets: key 90, version 0 (KIP-932).</summary>
+internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
+    : ApiHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>
+{
+    protected override async ValueTask<DescribeShareGroupOffsetsResponse> HandleAsync(
+        DescribeShareGroupOffsetsRequest request, RequestContext context)
+    {
+        var groups = new DescribeShareGroupOffsetsResponse.Group[request.Groups.Length];
+        for (var i = 0; i < groups.Length; i++)
+        {
+            var (id, topics) = request.Groups[i];
+            var error = await offsets.CheckEmptyAsync(id, context.Closed).ConfigureAwait(false);
+            if (error is ErrorCode.NonEmptyGroup) error = ErrorCode.None;
+            var listed = error is ErrorCode.None ? await offsets.ListAsync(id).ConfigureAwait(false) : new(error, []);
+            groups[i] = new(id, listed.Error is ErrorCode.None ? TopicsOf(topics, listed.States) : [], listed.Error, null);
+        }
+        return new(groups);
+    }
+
+    private DescribeShareGroupOffsetsResponse.Topic[] TopicsOf(
+        DescribeShareGroupOffsetsRequest.Topic[]? requested, ImmutableArray<ListedState> states)
+    {
+        var image = offsets.Image;
+        var known = states.ToDictionary(state => (state.Topic, state.Partition));
+        requested ??= [.. states.Where(state => image.Topic(state.Topic) is not null).GroupBy(state => state.Topic, state => state.Partition)
+            .Select(topic => new DescribeShareGroupOffsetsRequest.Topic(image.Topic(topic.Key)!.Name, [.. topic.Order()]))];
+        return Array.ConvertAll(requested, topic =>
+        {
+            var id = image.Topic(topic.TopicName)?.Id ?? TopicId.None;
+            return new DescribeShareGroupOffsetsResponse.Topic(topic.TopicName, id, Array.ConvertAll(topic.Partitions, partition =>
+                image.Partition(new(topic.TopicName, partition)) is null
+                    ? new(partition, Offset.None, Epoch.None, ErrorCode.UnknownTopicOrPartition, null)
+                    : known.TryGetValue((id, partition), out var state)
+                        ? new(partition, state.Start, state.LeaderEpoch, ErrorCode.None, null)
+                        : new DescribeShareGroupOffsetsResponse.Partition(partition, Offset.None, Epoch.None, ErrorCode.None, null)));
+        });
+    }
+}
+
+/// <summary>AlterShareGroupOffsets: key 91, version 0 (KIP-932).</summary>
+internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets) : ApiHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>
+{
+    protected override async ValueTask<AlterShareGroupOffsetsResponse> HandleAsync(AlterShareGroupOffsetsRequest request, RequestContext context)
+    {
+        var image = offsets.Image;
+        var error = await offsets.CheckEmptyAsync(request.GroupId, context.Closed).ConfigureAwait(false);
+        if (error is ErrorCode.None)
+        {
+            error = await offsets.ReplaceAsync(request.GroupId,
+            [
+                .. request.Topics.SelectMany(topic => topic.Partitions, (topic, partition) => (topic.TopicName, partition))
+                    .Where(each => ErrorOf(image, each.TopicName, each.partition) is ErrorCode.None)
+                    .Select(each => new NewStart(image.Topic(each.TopicName)!.Id, each.partition.PartitionIndex, each.partition.StartOffset)),
+            ]).ConfigureAwait(false);
+        }
+        AuditLog.Changed(context, $"offsets of share group {request.GroupId}", error);
+        return new(error, null, error is not ErrorCode.None ? [] : Array.ConvertAll(request.Topics, topic => new AlterShareGroupOffsetsResponse.Topic(
+            topic.TopicName, image.Topic(topic.TopicName)?.Id ?? TopicId.None, Array.ConvertAll(topic.Partitions, partition =>
+                new AlterShareGroupOffsetsResponse.Partition(partition.PartitionIndex, ErrorOf(image, topic.TopicName, partition), null)))));
+    }
+
+    private static ErrorCode ErrorOf(MetadataImage image, string topic, AlterShareGroupOffsetsRequest.Partition partition) =>
+        image.Partition(new(topic, partition.PartitionIndex)) is null ? ErrorCode.UnknownTopicOrPartition
+        : partition.StartOffset.IsNone ? ErrorCode.InvalidRequest
+        : ErrorCode.None;
+}
+
+/// <summary>DeleteShareGroupOffsets: key 92, version 0 (KIP-932).</summary>
+internal sealed class DeleteShareGroupOffsetsHandler(ShareOffsets offsets)
+    : ApiHandler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>
+{
+    protected override async ValueTask<DeleteShareGroupOffsetsResponse> HandleAsync(DeleteShareGroupOffsetsRequest request, RequestContext context)
+    {
+        var image = offsets.Image;
+        var error = await offsets.CheckEmptyAsync(request.GroupId, context.Closed).ConfigureAwait(false);
+        var listed = error is ErrorCode.None ? await offsets.ListAsync(request.GroupId).ConfigureAwait(false) : new(error, []);
+        error = listed.Error;
+        var topics = request.Topics.Select(topic => image.Topic(topic.TopicName)?.Id).OfType<TopicId>().ToHashSet();
+        if (error is ErrorCode.None)
+            error = await offsets.ReplaceAsync(request.GroupId,
+            [
+                .. listed.States.Where(state => topics.Contains(state.Topic)).Select(state => new NewStart(state.Topic, state.Partition, Offset.None)),
+            ]).ConfigureAwait(false);
+        AuditLog.Changed(context, $"deletion of offsets of share group {request.GroupId}", error);
+        return new(error, null, error is not ErrorCode.None ? [] : Array.ConvertAll(request.Topics, topic =>
+            image.Topic(topic.TopicName) is { } found
+                ? new DeleteShareGroupOffsetsResponse.Topic(topic.TopicName, found.Id, ErrorCode.None, null)
+                : new(topic.TopicName, TopicId.None, ErrorCode.UnknownTopicOrPartition, null)));
+    }
+}

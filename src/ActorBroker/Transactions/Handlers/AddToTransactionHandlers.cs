@@ -1,0 +1,72 @@
+using System.Collections.Immutable;
+using ActorBroker.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Transactions;
+using ActorBroker.Kafka;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Partitioning;
+
+namespace ActorBroker.Transactions.Handlers;
+
+/// <summary>AddPartitionsToTxn: key 24, versions 0-5. Adds all partitions of a transaction or none.</summary>
+internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions, MetadataCache metadata)
+    : ApiHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>
+{
+    protected override async ValueTask<AddPartitionsToTxnResponse> HandleAsync(AddPartitionsToTxnRequest request, RequestContext context)
+    {
+        var results = new AddPartitionsToTxnResponse.Result[request.Transactions.Length];
+        for (var i = 0; i < results.Length; i++)
+            results[i] = await AddAsync(request.Transactions[i], context).ConfigureAwait(false);
+        return new(ErrorCode.None, results);
+    }
+
+    private async Task<AddPartitionsToTxnResponse.Result> AddAsync(
+        AddPartitionsToTxnRequest.Transaction transaction, RequestContext context)
+    {
+        var (version, image) = (context.Version, metadata.Current);
+        ImmutableArray<TopicPartition> partitions =
+            [.. transaction.Topics.SelectMany(topic => topic.Partitions, (topic, index) => new TopicPartition(topic.Name, index))];
+        var isComplete = partitions.All(partition => image.Partition(partition) is not null);
+        var error = transaction.TransactionalId.Length == 0 ? ErrorCode.InvalidRequest
+            : !isComplete ? ErrorCode.OperationNotAttempted
+            : TransactionErrors.For(
+                await SendAsync(transaction, partitions, context).ConfigureAwait(false), knowsFenced: version >= 2, knowsAbortable: version >= 5);
+        return new(transaction.TransactionalId, Array.ConvertAll(transaction.Topics, topic => new TransactionTopicResult(
+            topic.Name, Array.ConvertAll(topic.Partitions, index => new TransactionPartitionResult(
+                index, image.Partition(new(topic.Name, index)) is null ? ErrorCode.UnknownTopicOrPartition : error)))));
+    }
+
+    private async Task<ErrorCode> SendAsync(
+        AddPartitionsToTxnRequest.Transaction transaction, ImmutableArray<TopicPartition> partitions, RequestContext context)
+    {
+        var producer = new ProducerIdentity(transaction.ProducerId, transaction.ProducerEpoch);
+        var reply = await transactions.CallAsync(
+            transaction.TransactionalId,
+            ticket => transaction.VerifyOnly
+                ? new TransactionInput.Verify(ticket, producer, partitions)
+                : new TransactionInput.Add(ticket, producer, partitions, ClientVersion: 0),
+            context.Closed).ConfigureAwait(false);
+        return reply.Error;
+    }
+}
+
+/// <summary>AddOffsetsToTxn: key 25, versions 0-4. Adds the group's partition of <c>__consumer_offsets</c>.</summary>
+internal sealed class AddOffsetsToTxnHandler(TransactionGateway transactions, MetadataCache metadata, InternalTopicCreation internalTopics)
+    : ApiHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>
+{
+    protected override async ValueTask<AddOffsetsToTxnResponse> HandleAsync(AddOffsetsToTxnRequest request, RequestContext context)
+    {
+        if (request.TransactionalId.Length == 0) return new(ErrorCode.InvalidRequest);
+        await internalTopics.EnsureAsync(TopicImage.ConsumerOffsets).ConfigureAwait(false); // The producer looks for the group's coordinator later.
+        if (metadata.Current.Topic(TopicImage.ConsumerOffsets)?.Partitions is not { } offsets) return new(ErrorCode.CoordinatorNotAvailable);
+        var partition = new TopicPartition(TopicImage.ConsumerOffsets, JavaStringHash.PartitionOf(request.GroupId, offsets.Length));
+        var version = context.Version;
+        var reply = await transactions.CallAsync(
+            request.TransactionalId,
+            ticket => new TransactionInput.Add(ticket, new(request.ProducerId, request.ProducerEpoch), [partition], ClientVersion: 0),
+            context.Closed).ConfigureAwait(false);
+        return new(TransactionErrors.For(reply.Error, knowsFenced: version >= 2, knowsAbortable: version >= 4));
+    }
+}

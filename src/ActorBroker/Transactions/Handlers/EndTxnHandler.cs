@@ -1,0 +1,35 @@
+using ActorBroker.Core.Transactions;
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Transactions.Handlers;
+
+/// <summary>EndTxn: key 26, versions 0-5. The response comes when the decision is stored, not when all partitions have their
+/// markers.</summary>
+internal sealed class EndTxnHandler(TransactionGateway transactions, ProducerIds ids) : ApiHandler<EndTxnRequest, EndTxnResponse>
+{
+    private const short FirstVersionWithEpochs = 5;
+
+    protected override async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest request, RequestContext context)
+    {
+        if (request.TransactionalId.Length == 0) return new(ErrorCode.InvalidRequest);
+        var (version, producer) = (context.Version, new ProducerIdentity(request.ProducerId, request.ProducerEpoch));
+        var hasEpochs = version >= FirstVersionWithEpochs;
+        long newId;
+        try
+        {
+            newId = hasEpochs && producer.IsExhausted ? await ids.NextAsync().ConfigureAwait(false) : -1;
+        }
+        catch (TimeoutException)
+        {
+            return new(ErrorCode.CoordinatorNotAvailable); // Clients try again.
+        }
+        var reply = await transactions.CallAsync(
+            request.TransactionalId,
+            ticket => new TransactionInput.End(ticket, producer, request.Committed, (short)(hasEpochs ? 2 : 0), newId),
+            context.Closed).ConfigureAwait(false);
+        return new(
+            TransactionErrors.For(reply.Error, knowsFenced: version >= 2, knowsAbortable: version >= 4), reply.Producer.Id, reply.Producer.Epoch);
+    }
+}

@@ -1,0 +1,123 @@
+using ActorBroker.Core.Patterns;
+using ActorBroker.Core.Transactions;
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Replicas;
+
+namespace ActorBroker.Transactions.Handlers;
+
+/// <summary>ListTransactions: key 66, versions 0-2. Each broker lists those that it coordinates.</summary>
+internal sealed class ListTransactionsHandler(TransactionGateway transactions, TimeProvider time)
+    : ApiHandler<ListTransactionsRequest, ListTransactionsResponse>
+{
+    protected override async ValueTask<ListTransactionsResponse> HandleAsync(ListTransactionsRequest request, RequestContext context)
+    {
+        try
+        {
+            var pattern = string.IsNullOrEmpty(request.IdPattern) ? null : new Pattern(request.IdPattern);
+            var (states, producers) = (request.StateFilters.ToHashSet(), request.ProducerIdFilters.ToHashSet());
+            var (error, all) = await transactions.ReadAllAsync(static (id, state) => (Id: id, State: state), context.Closed)
+                .ConfigureAwait(false);
+            var now = time.GetUtcNow();
+            var unknown = Array.FindAll(request.StateFilters, static name => !Enum.IsDefined(typeof(TransactionStatus), name));
+            return new(error, unknown,
+            [
+                .. all.Where(each =>
+                        (states.Count == 0 || states.Contains(each.State.Status.ToString()))
+                        && (producers.Count == 0 || producers.Contains(each.State.Producer.Id))
+                        && (request.DurationFilterMs < 0 || IsOpenFor(each.State, now, request.DurationFilterMs))
+                        && pattern?.IsMatch(each.Id) is not false)
+                    .OrderBy(each => each.Id, StringComparer.Ordinal)
+                    .Select(each => new ListTransactionsResponse.Transaction(each.Id, each.State.Producer.Id, each.State.Status.ToString())),
+            ]);
+        }
+        catch (PatternException)
+        {
+            return new(ErrorCode.InvalidRegularExpression, [], []);
+        }
+    }
+
+    private static bool IsOpenFor(TransactionState state, DateTimeOffset now, long ms) =>
+        (state.Status is TransactionStatus.Ongoing || state.IsEnding) && (now - state.StartedAt)?.TotalMilliseconds > ms;
+}
+
+/// <summary>DescribeTransactions: key 65, version 0.</summary>
+internal sealed class DescribeTransactionsHandler(TransactionGateway transactions)
+    : ApiHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>
+{
+    protected override async ValueTask<DescribeTransactionsResponse> HandleAsync(DescribeTransactionsRequest request, RequestContext context)
+    {
+        var described = new DescribeTransactionsResponse.Transaction[request.TransactionalIds.Length];
+        for (var i = 0; i < described.Length; i++)
+        {
+            var id = request.TransactionalIds[i];
+            var (error, transaction) = await transactions.ReadAsync(id, producer => Describe(id, producer), context.Closed).ConfigureAwait(false);
+            described[i] = error == ErrorCode.None ? transaction : DescribeTransactionsResponse.Transaction.Failed(error, id);
+        }
+        return new(described);
+    }
+
+    /// <summary>Runs in the coordinator.</summary>
+    private static DescribeTransactionsResponse.Transaction Describe(string id, TransactionalProducer? producer)
+    {
+        if (producer?.State is not { } state)
+            return DescribeTransactionsResponse.Transaction.Failed(ErrorCode.TransactionalIdNotFound, id);
+        var topics = producer.PendingPartitions.GroupBy(partition => partition.Topic).OrderBy(topic => topic.Key, StringComparer.Ordinal);
+        return new(
+            ErrorCode.None, id, state.Status.ToString(), (int)state.Timeout.TotalMilliseconds,
+            state.StartedAt?.ToUnixTimeMilliseconds() ?? -1, state.Producer.Id, state.Producer.Epoch,
+            [.. topics.Select(topic => new TransactionTopic(topic.Key, [.. topic.Select(partition => partition.Partition).Order()]))]);
+    }
+}
+
+/// <summary>DescribeProducers: key 61, version 0.</summary>
+internal sealed class DescribeProducersHandler(LocalReplicas replicas) : ApiHandler<DescribeProducersRequest, DescribeProducersResponse>
+{
+    protected override async ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, RequestContext context)
+    {
+        var topics = new DescribeProducersResponse.Topic[request.Topics.Length];
+        for (var i = 0; i < topics.Length; i++)
+        {
+            var (name, partitions) = request.Topics[i];
+            topics[i] = new(name, await Task.WhenAll(Array.ConvertAll(partitions, index => DescribeAsync(name, index))).ConfigureAwait(false));
+        }
+        return new(topics);
+    }
+
+    private async Task<DescribeProducersResponse.Partition> DescribeAsync(string topic, int index)
+    {
+        var described = await replicas.AskAsync(
+            topic, index, Replica.DescribeProducers.Instance, static error => new Replica.ProducersDescribed(error, [])).ConfigureAwait(false);
+        // Of several entries of a producer, the last one has its newest batch.
+        var newest = described.Producers.GroupBy(entry => entry.ProducerId).Select(entries => entries.Last());
+        return new(index, described.Error, null,
+        [
+            .. newest.Select(entry => new DescribeProducersResponse.Producer(
+                entry.ProducerId, entry.ProducerEpoch, entry.LastSequence, entry.TimestampMs, entry.CoordinatorEpoch, entry.OpenTransaction)),
+        ]);
+    }
+}
+
+/// <summary>WriteTxnMarkers: key 27, versions 1-2.</summary>
+internal sealed class WriteTxnMarkersHandler(TransactionMarkers markers) : ApiHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>
+{
+    protected override async ValueTask<WriteTxnMarkersResponse> HandleAsync(WriteTxnMarkersRequest request, RequestContext context)
+    {
+        var written = new WriteTxnMarkersResponse.Marker[request.Markers.Length];
+        for (var i = 0; i < written.Length; i++)
+        {
+            var marker = request.Markers[i];
+            written[i] = new(marker.ProducerId, await Task.WhenAll(Array.ConvertAll(marker.Topics, topic => WriteAsync(marker, topic)))
+                .ConfigureAwait(false));
+        }
+        return new(written);
+    }
+
+    private async Task<TransactionTopicResult> WriteAsync(WriteTxnMarkersRequest.Marker marker, TransactionTopic topic) => new(
+        topic.Name, await Task.WhenAll(Array.ConvertAll(topic.Partitions, async index => new TransactionPartitionResult(
+            index,
+            await markers.WriteAsync(
+                new(topic.Name, index), Epoch.None, new(marker.ProducerId, marker.ProducerEpoch), marker.Commits, marker.CoordinatorEpoch)
+                .ConfigureAwait(false)))).ConfigureAwait(false));
+}
