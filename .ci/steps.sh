@@ -13,7 +13,7 @@ install_programs() {
   apt-get update -qq &&
     apt-get install -y -qq --no-install-recommends kcat python3-kafka python3-confluent-kafka \
       python3-lz4 python3-snappy python3-zstandard prometheus redis-server chromium iproute2 >/dev/null || abort "apt-get failed."
-  npm ci --silent --prefix tests/ActorBroker.ClientTests/clients/node || abort "npm ci failed."
+  npm ci --silent --prefix tests/Interop/Scripts/node || abort "npm ci failed."
 }
 
 build() {

@@ -1,0 +1,369 @@
+using System.Collections.Immutable;
+using ActorBroker.Controller;
+using ActorBroker.Controller.Quorum;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.TestKit.Xunit2;
+using static ActorBroker.Controller.ControllerMessages;
+
+namespace ActorBroker.Tests.Actors.Controller;
+
+/// <summary>Controllers whose journal is on three voters, each with a disk of its own. Each allocated producer id is a change, so
+/// the next id is the number of changes that a controller has.</summary>
+public class ControllerJournalTests : TestKit
+{
+    private const string VotesAgain = "The controller's journal can be written in 3 again";
+    private const int MaxEntryBytes = 10_000;
+
+    private static readonly ImmutableArray<BrokerId> Voters = [new(1), new(2), new(3)];
+    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    /// <summary>Between two checks of a condition; the TestKit's default is a tenth of the patience.</summary>
+    private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(20);
+
+    private readonly InMemoryFileSystem _files = new(TimeProvider.System);
+    private readonly Dictionary<BrokerId, IActorRef> _voters = [];
+    private readonly LogLines _log = new();
+    private long _unique;
+    private long _requests;
+    private long _allocated;
+
+    public ControllerJournalTests() : base(
+        ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(Reference.Document.Akka))
+    {
+        foreach (var voter in Voters) StartVoter(voter);
+    }
+
+    [Fact]
+    public void The_next_controller_continues_the_journal()
+    {
+        for (var broker = 1; broker <= 3; broker++)
+        {
+            var controller = Start(broker);
+            Allocate(controller, 3);
+            Stop(controller);
+        }
+    }
+
+    [Fact]
+    public void A_minority_of_the_voters_may_be_down_and_catches_up()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        StopVoter(Voters[1]);
+        Allocate(controller);
+        StartVoter(Voters[1]);
+        StopVoter(Voters[2]);
+        Allocate(controller); // The second voter gets this change together with the missing one.
+        Stop(controller);
+        Allocate(Start(2));
+    }
+
+    [Fact]
+    public void Without_a_majority_no_change_is_committed()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        StopVoter(Voters[1]);
+        StopVoter(Voters[2]);
+        Send(controller);
+        ExpectNoMsg(TimeSpan.FromMilliseconds(300));
+        StartVoter(Voters[2]);
+        ExpectAllocated();
+    }
+
+    [Fact]
+    public void A_controller_that_stops_answers_waiting_requests()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        StopVoter(Voters[1]);
+        StopVoter(Voters[2]);
+        Send(controller);
+        Send(controller);
+        Recover(controller); // Its answer shows that both requests have arrived.
+        Sys.Stop(controller);
+        Assert.Equal([_requests - 1, _requests], [ExpectMsg<Failed>().Number, ExpectMsg<Failed>().Number]);
+    }
+
+    [Fact]
+    public void A_replaced_controller_stops()
+    {
+        Allocate(Start(1));
+        var second = Start(2);
+        Allocate(second);
+        AwaitCondition(() => _log.Has("Broker 2 has taken over as controller"), Patience, Often);
+        Allocate(second);
+    }
+
+    [Fact]
+    public void A_snapshot_replaces_events_also_on_a_voter_that_was_down()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        StopVoter(Voters[2]);
+        Allocate(controller, 1000);
+        StartVoter(Voters[2]);
+        StopVoter(Voters[0]);
+        Allocate(controller);
+        Stop(controller);
+        controller = Start(3);
+        Allocate(controller);
+        Assert.Equal(_allocated, Recover(controller).Version);
+        Assert.True(_files.FileExists("3/quorum-snapshot"));
+    }
+
+    [Fact]
+    public void A_voter_with_a_damaged_disk_gets_the_journal_from_the_others()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        StopVoter(Voters[2]);
+        using (var file = _files.Open("3/quorum-state", LogFileMode.CreateEmpty)) file.Write([1, 2, 3], 0);
+        StartVoter(Voters[2]);
+        Allocate(controller);
+        Stop(controller);
+        Allocate(Start(2));
+    }
+
+    [Fact]
+    public void A_voter_that_has_lost_acknowledged_entries_does_not_vote_until_it_has_them_again()
+    {
+        var controller = Start(1);
+        Allocate(controller, 2);
+        StopVoter(Voters[2]);
+        Allocate(controller); // The third voter does not have it.
+        Stop(controller);
+        StopVoter(Voters[1]);
+        var votes = _log.Count(VotesOf(2)); // It may have stopped before its first disk was confirmed.
+        using (var log = _files.Open("2/entries-0/00000000000000000000.log", LogFileMode.OpenExisting)) log.SetLength(100);
+        StartVoter(Voters[1]);
+        StartVoter(Voters[2]);
+        StopVoter(Voters[0]);
+        controller = Start(2);
+        AwaitCondition(() => _log.Has("No controller was elected"), Patience, Often);
+        AwaitCondition(() => _log.Has("was flushed up to"), Patience, Often);
+        StartVoter(Voters[0]);
+        Allocate(controller, 2);
+        AwaitCondition(() => _log.Count(VotesOf(2)) > votes, Patience, Often);
+        StopVoter(Voters[0]);
+        Allocate(controller);
+        Stop(controller);
+        Allocate(Start(3));
+    }
+
+    /// <param name="at">In the length of a batch, in its records, or in the batch before the last one.</param>
+    [Theory]
+    [InlineData(8)]
+    [InlineData(80)]
+    [InlineData(-300)]
+    public void A_voter_whose_log_has_a_flipped_bit_gets_the_journal_from_the_others(int at)
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        StopVoter(Voters[1]); // Then a majority needs the third voter, so it has all entries.
+        Allocate(controller, 20);
+        StartVoter(Voters[1]);
+        StopVoter(Voters[2]);
+        var votes = _log.Count(VotesOf(3));
+        using (var log = _files.Open("3/entries-0/00000000000000000000.log", LogFileMode.OpenExisting))
+        {
+            var bytes = new byte[1];
+            var position = at < 0 ? log.LengthBytes + at : at;
+            log.Read(bytes, position);
+            bytes[0] ^= 0x40;
+            log.Write(bytes, position);
+        }
+        StartVoter(Voters[2]);
+        Allocate(controller);
+        AwaitCondition(() => _log.Count(VotesOf(3)) > votes, Patience, Often);
+        Assert.True(_log.Has("can't be read, and was renamed"));
+        StopVoter(Voters[1]);
+        Allocate(controller);
+        Stop(controller);
+        Allocate(Start(3));
+    }
+
+    [Fact]
+    public void Half_a_batch_that_a_crash_has_left_is_no_damage()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        Stop(controller);
+        StopVoter(Voters[1]);
+        using (var log = _files.Open("2/entries-0/00000000000000000000.log", LogFileMode.OpenExisting))
+            log.Write([0, 0, 0, 0, 0, 0, 0, 9, 1, 2, 3], log.LengthBytes);
+        _files.DeleteFile("2/.kafka_cleanshutdown");
+        StartVoter(Voters[1]);
+        StopVoter(Voters[2]);
+        Allocate(Start(1));
+        Assert.False(_log.Has("can't be read"));
+    }
+
+    [Fact]
+    public void A_voter_whose_disk_is_full_votes_again_when_there_is_room()
+    {
+        Sys.EventStream.Subscribe(TestActor, typeof(Akka.Event.Error)); // An error would arrive in place of a response.
+        var disk = new FaultyFileSystem(TimeProvider.System);
+        var writes = 0;
+        StopVoter(Voters[2]);
+        StartVoter(Voters[2], disk);
+        var controller = Start(1);
+        Allocate(controller);
+        AwaitCondition(() => _log.Has(VotesOf(3)), Patience, Often);
+        disk.FailWrite = _ =>
+        {
+            writes++;
+            return false;
+        };
+        disk.FreeBytes = 10;
+        Allocate(controller, 2);
+        AwaitCondition(() => writes >= 3, Patience, Often);
+        Assert.Equal(1, _log.Count("There is no room for the controller's journal in 3")); // Not at each attempt.
+        Assert.False(_log.Has("   at ") || _log.Has("recovered"));
+
+        disk.FreeBytes = long.MaxValue;
+        AwaitCondition(() => _log.Has(VotesAgain), Patience, Often);
+        StopVoter(Voters[0]);
+        Allocate(controller);
+    }
+
+    /// <summary>Found by simulation (seed 3435): after a failed flush, a voter read entries from the system's cache as if they
+    /// were durable. Then the power failed too, and two voters elected a controller without committed entries.</summary>
+    [Fact]
+    public void A_voter_whose_flush_failed_does_not_vote_before_a_flush_succeeds()
+    {
+        var disk = new FaultyFileSystem(TimeProvider.System);
+        var flushes = 0;
+        StopVoter(Voters[2]);
+        StartVoter(Voters[2], disk);
+        var controller = Start(1);
+        Allocate(controller);
+        AwaitCondition(() => _log.Has(VotesOf(3)), Patience, Often);
+        disk.FailFlush = path => path.Contains("entries", StringComparison.Ordinal) && ++flushes > 0;
+        Allocate(controller, 2);
+        AwaitCondition(() => flushes >= 4, Patience, Often);
+        Assert.False(_log.Has(VotesAgain));
+
+        disk.FailFlush = null;
+        AwaitCondition(() => _log.Has(VotesAgain), Patience, Often);
+        StopVoter(Voters[0]);
+        Allocate(controller);
+    }
+
+    /// <summary>The next flush succeeds and writes nothing, since Linux marks pages as clean when it could not write them.</summary>
+    [Fact]
+    public void Entries_that_a_failed_flush_has_not_written_are_written_again()
+    {
+        var disk = new FaultyFileSystem(TimeProvider.System);
+        var failures = 0;
+        StopVoter(Voters[2]);
+        StartVoter(Voters[2], disk);
+        var controller = Start(1);
+        Allocate(controller);
+        AwaitCondition(() => _log.Has(VotesOf(3)), Patience, Often);
+        StopVoter(Voters[1]); // Now the third voter is needed for a majority.
+        disk.FailFlush = path => path.Contains("entries", StringComparison.Ordinal) && failures++ == 0;
+        Allocate(controller);
+        Assert.InRange(failures, 2, int.MaxValue);
+        Stop(controller);
+        foreach (var voter in new[] { Voters[0], Voters[2] }) StopVoter(voter);
+        disk.CutPower();
+        StartVoter(Voters[1]);
+        StartVoter(Voters[2], disk);
+        Allocate(Start(2));
+    }
+
+    [Fact]
+    public void A_voter_with_the_disk_of_another_cluster_gets_no_entries_and_is_logged()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        Stop(controller);
+        foreach (var voter in Voters) StopVoter(voter);
+        foreach (var voter in Voters) _files.RenameDirectory(voter.ToString(), $"other-{voter}");
+        foreach (var voter in Voters) StartVoter(voter);
+        _allocated = 0;
+        controller = Start(1);
+        Allocate(controller);
+        StopVoter(Voters[1]);
+        _files.RenameDirectory("2", "was-2");
+        _files.RenameDirectory("other-2", "2");
+        StartVoter(Voters[1]);
+        Allocate(controller);
+        AwaitCondition(() => _log.Has("Voter 2 has the journal of another cluster's controller"), Patience, Often);
+        Stop(controller);
+        Allocate(Start(3));
+    }
+
+    /// <summary>Otherwise the change would never reach a majority of the voters, and no later change would be committed.</summary>
+    [Fact]
+    public void A_change_that_is_too_large_for_a_message_is_refused()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        controller.Tell(
+            new Request(1, ++_requests, new ControllerCommand.ChangeConfigs(
+                [new(ConfigResource.AllBrokers, [new("note", ConfigOperation.Set, new string('x', MaxEntryBytes))], Replace: false)])),
+            TestActor);
+        Assert.Contains("maximum-frame-size", ExpectMsg<Failed>().Reason, StringComparison.Ordinal);
+        Allocate(controller);
+    }
+
+    /// <summary>Starts a controller. Its node does not start another one when this one has stopped.</summary>
+    private IActorRef Start(int broker) => Sys.ActorOf(ControllerNode.Props(new ControllerNodeParts(
+        new BrokerId(broker), ControllerActor.Props(new ControllerParts(
+            new BrokerId(broker), ControllerPolicy.From(Reference.Settings), () => Interlocked.Increment(ref _unique),
+            () => [.. Voters.Select(v => new VoterAddress(v, "host", 1))],
+            v => Sys.ActorSelection($"/user/voter-{v.Id}-*"), Patience, Soon, 5 * Soon,
+            QuorumLimits.Default with { LargestEntryBytes = MaxEntryBytes }, TimeProvider.System, _ => { }, _log)),
+        RestartDelay: TimeSpan.FromHours(1), Cluster: null, Patience, static _ => { }, TimeProvider.System, _log)));
+
+    private void Allocate(IActorRef controller, int times = 1)
+    {
+        for (var i = 0; i < times; i++) Send(controller);
+        for (var i = 0; i < times; i++) ExpectAllocated();
+    }
+
+    private void Send(IActorRef controller) =>
+        controller.Tell(new Request(1, ++_requests, new ControllerCommand.AllocateProducerIds(new BrokerId(1), 1)), TestActor);
+
+    private void ExpectAllocated() => Assert.Equal(
+        new ControllerCommand.AllocateProducerIds.Answer(_allocated++, 1), ExpectMsg<Response>().Answer);
+
+    /// <summary>The image that a new broker gets.</summary>
+    private MetadataImage Recover(IActorRef controller)
+    {
+        var broker = CreateTestProbe();
+        controller.Tell(new BrokerHeartbeat(new BrokerId(9), 1, 0, 0, HasGap: true), broker);
+        var loader = new MetadataLoader();
+        while (broker.ExpectMsg<object>() is not BrokerHeartbeatResponse and var message)
+            Assert.True(message is MetadataDelta delta ? loader.TryLoad(delta) : loader.TryLoad((MetadataSnapshotPart)message));
+        return loader.Image;
+    }
+
+    private void Stop(IActorRef actor)
+    {
+        Watch(actor);
+        Sys.Stop(actor);
+        ExpectTerminated(actor);
+    }
+
+    private void StartVoter(BrokerId id, ILogFileSystem? disk = null) => _voters[id] = Sys.ActorOf(
+        QuorumVoterActor.Props(new VoterParts(
+            id, disk ?? _files, id.ToString(), () => (UInt128)Interlocked.Increment(ref _unique), QuorumLimits.Default,
+            TimeProvider.System, _log)),
+        $"voter-{id}-{Interlocked.Increment(ref _unique)}");
+
+    private static string VotesOf(int voter) => $"Voter {voter} has all committed changes";
+
+    private void StopVoter(BrokerId id) => Stop(_voters[id]);
+}

@@ -1,0 +1,71 @@
+using ActorBroker.Gateway.Remoting;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Wire;
+using Akka.Actor;
+using Akka.Remote.Transport;
+using static ActorBroker.Tests.Actors.Gateway.RawPeer;
+
+namespace ActorBroker.Tests.Actors.Gateway;
+
+/// <summary>A stranger gets little of the broker's memory and time.</summary>
+[Collection(nameof(GatewayFixture))]
+public sealed class BeforeLoginTests(GatewayFixture fixture)
+{
+    [Fact]
+    public async Task A_peer_that_reads_nothing_gets_few_answers_until_it_logs_in()
+    {
+        var identify = Tell(AkkaFrames.MiscSerializer, "ID", AkkaFrames.Field(1, new byte[1000])); // Its answer is as large.
+        using var stream = new UnreadStream([.. Hello, .. Enumerable.Repeat(identify, 1000).SelectMany(frame => frame)]);
+        using var connection = new PeerConnection(stream, new(0, 1), 1, StockPeer.Patience, TimeProvider.System);
+        var actor = fixture.Peer.Sys.ActorOf(Props.Empty);
+        fixture.Peer.Sys.Stop(actor);
+        var running = connection.RunAsync(new DeafAkka(), _ => actor);
+        Assert.InRange(stream.Position, 1, 32 << 10); // Nothing but a full output makes the connection wait here.
+        connection.ConfirmLogin();
+        Assert.Null(await running.WaitAsync(StockPeer.Patience));
+        Assert.Equal(stream.Length, stream.Position);
+    }
+
+    [Fact]
+    public async Task A_large_frame_ends_the_connection_at_once_unless_a_valid_login_precedes_it()
+    {
+        var port = Ports.Free();
+        await using var broker = await EmbeddedBroker.StartAsync(new()
+        {
+            Configs =
+            {
+                ["listeners"] = $"PLAINTEXT://127.0.0.1:0,SASL_AKKA://127.0.0.1:{port}",
+                ["sasl.users.alice"] = "secret",
+                ["authentication.timeout.ms"] = "600000",
+                ["akka-gateway.remote.transport-failure-detector.acceptable-heartbeat-pause"] = "600s",
+            },
+        });
+        var large = Tell(GatewaySerializer.Id, "produce2", new byte[Frames.DefaultBytes]);
+        foreach (var before in new[] { [], Tell(new Login("alice", "wrong")) })
+        {
+            using var stranger = await ConnectAsync(port, Hello, before, large[..AkkaFrames.SizeBytes]);
+            Assert.False(await ReceivesAsync(stranger, "the end of the connection"));
+        }
+        var early = Enumerable.Repeat(Tell(new InitProducer()), 100);
+        using var user = await ConnectAsync(port, [Hello, .. early, Tell(new Login("alice", "secret")), large]);
+        Assert.True(await ReceivesAsync(user, "knows no such request"));
+        using var anonymous = await ConnectAsync(fixture.Port, Hello, large);
+        Assert.True(await ReceivesAsync(anonymous, "knows no such request"));
+    }
+
+    private sealed class UnreadStream(byte[] input) : MemoryStream(input)
+    {
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            new(Task.Delay(Timeout.Infinite, cancellationToken));
+    }
+
+    private sealed class DeafAkka : IAssociationEventListener, IHandleEventListener
+    {
+        public void Notify(IAssociationEvent ev) => ((InboundAssociation)ev).Association.ReadHandlerSource.SetResult(this);
+
+        public void Notify(IHandleEvent ev)
+        {
+            // The allow-list answers Identify itself.
+        }
+    }
+}

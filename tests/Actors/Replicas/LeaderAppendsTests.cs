@@ -1,0 +1,173 @@
+using ActorBroker.Appending;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Replicas;
+using ActorBroker.Journal;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Replicas;
+using ActorBroker.Transactions;
+using Akka.Configuration;
+using Akka.TestKit;
+using Akka.TestKit.Xunit2;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Actors.Replicas;
+
+/// <summary><see cref="LeaderAppends"/> and <see cref="ReplicaDisk"/> without their actor: the test receives its messages.</summary>
+public sealed class LeaderAppendsTests : TestKit
+{
+    private static readonly BrokerId Self = new(1);
+    private static readonly TopicPartition Partition = new("orders", 0);
+
+    private readonly InMemoryDirectories _directories = new();
+    private readonly ReplicaEnvironment _environment;
+    private readonly LocalReplica _replica;
+    private readonly ReplicaDisk _disk;
+    private readonly TestProbe _coordinators;
+    private Exception? _offline;
+
+    public LeaderAppendsTests()
+        : base(ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(ReplicaDispatchers.Config))
+    {
+        var disks = new DiskQueues(Sys.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 1, TimeProvider.System);
+        _coordinators = CreateTestProbe();
+        _environment = new(Self, new LocalReplicas(), _directories, disks, TimeProvider.System, NullLogger.Instance)
+        {
+            Transactions = _coordinators,
+        };
+        _replica = new LocalReplica(Partition, new TopicId(7), TestActor, TopicRecordRules.Default);
+        _disk = new ReplicaDisk(_environment, _replica, (failure, _) => _offline = failure);
+        _disk.Open(LogConfig.Default with { RetentionMs = -1 }, Assert.Null);
+        CompleteWork();
+    }
+
+    [Fact]
+    public void Staged_appends_are_written_together_and_answered_after_the_write()
+    {
+        var appends = Lead();
+        var (first, second) = (TestAppend.Of(3), TestAppend.Of(2));
+        appends.Add(first);
+        appends.Add(second);
+        ExpectMsg<LeaderAppends.WriteStaged>();
+        Assert.False(first.IsAnswered || second.IsAnswered);
+        Assert.Equal(Offset.Zero, _disk.PartitionLog!.LogEndOffset);
+        appends.Write();
+        Assert.Equal((new Offset(0), new Offset(3)), (first.BaseOffset, second.BaseOffset));
+        Assert.Equal(new Offset(5), _disk.PartitionLog.LogEndOffset);
+    }
+
+    [Fact]
+    public void A_failed_flush_takes_the_replica_offline_and_the_append_stays_unanswered_until_it_is_refused()
+    {
+        _disk.PartitionLog!.Config = LogConfig.Default with { FlushMessages = 1 };
+        _directories.Disk.FailFlush = _ => true;
+        var appends = Lead();
+        var append = TestAppend.Of(1);
+        appends.Add(append);
+        appends.Write();
+        ExpectMsg<LeaderAppends.WriteStaged>();
+        Assert.False(_disk.Flushed(ExpectMsg<FlushGroup.Flushed>().Flush));
+        Assert.NotNull(_offline);
+        Assert.False(append.IsAnswered);
+        appends.RefuseUnflushed(ErrorCode.KafkaStorageError, "disk");
+        Assert.Equal((ErrorCode.KafkaStorageError, "disk"), (append.Error, append.Message));
+    }
+
+    [Theory]
+    [InlineData(false, ErrorCode.None)]
+    [InlineData(true, ErrorCode.NotEnoughReplicas)]
+    public void In_an_old_log_only_a_delayed_batch_of_an_unknown_producer_waits_for_an_earlier_one(bool isDelayed, ErrorCode error)
+    {
+        var appends = Lead();
+        appends.Add(TestAppend.Of(3, acks: 1));
+        appends.Write();
+        _disk.PartitionLog!.AdvanceLogStart(new Offset(1), nowMs: 0);
+        var later = TestAppend.Of(1, acks: 1, producerId: 7, sequence: 2, origin: isDelayed ? AppendOrigin.Delayed : AppendOrigin.Producer);
+        appends.Add(later);
+        appends.Write();
+        Assert.Equal((true, error), (later.IsAnswered, later.Error));
+    }
+
+    [Fact]
+    public void After_an_internal_error_an_answered_append_is_not_answered_again()
+    {
+        var appends = Lead();
+        var (first, second, third) = (new ReusedAppend(), new ReusedAppend { Fails = true }, new ReusedAppend());
+        foreach (var append in new[] { first, second, third }) appends.Add(append);
+        Assert.Throws<InvalidOperationException>(appends.Write);
+        appends.RefuseStaged(ErrorCode.NotLeaderOrFollower);
+        Assert.Equal((1, 1, 1), (first.Answers, second.Answers, third.Answers));
+    }
+
+    /// <summary>Otherwise the batch began another transaction, which stayed open.</summary>
+    [Fact]
+    public void A_late_batch_that_was_confirmed_before_the_marker_is_verified_again()
+    {
+        var appends = Lead();
+        var late = TestAppend.Of(1, producerId: 1, sequence: 0);
+        late.TransactionalId = "id";
+        appends.Add(late);
+        var confirmed = Verify(ErrorCode.None);
+
+        var marker = new ControlRecord(ControlRecordType.Abort, CoordinatorEpoch: 0).ToBatch(0, producerId: 1, producerEpoch: 0);
+        RecordBatchHeader.TryRead(marker, out var header);
+        appends.Add(new TestAppend { Batch = marker, Header = header, Acks = -1 });
+        ExpectMsg<LeaderAppends.WriteStaged>();
+        appends.Verified(confirmed);
+        Assert.False(late.IsAnswered);
+        appends.Verified(Verify(ErrorCode.TransactionAbortable));
+        Assert.Equal(ErrorCode.TransactionAbortable, late.Error);
+
+        TransactionVerifier.Verified Verify(ErrorCode answer)
+        {
+            _coordinators.ExpectMsg<TransactionMessages.VerifyPartition>();
+            _coordinators.Reply(new TransactionMessages.PartitionVerified(answer));
+            return ExpectMsg<TransactionVerifier.Verified>();
+        }
+    }
+
+    [Fact]
+    public void A_log_that_is_lent_when_the_actor_ends_is_released_by_the_background_work()
+    {
+        using var mayEnd = new ManualResetEventSlim();
+        _disk.Run("waiting", () => mayEnd.Wait(TimeSpan.FromSeconds(60)), Assert.Null);
+        Assert.True(_disk.IsBusy);
+        var isReleased = false;
+        _disk.Abandon(hasFailed: false, released: () => isReleased = true);
+        Assert.False(_disk.PartitionLog!.IsAbandoned || isReleased);
+        mayEnd.Set();
+        AwaitCondition(() => _disk.PartitionLog.IsAbandoned && isReleased);
+    }
+
+    /// <summary>Prepared for another batch when it is answered, as connections do.</summary>
+    private sealed class ReusedAppend : AppendRequest
+    {
+        public ReusedAppend()
+            : base(AppendOrigin.Producer)
+        {
+            var append = TestAppend.Of(1, acks: 1);
+            (Batch, Header, Acks) = (append.Batch, append.Header, append.Acks);
+        }
+
+        public bool Fails { get; init; }
+
+        public int Answers { get; private set; }
+
+        protected override void Answered()
+        {
+            Answers++;
+            Reset();
+            if (Fails) throw new InvalidOperationException();
+        }
+    }
+
+    private void CompleteWork() => _disk.Complete(ExpectMsg<ReplicaDisk.WorkDone>());
+
+    private LeaderAppends Lead()
+    {
+        var opened = new OfflineState(Self, Offset.Zero, Offset.Zero, Offset.Zero);
+        var leader = (LeaderState)opened.ChangeRole(PartitionImage.New(0, [Self]), Offset.Zero, minInSync: 1, TimeSpan.Zero);
+        var conditions = new ConditionalAppends(_replica, _disk, new KeyLookup(_environment, _replica, _disk));
+        return new LeaderAppends(_environment, TestActor, leader, _disk, new RefusedBatches(), conditions);
+    }
+}

@@ -1,0 +1,180 @@
+using System.Threading.Channels;
+using ActorBroker.Core.Replicas;
+using ActorBroker.Journal;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Replicas.Fetching;
+using Akka.Actor;
+
+namespace ActorBroker.Tests.Actors.Replicas;
+
+/// <summary>A replica that follows, and changes its role. The test acts as its fetcher.</summary>
+public sealed class ReplicaFollowerTests : ReplicaTest
+{
+    private readonly Channel<object> _messages = Channel.CreateUnbounded<object>();
+    private IActorRef? _fetcher;
+
+    private protected override IActorRef Fetchers => _fetcher ??= System.ActorOf(Props.Create(() => new Recorder(_messages.Writer)));
+
+    [Fact]
+    public async Task A_follower_sends_its_leader_and_its_log_end_to_the_fetchers()
+    {
+        var replica = await AssignAsync(Assignment(replicas: [One, Two], epoch: new(2)));
+        await Received<ReplicaFetchers.Unfollow>();
+        await Append(replica, TestAppend.Of(3, acks: 1));
+        await AssignAsync(Assignment(replicas: [One, Two], epoch: new(4), leader: Two));
+        var follow = await Received<ReplicaFetchers.Follow>();
+        Assert.Equal((Two, new Epoch(4), new Offset(3), new Epoch(2)),
+            (follow.Leader, follow.Position.LeaderEpoch, follow.Position.FetchOffset, follow.Position.LastFetchedEpoch));
+    }
+
+    [Fact]
+    public async Task Fetched_batches_keep_offsets_and_epochs_and_update_the_producers()
+    {
+        await FollowAsync(new(5));
+        var processed = await Fetch(5, 0, Batch(0, 2, records: 3, producerId: 9, sequence: 0), highWatermark: 2);
+        Assert.Equal((true, new Offset(3), new Epoch(2)), (processed.Succeeded, processed.LogEnd, processed.LastEpoch));
+        processed = await Fetch(5, 3, Batch(3, 5, records: 1, producerId: 9, sequence: 3), highWatermark: 4);
+        Assert.Equal((true, new Offset(4), new Epoch(5)), (processed.Succeeded, processed.LogEnd, processed.LastEpoch));
+
+        var replica = await AssignAsync(Assignment(replicas: [One, Two], epoch: new(6)));
+        var again = TestAppend.Of(1, acks: 1, producerId: 9, sequence: 3);
+        Assert.Equal((ErrorCode.None, new Offset(3)), ((await Append(replica, again)).Error, again.BaseOffset));
+        Assert.Equal(new Offset(4), (await Append(replica, TestAppend.Of(1, acks: 1, producerId: 9, sequence: 4))).BaseOffset);
+    }
+
+    /// <summary>The producer has sent the batch to the leader instead, and the follower fetched it from there.</summary>
+    [Fact]
+    public async Task A_batch_that_the_follower_refused_and_fetched_later_does_not_block_the_next_one()
+    {
+        await FollowAsync(new(5));
+        await Fetch(5, 0, Batch(0, 5, records: 3, producerId: 9, sequence: 0));
+        Assert.Equal(
+            ErrorCode.NotLeaderOrFollower, (await Append(Replica0, TestAppend.Of(1, acks: 1, producerId: 9, sequence: 3))).Error);
+        await Fetch(5, 3, Batch(3, 5, records: 1, producerId: 9, sequence: 3));
+        var replica = await AssignAsync(Assignment(replicas: [One, Two], epoch: new(6)));
+        Assert.Equal(ErrorCode.None, (await Append(replica, TestAppend.Of(1, acks: 1, producerId: 9, sequence: 4))).Error);
+    }
+
+    [Fact]
+    public async Task Records_that_are_damaged_or_do_not_continue_the_log_are_refused()
+    {
+        await FollowAsync(new(5));
+        var damaged = Batch(0, 5, records: 3);
+        damaged[^1] ^= 1;
+        Assert.False((await Fetch(5, 0, damaged)).Succeeded);
+        Assert.False((await Fetch(5, 0, Batch(0, 5, records: 3)[..^1])).Succeeded);
+        Assert.False((await Fetch(4, 0, Batch(0, 4, records: 3))).Succeeded); // From another leader epoch.
+        Assert.False((await Fetch(5, 2, Batch(2, 5, records: 3))).Succeeded); // Not at the log end.
+        Assert.True((await Fetch(5, 0, Batch(0, 5, records: 3))).Succeeded);
+    }
+
+    [Fact]
+    public async Task A_diverging_log_is_truncated_in_several_steps()
+    {
+        await FollowAsync(new(9));
+        await Fetch(9, 0, Batch(0, 1, records: 2));
+        await Fetch(9, 2, Batch(2, 3, records: 2));
+        await Fetch(9, 4, Batch(4, 5, records: 2), highWatermark: 6);
+        // The leader does not have epoch 5. Its largest earlier one is 4, which this log does not have.
+        var processed = await Fetch(9, 6, [], outcome: FetchOutcome.Truncate, diverging: new(new(4), new(6)));
+        Assert.Equal((true, new Offset(4), new Epoch(3)), (processed.Succeeded, processed.LogEnd, processed.LastEpoch));
+        processed = await Fetch(9, 4, [], outcome: FetchOutcome.Truncate, diverging: new(new(3), new(3)));
+        Assert.Equal((true, new Offset(2), new Epoch(1)), (processed.Succeeded, processed.LogEnd, processed.LastEpoch)); // Whole batches.
+        Assert.True((await Fetch(9, 2, Batch(2, 9, records: 1))).Succeeded);
+        // The log has no records to truncate, so the fetcher must not repeat the request at once.
+        Assert.False((await Fetch(9, 3, [], outcome: FetchOutcome.Truncate, diverging: new(new(9), new(5)))).Succeeded);
+    }
+
+    [Fact]
+    public async Task Records_of_a_lower_epoch_can_follow_a_leader_epoch_without_records()
+    {
+        await AssignAsync(Assignment(replicas: [One, Two], epoch: new(7)));
+        await UntilAsync(() => Logs.Opened.FirstOrDefault()?.Epochs.Latest == new Epoch(7));
+        await FollowAsync(new(8));
+        Assert.True((await Fetch(8, 0, Batch(0, 3, records: 2))).Succeeded);
+    }
+
+    [Fact]
+    public async Task A_leader_that_becomes_follower_keeps_the_records_that_wait_for_a_flush()
+    {
+        var flushed = Kept with { FlushMessages = 1 };
+        var replica = await AssignAsync(Assignment(flushed, new(1), [One, Two]));
+        using var mayFlush = new ManualResetEventSlim();
+        Logs.Disk.FailFlush = path =>
+        {
+            // Only for records. The checkpoint of the leader epoch may be flushed at any time.
+            if (path.EndsWith(".log", StringComparison.Ordinal)) mayFlush.Wait(Patience);
+            return false;
+        };
+        var append = TestAppend.Of(3);
+        replica.Tell(append, ActorRefs.NoSender);
+        await UntilAsync(() => Logs.Opened.FirstOrDefault()?.LogEndOffset == new Offset(3));
+        replica.Tell(Assignment(flushed, new(2), [One, Two], leader: Two), ActorRefs.NoSender);
+        mayFlush.Set();
+        Assert.Equal(new Offset(3), (await Received<ReplicaFetchers.Follow>()).Position.FetchOffset);
+        await append.Reply; // Not committed, so any error.
+        Assert.NotEqual(ErrorCode.None, append.Error);
+        replica.Tell(Assignment(flushed, new(3), [One, Two]), ActorRefs.NoSender);
+        Assert.Equal(new Offset(3), (await Append(replica, TestAppend.Of(1, acks: 1))).BaseOffset);
+    }
+
+    [Fact]
+    public async Task With_flush_messages_1_the_first_part_of_a_response_is_flushed_even_if_the_rest_can_not_be_written()
+    {
+        await FollowAsync(new(5), Kept with { FlushMessages = 1, SegmentBytes = 150 });
+        Logs.Disk.FailWrite = path => path.EndsWith("3.log", StringComparison.Ordinal);
+        var processed = await Fetch(5, 0, [.. Batch(0, 5, records: 3), .. Batch(3, 5, records: 3)]);
+        Assert.Equal(new Offset(3), processed.LogEnd);
+        Logs.Disk.CutPower();
+        using var recovered = Logs.Open(Orders0, Orders, Kept);
+        Assert.Equal(new Offset(3), recovered.LogEndOffset);
+    }
+
+    private async Task FollowAsync(Epoch epoch, LogConfig? log = null)
+    {
+        await AssignAsync(Assignment(log, epoch, [One, Two], leader: Two));
+        Assert.Equal(epoch, (await Received<ReplicaFetchers.Follow>()).Position.LeaderEpoch);
+    }
+
+    private async Task<FetchProcessed> Fetch(
+        int epoch, long from, byte[] records, long highWatermark = 0, FetchOutcome outcome = FetchOutcome.Append,
+        Journal.Epochs.EpochEnd? diverging = null)
+    {
+        var partition = new FollowedPartition(Orders, 0, new(epoch), new(from), Epoch.None);
+        Replica0.Tell(
+            new FetchedPartition(partition, outcome, Fetchers)
+            {
+                FetchOffset = new(from),
+                Records = records,
+                HighWatermark = new(highWatermark),
+                LogStart = Offset.Zero,
+                Diverging = diverging ?? Journal.Epochs.EpochEnd.Unknown,
+            },
+            ActorRefs.NoSender);
+        return await Received<FetchProcessed>();
+    }
+
+    private async Task<T> Received<T>()
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        while (true)
+            if (await _messages.Reader.ReadAsync(patience.Token) is T wanted) return wanted;
+    }
+
+    private static byte[] Batch(long offset, int epoch, int records, long producerId = -1, int sequence = -1)
+    {
+        var batch = TestAppend.Of(records, producerId: producerId, sequence: sequence).Batch.ToArray();
+        RecordBatchPatch.AssignOffset(batch, new(offset), new(epoch));
+        return batch;
+    }
+
+    private sealed class Recorder : UntypedActor
+    {
+        private readonly ChannelWriter<object> _messages;
+
+        public Recorder(ChannelWriter<object> messages) => _messages = messages;
+
+        protected override void OnReceive(object message) => _messages.TryWrite(message);
+    }
+}

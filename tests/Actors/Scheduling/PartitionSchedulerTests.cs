@@ -1,0 +1,119 @@
+using System.Text;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Scheduling;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Journal;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Replicas;
+using ActorBroker.Scheduling;
+using ActorBroker.Tests.Actors.Appending;
+using ActorBroker.Tests.Actors.Groups;
+using ActorBroker.Tests.Actors.Replicas;
+using Akka.Actor;
+using Akka.TestKit.Xunit2;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Actors.Scheduling;
+
+public sealed class PartitionSchedulerTests() : TestKit(ReplicaDispatchers.Config)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly BrokerId Self = new(1);
+    private static readonly TopicImage Target = new("t", new TopicId(8), [PartitionImage.New(0, [Self])]);
+    private static readonly TopicPartition Waiting = new(ScheduledTopic.NameOf(Target.Id), 0);
+
+    /// <summary>An unclean election, for example, can lose them.</summary>
+    [Fact]
+    public void A_new_leader_goes_on_if_the_log_has_lost_the_records_of_the_last_attempt()
+    {
+        var log = FakeReplica.NewLog(Waiting);
+        using var records = new RecordBatchBuilder();
+        records.AppendAt(offsetDelta: 1, timestampMs: 1, OptionalBytes.Null, "kept"u8.ToArray()); // The record at offset 0 is lost.
+        Append(log, records);
+        using var attempt = new RecordBatchBuilder();
+        attempt.Append(-1, OptionalBytes.Null, DeliveryAttempt.None.Next(nowMs: 1, sent: [Offset.Zero], dropped: []).ToBytes());
+        Append(log, attempt);
+        AssertDelivers(log, "kept", epoch: 0);
+    }
+
+    /// <summary>With the epoch and the sequence of the lost attempt, the topic would take the next record for the delivered one.</summary>
+    [Fact]
+    public void A_new_leader_uses_a_new_producer_epoch_if_the_last_attempt_may_be_damaged()
+    {
+        var log = FakeReplica.NewLog(Waiting);
+        using var attempt = new RecordBatchBuilder();
+        attempt.Append(-1, OptionalBytes.Null, DeliveryAttempt.None.Next(nowMs: 1, sent: [Offset.Zero], dropped: []).ToBytes());
+        Append(log, attempt, isDamaged: true);
+        using var records = new RecordBatchBuilder();
+        records.Append(1, OptionalBytes.Null, "kept"u8.ToArray());
+        Append(log, records);
+        AssertDelivers(log, "kept", epoch: 1);
+    }
+
+    [Fact]
+    public async Task A_due_record_waits_for_committed_records_that_are_not_read_yet()
+    {
+        var log = FakeReplica.NewLog(Waiting);
+        var second = Due(dueMs: 20, "second"u8);
+        log.Append(second.Batch, second.Header, Epoch.Zero, nowMs: 0);
+        var replica = ReplicaOf(log);
+        replica.HighWatermark = new(3); // The scheduler's own first record has offset 1.
+        replica.Actor.Tell(new FakeReplica.Uncommitted(-1)); // So the scheduler repeats its read of offset 2.
+        Start(replica);
+        await AwaitConditionAsync(async () => await replica.Actor.Ask<int>(new FakeReplica.CountReads(), Patience) >= 4, Patience);
+        replica.Actor.Tell(Due(dueMs: 10, "first"u8));
+
+        Assert.Equal(["first", "second"], ValuesOf(await ExpectMsgAsync<AppendRequest>(Patience)));
+    }
+
+    private void AssertDelivers(PartitionLog log, string value, short epoch)
+    {
+        Start(ReplicaOf(log));
+        var delivered = ExpectMsg<AppendRequest>(Patience);
+        Assert.Equal([value], ValuesOf(delivered));
+        Assert.Equal(epoch, delivered.Header.ProducerEpoch);
+    }
+
+    private LocalReplica ReplicaOf(PartitionLog log) =>
+        new(log.Partition, new TopicId(7), Sys.ActorOf(Props.Create(() => new FakeReplica(log))), TopicRecordRules.Default);
+
+    /// <summary>Starts a scheduler that delivers its records to the test's actor.</summary>
+    private void Start(LocalReplica replica)
+    {
+        var metadata = new MetadataCache();
+        metadata.Publish(MetadataImage.Empty.Apply(new MetadataDelta(0, [new MetadataEvent.TopicCreated(Target)])));
+        var replicas = new LocalReplicas { Metadata = metadata };
+        replicas.Add(new LocalReplica(new(Target.Name, 0), Target.Id, TestActor, TopicRecordRules.Default));
+        Sys.ActorOf(PartitionScheduler.Props(new(Epoch.Zero, replica), new(Target.Name, 0), new SchedulingEnvironment(
+            Self, BrokerOptions.Load().Settings, replicas, TestAppender.Of(replicas), new(max: 10), TimeProvider.System,
+            NullLogger.Instance)));
+    }
+
+    private static List<string> ValuesOf(AppendRequest delivered)
+    {
+        var values = new List<string>();
+        using var read = RecordBatchReader.Open(delivered.Batch.Span, maxDecompressedBytes: int.MaxValue);
+        foreach (var record in read) values.Add(Encoding.UTF8.GetString(record.Value));
+        return values;
+    }
+
+    private static TestAppend Due(long dueMs, ReadOnlySpan<byte> value)
+    {
+        using var builder = new RecordBatchBuilder();
+        builder.Append(1, OptionalBytes.Null, value.ToArray());
+        var batch = builder.Build();
+        RecordBatchPatch.SetTimestamps(batch, 1, dueMs);
+        RecordBatchHeader.TryRead(batch, out var header);
+        return new() { Batch = batch, Header = header };
+    }
+
+    private static void Append(PartitionLog log, RecordBatchBuilder builder, bool isDamaged = false)
+    {
+        var batch = builder.Build();
+        if (isDamaged) batch[^1] ^= 1;
+        Assert.True(RecordBatchHeader.TryRead(batch, out var header));
+        log.Append(batch, header, Epoch.Zero, nowMs: 0);
+    }
+}

@@ -1,0 +1,189 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Shares;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Journal;
+using ActorBroker.Leading;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Replicas;
+using ActorBroker.Shares;
+using ActorBroker.Tests.Actors.Appending;
+using ActorBroker.Tests.Actors.Groups;
+using Akka.Actor;
+using Akka.TestKit.Xunit2;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+using static ActorBroker.Shares.ShareMessages;
+
+namespace ActorBroker.Tests.Actors.Shares;
+
+public sealed class ShareCoordinatorTests() : TestKit(ReplicaDispatchers.Config)
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly ShareKey Key = new("g", new TopicId(8), 0);
+    internal static readonly SharesEnvironment Environment = new(
+        new BrokerId(1), BrokerOptions.Load().Settings, new LocalReplicas(), Metadata(), TestAppender.Of(),
+        static _ => null, TimeProvider.System, NullLogger.Instance);
+
+    private readonly PartitionLog _log = FakeReplica.NewLog(new(TopicImage.ShareGroupState, 0));
+
+    [Fact]
+    public void A_leader_does_not_overwrite_the_start_that_an_administrator_sets()
+    {
+        var (coordinator, replica) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        replica.Tell(new FakeReplica.Hold());
+        coordinator.Tell(new ReplaceStates("g", [new(Key.Topic, 0, new(3))]), TestActor);
+        Assert.Equal(ErrorCode.FencedStateEpoch, Write(coordinator));
+        replica.Tell(new FakeReplica.Release());
+        Assert.Equal(ErrorCode.None, ExpectMsg<StateWritten>(Patience).Error);
+        Assert.Equal(new(3), Read(coordinator, leaderEpoch: 0).State!.State.Start);
+    }
+
+    [Fact]
+    public void A_new_leader_gets_the_state_whose_write_is_not_answered_yet()
+    {
+        var (coordinator, replica) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        replica.Tell(new FakeReplica.Hold());
+        coordinator.Tell(new WriteState(Key, 1, StateOf(start: 9, leaderEpoch: 0), IsNew: false), TestActor);
+        coordinator.Tell(new ReadState(Key, new Epoch(1)), TestActor);
+        replica.Tell(new FakeReplica.Release());
+        Assert.Equal(ErrorCode.None, ExpectMsg<StateWritten>(Patience).Error);
+        Assert.Equal(new(9), ExpectMsg<StateRead>(Patience).State!.State.Start);
+    }
+
+    [Fact]
+    public void The_next_coordinator_also_refuses_a_leader_that_was_replaced()
+    {
+        var (coordinator, _) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Assert.Equal(ErrorCode.None, Read(coordinator, leaderEpoch: 1).Error);
+        var (next, _) = Lead();
+        Eventually(() => Write(next) is not ErrorCode.CoordinatorLoadInProgress);
+        Assert.Equal(ErrorCode.FencedLeaderEpoch, Write(next));
+    }
+
+    [Fact]
+    public void Of_two_leaders_that_found_no_state_the_second_one_does_not_overwrite_what_the_first_one_has_stored()
+    {
+        var (coordinator, _) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        Assert.Equal(ErrorCode.FencedStateEpoch, Write(coordinator, isNew: true, leaderEpoch: 1));
+    }
+
+    [Fact]
+    public void A_deletion_that_the_log_refuses_can_be_repeated()
+    {
+        var (coordinator, replica) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        replica.Tell(new FakeReplica.Refuse(ErrorCode.NotEnoughReplicas));
+        coordinator.Tell(new ReplaceStates("g", [new(Key.Topic, 0, Offset.None)]), TestActor);
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, ExpectMsg<StateWritten>(Patience).Error);
+        Assert.Single(List(coordinator).States);
+        replica.Tell(new FakeReplica.Refuse(ErrorCode.None));
+        Assert.Equal(ErrorCode.None, Write(coordinator));
+        coordinator.Tell(new ReplaceStates("g", [new(Key.Topic, 0, Offset.None)]), TestActor);
+        Assert.Equal(ErrorCode.None, ExpectMsg<StateWritten>(Patience).Error);
+        Assert.Empty(List(coordinator).States);
+    }
+
+    [Fact]
+    public void A_write_is_checked_against_the_waiting_one_also_after_a_later_one_was_rejected()
+    {
+        var (coordinator, replica) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        replica.Tell(new FakeReplica.Hold());
+        coordinator.Tell(new ReplaceStates("g", [new(Key.Topic, 0, new(3))]), TestActor);
+        Eventually(() => _log.LogEndOffset == new Offset(2));
+        replica.Tell(new FakeReplica.Refuse(ErrorCode.NotEnoughReplicas));
+        Assert.Equal(ErrorCode.CoordinatorNotAvailable, Read(coordinator, leaderEpoch: 0).Error);
+        Assert.Equal(ErrorCode.FencedStateEpoch, Write(coordinator));
+        Assert.Equal(new(7), Assert.Single(List(coordinator).States).Start); // Only what the log has committed.
+    }
+
+    [Fact]
+    public void A_write_with_an_unknown_outcome_is_refused_when_the_coordinator_stops()
+    {
+        var (coordinator, replica) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        replica.Tell(new FakeReplica.Refuse(ErrorCode.RequestTimedOut));
+        Assert.Equal(ErrorCode.NotCoordinator, Write(coordinator));
+    }
+
+    [Fact]
+    public void The_states_of_a_deleted_topic_are_deleted()
+    {
+        var (coordinator, _) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        coordinator.Tell(new ShareCoordinator.TopicsDeleted([Key.Topic]));
+        Assert.Null(Read(coordinator, leaderEpoch: 0).State);
+        var (next, _) = Lead();
+        Eventually(() => Read(next, leaderEpoch: 0) is { Error: ErrorCode.None, State: null });
+    }
+
+    [Fact]
+    public void A_coordinator_deletes_the_states_of_topics_that_were_deleted_before_it_began()
+    {
+        var (coordinator, _) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        var (next, _) = Lead(Environment with { Metadata = new MetadataCache() });
+        Eventually(() => Read(next, leaderEpoch: 0) is { Error: ErrorCode.None, State: null });
+    }
+
+    [Fact]
+    public void A_back_off_ends_in_time_also_if_no_leader_has_read_the_state_meanwhile()
+    {
+        var (coordinator, _) = Lead();
+        Eventually(() => Write(coordinator, isNew: true) is ErrorCode.None);
+        var waiting = new StoredRange(new(7), new(7), DeliveryState.Available, 1, TimeSpan.FromHours(3), DeadLetterCause.None);
+        coordinator.Tell(new WriteState(Key, 1, new(0, Epoch.Zero, new ShareState(new(7), [waiting])), IsNew: false), TestActor);
+        Assert.Equal(ErrorCode.None, ExpectMsg<StateWritten>(Patience).Error);
+        Assert.InRange(RestOf(Read(coordinator, leaderEpoch: 0)), 2.9, 3);
+        var (next, _) = Lead(Environment with { Time = new FakeTimeProvider(DateTimeOffset.UtcNow.AddHours(2)) });
+        StateRead? read = null;
+        Eventually(() => (read = Read(next, leaderEpoch: 0)).Error is ErrorCode.None);
+        Assert.InRange(RestOf(read!), 0.9, 1);
+
+        static double RestOf(StateRead read) => read.State!.State.Ranges[0].RetryAfter.TotalHours;
+    }
+
+    private void Eventually(Func<bool> condition) => AwaitCondition(condition, Patience, TimeSpan.FromMilliseconds(20));
+
+    private static MetadataCache Metadata()
+    {
+        var cache = new MetadataCache();
+        cache.Publish(MetadataImage.Empty.Apply(
+            new MetadataDelta(0, [new MetadataEvent.TopicCreated(new TopicImage("t", Key.Topic, [PartitionImage.New(0, [new BrokerId(1)])]))])));
+        return cache;
+    }
+
+    private (IActorRef Coordinator, IActorRef Replica) Lead(SharesEnvironment? environment = null)
+    {
+        var log = _log;
+        var replica = Sys.ActorOf(Props.Create(() => new FakeReplica(log)));
+        var leadership = new Leadership(Epoch.Zero, new LocalReplica(log.Partition, new TopicId(7), replica, TopicRecordRules.Default));
+        return (CreateTestProbe().ChildActorOf(ShareCoordinator.Props(leadership, environment ?? Environment)), replica);
+    }
+
+    private StatesListed List(IActorRef coordinator)
+    {
+        coordinator.Tell(new ListStates("g"), TestActor);
+        return ExpectMsg<StatesListed>(Patience);
+    }
+
+    private ErrorCode Write(IActorRef coordinator, bool isNew = false, int leaderEpoch = 0)
+    {
+        coordinator.Tell(new WriteState(Key, 1, StateOf(start: 7, leaderEpoch), isNew), TestActor);
+        return ExpectMsg<StateWritten>(Patience).Error;
+    }
+
+    private StateRead Read(IActorRef coordinator, int leaderEpoch)
+    {
+        coordinator.Tell(new ReadState(Key, new Epoch(leaderEpoch)), TestActor);
+        return ExpectMsg<StateRead>(Patience);
+    }
+
+    private static StoredShare StateOf(long start, int leaderEpoch) => new(0, new Epoch(leaderEpoch), new ShareState(new(start), []));
+}

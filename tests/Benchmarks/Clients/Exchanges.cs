@@ -1,0 +1,77 @@
+using System.Diagnostics;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Benchmarks.Sockets;
+
+namespace ActorBroker.Tests.Benchmarks.Clients;
+
+/// <summary>A fanout exchange with three topics: how many records it copies, and how long a single one needs from the producer to a consumer.</summary>
+internal static class Exchanges
+{
+    private const int Records = 1_000_000;
+    private const int Pings = 1000;
+
+    /// <summary>That of <see cref="OurProducer.OverTcp"/>.</summary>
+    private const string Exchange = "tcp";
+
+    private static readonly string[] Bound = ["a", "b", "c"];
+
+    public static async Task RunAsync(TextWriter output)
+    {
+        using var broker = ServerProcess.Broker("num.partitions=1");
+        await using var client = await ActorBrokerClient.ConnectAsync($"kafka://127.0.0.1:{broker.Port}");
+        foreach (var topic in (string[])["direct", .. Bound]) await PingAsync(client, topic, topic, 1);
+        await using (var producer = OurProducer.OverTcp(broker.Port)) await producer.SendAllAsync(new byte[100], Records);
+
+        var (cpu, started) = (broker.CpuSeconds, Stopwatch.GetTimestamp());
+        await using (var admin = new KafkaClient(new([new("127.0.0.1", broker.Port)])))
+            await new ConfigAdmin(admin).AlterAsync(
+                ConfigResourceType.Topic, Exchange,
+                [new("exchange.type", ConfigOperation.Set, "fanout"), new("exchange.bindings", ConfigOperation.Set, string.Join(',', Bound))], CancellationToken.None);
+        await Task.WhenAll(Bound.Select(topic => ReadAsync(client, topic, Records + 1)));
+        var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
+        output.WriteLine($"{Records} records of 100 B to {Bound.Length} topics, each with a consumer: {Records / seconds:N0} records/s, {broker.CpuSeconds - cpu:F1} s CPU");
+
+        output.WriteLine($"producer to consumer without an exchange: {await PingAsync(client, "direct", "direct", Pings)}");
+        output.WriteLine($"producer to consumer by the exchange:     {await PingAsync(client, Exchange, Bound[2], Pings)}");
+    }
+
+    private static async Task ReadAsync(ActorBrokerClient client, string topic, int count)
+    {
+        await using var consumer = client.CreateConsumer<byte[]>($"all-{topic}", options => options with
+        {
+            OffsetReset = OffsetReset.Earliest,
+            IsolationLevel = IsolationLevel.ReadCommitted,
+        });
+        consumer.Subscribe(topic);
+        await foreach (var batch in consumer.ReadBatchesAsync())
+            if ((count -= batch.Count) <= 0) return;
+    }
+
+    /// <returns>Median, 99th percentile and highest time.</returns>
+    private static async Task<string> PingAsync(ActorBrokerClient client, string to, string from, int count)
+    {
+        var producer = client.CreateProducer<byte[]>();
+        await using var consumer = client.CreateConsumer<byte[]>($"pings-{to}-{from}-{count}", options => options with
+        {
+            OffsetReset = OffsetReset.Earliest,
+            IsolationLevel = IsolationLevel.ReadCommitted,
+        });
+        var id = Guid.NewGuid().ToByteArray();
+        await producer.SendAsync(new(to, null, id));
+        consumer.Subscribe(from);
+        var (times, started) = (new List<double>(), 0L);
+        await foreach (var record in consumer.ReadAsync())
+        {
+            if (!record.Value!.AsSpan().SequenceEqual(id)) continue;
+            if (started != 0) times.Add(Stopwatch.GetElapsedTime(started).TotalMilliseconds);
+            if (times.Count == count) break;
+            started = Stopwatch.GetTimestamp();
+            await producer.SendAsync(new(to, null, id));
+        }
+        times.Sort();
+        return $"{times[count / 2]:F1} ms, p99 {times[count * 99 / 100]:F1} ms, highest {times[^1]:F1} ms";
+    }
+}

@@ -1,0 +1,93 @@
+using ActorBroker.Tests.Benchmarks.Bare;
+using ActorBroker.Tests.Benchmarks.Clients;
+using ActorBroker.Tests.Benchmarks.Cluster;
+using ActorBroker.Tests.Benchmarks.Groups;
+using ActorBroker.Tests.Benchmarks.Harness;
+using ActorBroker.Tests.Benchmarks.Local;
+using ActorBroker.Tests.Benchmarks.Persistence;
+using ActorBroker.Tests.Benchmarks.Sockets;
+using ActorBroker.Tests.Benchmarks.Web;
+
+// dotnet run -c Release --project tests/Benchmarks [-- [--rounds N] startup assignors journal produce acls fetch latency
+// clients gateway transactions tls consumers shares exchanges commits replication dashboards] dotnet run -c Release --project
+// tests/Benchmarks -- failover [--kills N] dotnet run -c Release --project tests/Benchmarks -- partitions BROKERS
+// PARTITIONS dotnet run -c Release --project tests/Benchmarks -- rebalances [MEMBERS PARTITIONS]
+// dotnet run -c Release --project tests/Benchmarks -- delayed [RECORDS]
+// dotnet run -c Release --project tests/Benchmarks -- persistence [EVENTS]
+if (args is ["bare", var mode, var folder])
+{
+    BareServer.Run(mode, folder);
+    return 0;
+}
+
+if (args is ["failover", .. var options])
+{
+    await Failover.RunAsync(Console.Out, options is ["--kills", var kills] ? int.Parse(kills) : 20);
+    return 0;
+}
+
+if (args is ["partitions", var brokers, var partitions])
+{
+    await ManyPartitions.RunAsync(Console.Out, int.Parse(brokers), int.Parse(partitions));
+    return 0;
+}
+
+if (args is ["rebalances", .. var sizes])
+{
+    (int, int)[] all = [(10, 100), (10, 10_000), (100, 1000), (1000, 100), (1000, 10_000)];
+    await Rebalances.RunAsync(Console.Out, sizes is [var members, var count] ? [(int.Parse(members), int.Parse(count))] : all);
+    return 0;
+}
+
+if (args is ["persistence", .. var stored])
+{
+    await Journals.RunAsync(Console.Out, stored is [var events] ? int.Parse(events) : 10_000_000);
+    return 0;
+}
+
+if (args is ["delayed", .. var delayed])
+{
+    await DelayedRecords.RunAsync(Console.Out, delayed is [var records] ? int.Parse(records) : 1_000_000);
+    return 0;
+}
+
+var rounds = args is ["--rounds", var number, ..] ? int.Parse(number) : 5;
+var pairs = new Pairs(Console.Out, rounds);
+var benchmarks = new (string Name, Func<Task> Run)[]
+{
+    ("startup", () => Startup.RunAsync(Console.Out)),
+    ("assignors", () =>
+    {
+        Assignors.Run(Console.Out);
+        return Task.CompletedTask;
+    }),
+    ("journal", () => JournalAppendAgainstWrite.RunAsync(pairs)),
+    ("produce", () => ProduceAgainstSocketToFile.RunAsync(pairs)),
+    ("acls", () => ProduceAgainstSocketToFile.AclsAsync(pairs)),
+    ("fetch", () => FetchAgainstSendfile.RunAsync(pairs)),
+    ("latency", () => Latency.RunAsync(Console.Out)),
+    ("clients", () => Producers.RunAsync(Console.Out, rounds)),
+    ("gateway", () => ThroughGateway.RunAsync(Console.Out, rounds)),
+    ("transactions", () => Transactions.RunAsync(pairs)),
+    ("tls", () => Tls.RunAsync(pairs)),
+    ("consumers", () => Consumers.RunAsync(pairs)),
+    ("shares", () => ShareConsumers.RunAsync(pairs)),
+    ("exchanges", () => Exchanges.RunAsync(Console.Out)),
+    ("commits", () => Commits.RunAsync(pairs)),
+    ("replication", () => Replication.RunAsync(pairs, Console.Out, rounds)),
+    ("dashboards", () => Dashboards.RunAsync(Console.Out, rounds)),
+};
+
+string[] wanted = [.. args.SkipWhile((word, n) => word == "--rounds" || (n > 0 && args[n - 1] == "--rounds"))];
+var unknown = wanted.Except(benchmarks.Select(benchmark => benchmark.Name)).ToArray();
+if (unknown.Length > 0)
+{
+    Console.Error.WriteLine(
+        $"unknown: {string.Join(' ', unknown)}; there are: {string.Join(' ', benchmarks.Select(benchmark => benchmark.Name))}");
+    return 2;
+}
+
+Console.WriteLine($"{Environment.ProcessorCount} processors, {rounds} rounds of each pair in turn; median (lowest .. highest)");
+foreach (var (name, run) in benchmarks)
+    if (wanted.Length == 0 || wanted.Contains(name)) await run();
+return 0;

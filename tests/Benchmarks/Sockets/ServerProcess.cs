@@ -1,0 +1,101 @@
+using System.Diagnostics;
+
+namespace ActorBroker.Tests.Benchmarks.Sockets;
+
+/// <summary>A broker or a bare server in its own process, with its CPU time and memory.</summary>
+internal sealed class ServerProcess : IDisposable
+{
+    private readonly ProcessStartInfo _command;
+    private readonly DirectoryInfo _folder;
+    private readonly Func<string, int?> _portIn;
+    private Process _process = null!;
+
+    /// <param name="portIn">The port in a line that the process prints when it is ready; null: another line.</param>
+    private ServerProcess(string program, IEnumerable<string> arguments, DirectoryInfo folder, Func<string, int?> portIn)
+    {
+        (_command, _folder, _portIn) = (new(program, arguments) { RedirectStandardOutput = true }, folder, portIn);
+        Start();
+    }
+
+    public int Port { get; private set; }
+
+    /// <summary>The time from the start of the process to the line that it prints when it is ready.</summary>
+    public TimeSpan Started { get; private set; }
+
+    /// <summary>User and system time so far.</summary>
+    public double CpuSeconds
+    {
+        get
+        {
+            _process.Refresh();
+            return _process.TotalProcessorTime.TotalSeconds;
+        }
+    }
+
+    public double ResidentMegabytes
+    {
+        get
+        {
+            _process.Refresh();
+            return _process.WorkingSet64 / 1e6;
+        }
+    }
+
+    /// <summary>Starts the executable with its normal runtime settings.</summary>
+    public static ServerProcess Broker(params string[] settings) => Broker(["--no-http"], settings);
+
+    /// <summary>Like <see cref="Broker(string[])"/>, with the dashboard and metrics at this port.</summary>
+    public static ServerProcess WithDashboard(int port, params string[] settings) => Broker(["--http", $"127.0.0.1:{port}"], settings);
+
+    /// <summary>Starts this program as a bare server.</summary>
+    public static ServerProcess Bare(string mode)
+    {
+        var folder = Directory.CreateTempSubdirectory("actorbroker-bench-");
+        return new(Environment.ProcessPath!, ["bare", mode, folder.FullName], folder, line => int.Parse(line));
+    }
+
+    /// <summary>Kills the process and starts it again, with the same data but maybe another port.</summary>
+    /// <param name="notBefore">The process does not run until then.</param>
+    public void Restart(DateTimeOffset notBefore = default)
+    {
+        Kill();
+        SpinWait.SpinUntil(() => DateTimeOffset.UtcNow >= notBefore);
+        Start();
+    }
+
+    public void Dispose()
+    {
+        Kill();
+        _folder.Delete(recursive: true);
+    }
+
+    private static ServerProcess Broker(string[] http, string[] settings)
+    {
+        var folder = Directory.CreateTempSubdirectory("actorbroker-bench-");
+        return new(
+            Repository.PathOf("src", "ActorBroker.Server", "bin", "Release", "net10.0", "actorbroker"),
+            ["serve", .. http, "--data", folder.FullName, "--listen", "127.0.0.1:0", .. settings.SelectMany(setting => new[] { "--set", setting })],
+            folder,
+            line => line.StartsWith("ActorBroker ready", StringComparison.Ordinal) ? int.Parse(line[(line.LastIndexOf(':') + 1)..]) : null);
+    }
+
+    private void Start()
+    {
+        var started = Stopwatch.GetTimestamp();
+        _process = Process.Start(_command)!;
+        while (_process.StandardOutput.ReadLine() is { } line)
+        {
+            if (_portIn(line) is not { } port) continue;
+            (Port, Started) = (port, Stopwatch.GetElapsedTime(started));
+            return;
+        }
+        throw new InvalidOperationException($"{_command.FileName} ended before it served");
+    }
+
+    private void Kill()
+    {
+        _process.Kill();
+        _process.WaitForExit();
+        _process.Dispose();
+    }
+}

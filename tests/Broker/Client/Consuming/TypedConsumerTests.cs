@@ -1,0 +1,190 @@
+using System.Buffers;
+using System.Collections.Concurrent;
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Broker.Client.Support;
+
+namespace ActorBroker.Tests.Broker.Client.Consuming;
+
+/// <summary>Reading, positions and commits of one consumer.</summary>
+public sealed class TypedConsumerTests(ConsumerBroker broker) : IClassFixture<ConsumerBroker>
+{
+    private readonly CancellationToken _limit = new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;
+
+    [Fact]
+    public async Task The_position_is_set_by_offset_by_time_and_to_both_ends()
+    {
+        var t0 = new TopicPartition("seek", 0);
+        await broker.ProduceAsync("seek", [0, 1, 2]);
+        await Task.Delay(5, _limit);
+        var later = DateTimeOffset.UtcNow;
+        await broker.ProduceAsync("seek", [3, 4]);
+        await using var consumer = broker.Consumer("seek");
+        await consumer.AssignAsync([t0], _limit);
+        Assert.Equal(0, consumer.Position(t0));
+        Assert.Equal(["0", "1"], await TakeAsync(consumer, 2));
+        Assert.Equal(3, consumer.Lag(t0));
+        consumer.Seek(t0, 1);
+        Assert.Equal(["1", "2"], await TakeAsync(consumer, 2));
+        await consumer.SeekAsync(later, _limit);
+        Assert.Equal(["3"], await TakeAsync(consumer, 1));
+        await consumer.SeekToBeginningAsync(_limit);
+        Assert.Equal(["0"], await TakeAsync(consumer, 1));
+        await consumer.SeekAsync(later.AddYears(1), _limit);
+        Assert.Equal(5, consumer.Position(t0));
+        await consumer.SeekToEndAsync(_limit);
+        await broker.ProduceAsync("seek", [5]);
+        Assert.Equal(["5"], await TakeAsync(consumer, 1));
+    }
+
+    [Fact]
+    public async Task A_paused_partition_is_not_read_until_it_is_resumed()
+    {
+        await broker.CreateTopicAsync("pause", 2);
+        await broker.ProduceAsync("pause", Enumerable.Range(0, 20), value => value % 2);
+        await using var consumer = broker.Consumer("pause");
+        await consumer.AssignAsync([new("pause", 0), new("pause", 1)], _limit);
+        var first = await TakeRecordAsync(consumer);
+        consumer.Pause(new TopicPartition("pause", first.Partition!.Value));
+        var other = await TakeAsync(consumer, 10);
+        Assert.All(other, value => Assert.NotEqual(int.Parse(first.Value!) % 2, int.Parse(value!) % 2));
+        consumer.Resume(new TopicPartition("pause", first.Partition!.Value));
+        Assert.Equal(Enumerable.Range(1, 9).Select(i => $"{first.Partition + (2 * i)}"), await TakeAsync(consumer, 9));
+    }
+
+    [Fact]
+    public async Task A_commit_of_a_record_never_goes_back()
+    {
+        var t0 = new TopicPartition("commit", 0);
+        await broker.ProduceAsync("commit", [0, 1, 2]);
+        await using var consumer = broker.Consumer("commit", options => options with { AutoCommit = false });
+        consumer.Subscribe("commit");
+        var records = new List<Record<string>>();
+        while (records.Count < 3) records.Add(await TakeRecordAsync(consumer));
+        await consumer.CommitAsync(records[1], _limit);
+        await consumer.CommitAsync(records[0], _limit);
+        Assert.Equal(2, (await consumer.CommittedAsync([t0], _limit))[t0]);
+        await consumer.CommitAsync(_limit);
+        Assert.Equal(3, (await consumer.CommittedAsync([t0], _limit))[t0]);
+    }
+
+    [Fact]
+    public async Task Batches_have_the_records_of_one_partition_in_order()
+    {
+        await broker.ProduceAsync("batches", Enumerable.Range(0, 250));
+        await using var consumer = broker.Consumer("batches");
+        consumer.Subscribe("batches");
+        var values = new List<string?>();
+        await foreach (var batch in consumer.ReadBatchesAsync(100, _limit))
+        {
+            Assert.InRange(batch.Count, 1, 100);
+            values.AddRange(batch.Select(record => record.Value));
+            if (values.Count == 250) break;
+        }
+        Assert.Equal(Enumerable.Range(0, 250).Select(i => $"{i}"), values);
+    }
+
+    [Fact]
+    public async Task Records_are_processed_in_parallel_but_in_order_for_each_key_and_the_first_unfinished_one_is_committed()
+    {
+        var t0 = new TopicPartition("parallel", 0);
+        await using (var client = new ActorBrokerClient(broker.Options))
+            for (var i = 0; i < 100; i++) await client.CreateProducer<string>().SendAsync(new("parallel", $"{i % 10}", $"{i}"), _limit);
+        await using var consumer = broker.Consumer("parallel");
+        consumer.Subscribe("parallel");
+        var finish = new TaskCompletionSource();
+        var done = new ConcurrentQueue<Record<string>>();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_limit);
+        var processing = consumer.ProcessAsync(
+            async (record, _) =>
+            {
+                if (record.Value == "3") await finish.Task;
+                done.Enqueue(record);
+            },
+            concurrency: 50, cancellation: stop.Token);
+        // Other keys may wait behind the third one if their hashes share its lane.
+        await UntilAsync(async () => done.Count >= 10 && (await consumer.CommittedAsync([t0], _limit)).GetValueOrDefault(t0) == 3);
+        finish.SetResult();
+        await UntilAsync(async () => done.Count == 100 && (await consumer.CommittedAsync([t0], _limit))[t0] == 100);
+        foreach (var key in done.GroupBy(record => record.Key))
+            Assert.Equal(key.Select(record => record.Offset).Order(), key.Select(record => record.Offset));
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => processing);
+    }
+
+    [Fact]
+    public async Task A_handler_that_throws_ends_the_processing_and_its_record_is_read_again()
+    {
+        await broker.ProduceAsync("throws", [0, 1, 2]);
+        await using var consumer = broker.Consumer("throws");
+        consumer.Subscribe("throws");
+        var error = await Assert.ThrowsAsync<InvalidDataException>(() => consumer.ProcessAsync(
+            (record, _) => record.Value == "1" ? throw new InvalidDataException("bad") : Task.CompletedTask,
+            concurrency: 1, cancellation: _limit));
+        Assert.Equal("bad", error.Message);
+        Assert.Equal(["1", "2"], await TakeAsync(consumer, 2));
+    }
+
+    [Fact]
+    public async Task A_record_that_can_not_be_deserialized_is_named_and_can_be_skipped()
+    {
+        await broker.ProduceAsync("numbers", [0, 1, 2]);
+        await using var consumer = new Consumer<int>(
+            new KafkaClient(broker.Options), new() { GroupId = "numbers", OffsetReset = OffsetReset.Earliest }, new NotOne());
+        consumer.Subscribe("numbers");
+        var read = new List<int>();
+        while (read.Count < 2)
+        {
+            try
+            {
+                await foreach (var record in consumer.ReadAsync(_limit))
+                {
+                    read.Add(record.Value);
+                    if (read.Count == 2) break;
+                }
+            }
+            catch (DeserializationException e)
+            {
+                Assert.Equal((new TopicPartition("numbers", 0), 1), (e.Partition, e.Offset));
+                Assert.Equal("1"u8, e.Value);
+                consumer.Seek(e.Partition, e.Offset + 1);
+            }
+        }
+        Assert.Equal([0, 2], read);
+    }
+
+    [Fact]
+    public async Task A_topic_that_is_created_later_is_read()
+    {
+        await using var consumer = broker.Consumer("later");
+        consumer.SubscribePattern("later-.*");
+        await consumer.JoinedAsync(_limit);
+        await broker.ProduceAsync("later-1", [7]);
+        Assert.Equal(["7"], await TakeAsync(consumer, 1));
+    }
+
+    private async Task<List<string?>> TakeAsync(Consumer<string> consumer, int count)
+    {
+        var values = new List<string?>();
+        await foreach (var record in consumer.ReadAsync(_limit))
+        {
+            values.Add(record.Value);
+            if (values.Count == count) break;
+        }
+        return values;
+    }
+
+    private async Task<Record<string>> TakeRecordAsync(Consumer<string> consumer)
+    {
+        await foreach (var record in consumer.ReadAsync(_limit)) return record;
+        throw new InvalidOperationException();
+    }
+
+    private sealed class NotOne : ISerializer<int>
+    {
+        public void Serialize(int value, IBufferWriter<byte> output) => throw new NotSupportedException();
+
+        public int Deserialize(ReadOnlySpan<byte> bytes) => bytes[0] == '1' ? throw new InvalidDataException() : bytes[0] - '0';
+    }
+}

@@ -1,0 +1,219 @@
+using System.Collections.Concurrent;
+using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Client.Shares;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Broker.Client.Support;
+using Akka.Actor;
+using Akka.Delivery;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ActorBroker.Tests.Broker.Client.Shares;
+
+/// <summary>Share groups as workers and as a stream. Each test sends its records before the group exists.</summary>
+public sealed class ShareProgramTests(ConsumerBroker broker) : IClassFixture<ConsumerBroker>, IAsyncLifetime
+{
+    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(10);
+
+    private readonly CancellationToken _limit = new CancellationTokenSource(TimeSpan.FromMinutes(2)).Token;
+    private readonly string _name = $"{Guid.NewGuid()}";
+    private readonly ActorBrokerClient _client = new(broker.Options);
+    private readonly ConcurrentQueue<int> _seen = [];
+
+    [Fact]
+    public async Task A_slow_record_holds_up_no_other_worker_and_a_stop_waits_for_it()
+    {
+        await broker.ProduceAsync(_name, Enumerable.Range(0, 200));
+        var slow = new TaskCompletionSource<IActorRef>();
+        using var program = await broker.StartAsync(akka => akka.WithShareWorkers<int>(_name, _name, _ => Worker(delivery =>
+        {
+            if (delivery.Message == 0) slow.SetResult(delivery.ConfirmTo);
+            else delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance);
+        }), new() { Workers = 3 }));
+        await UntilAsync(() => _seen.Count >= 200);
+        var stopping = program.StopAsync(_limit);
+        (await slow.Task).Tell(ConsumerController.Confirmed.Instance);
+        await stopping;
+        Assert.Equal(Enumerable.Range(0, 200), _seen.Order());
+        await FinishedAsync(200);
+    }
+
+    [Fact]
+    public async Task Workers_get_records_in_advance_only_while_they_are_fast()
+    {
+        await broker.ProduceAsync(_name, Enumerable.Range(0, 100), partition: _ => 0);
+        // On the real clock, two answers count as fast for only 100 ms.
+        await using var client = new ActorBrokerClient(broker.Options with { Time = new StoppedTime() });
+        var flow = client.CreateShareFlow(_name, _name, maxOpen: 2, maxOpenTime: null, configure: null, maxAhead: 20);
+        List<AcquiredRange> open = [(await flow.ReadAsync(_limit))!, (await flow.ReadAsync(_limit))!];
+        var next = flow.ReadAsync(_limit).AsTask();
+        await Assert.ThrowsAsync<TimeoutException>(() => next.WaitAsync(TimeSpan.FromMilliseconds(200)));
+        foreach (var range in open) flow.Answer(range, AcknowledgeType.Accept);
+        open = [(await next)!, (await flow.ReadAsync(_limit))!, (await flow.ReadAsync(_limit))!];
+        Assert.Equal([2, 3, 4], open.Select(range => range.First.Value));
+        flow.Close(TimeSpan.Zero);
+        Assert.Null(await flow.Ended);
+    }
+
+    [Fact]
+    public async Task A_member_that_asks_for_the_oldest_record_does_not_move_a_group_that_has_started()
+    {
+        await broker.ProduceAsync(_name, [0, 1], partition: value => value);
+        await using (var client = new ActorBrokerClient(broker.Options with { Settings = new() { ["auto.offset.reset"] = "latest" } }))
+        await using (var first = client.CreateShareConsumer<int>(_name, [_name]))
+        {
+            using var started = new CancellationTokenSource();
+            var receiving = first.ReceiveAsync(cancellation: started.Token);
+            await FinishedAsync(2);
+            await started.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => receiving);
+        }
+        await broker.ProduceAsync(_name, [2]);
+        await using var second = _client.CreateShareConsumer<int>(_name, [_name]);
+        Assert.Equal(2, Assert.Single(await second.ReceiveAsync(cancellation: _limit)).Record.Value);
+    }
+
+    [Fact]
+    public async Task Records_that_fail_or_are_rejected_or_expire_become_dead_letters()
+    {
+        await _client.Admin.CreateTopicAsync($"{_name}-dead", new() { Configs = { ["errors.deadletterqueue.group.enable"] = "true" } });
+        await ConfigureAsync(("errors.deadletterqueue.topic.name", $"{_name}-dead"), ("share.delivery.count.limit", "2"));
+        await broker.ProduceAsync(_name, [0, 1, 2, 3]);
+        await _client.CreateProducer<string>().SendAsync(new(_name, "text", "no number"), _limit);
+        await _client.CreateProducer<int>().SendAsync(new(_name, "old", 5) { TimeToLive = TimeSpan.Zero }, _limit);
+        using var program = await broker.StartAsync(akka => akka.WithShareWorkers<int>(
+            _name, _name,
+            _ => Worker(delivery => delivery.ConfirmTo.Tell(delivery.Message switch
+            {
+                0 => ConsumerController.Confirmed.Instance,
+                1 => Rejected.Instance,
+                2 => new Status.Failure(new FormatException()),
+                _ => throw new FormatException(),
+            })),
+            new() { Workers = 2, Backoff = Soon }));
+        await using var dead = broker.Consumer($"{_name}-readers");
+        dead.Subscribe($"{_name}-dead");
+        var keys = await dead.ReadAsync(_limit).Take(5).Select(letter => letter.Key!.Text).ToListAsync(_limit);
+        Assert.Equal(["1", "2", "3", "old", "text"], keys.Order(StringComparer.Ordinal));
+        await FinishedAsync(6); // The dead letters say nothing about the record that succeeds.
+        Assert.Equal([0, 1, 2, 2, 3, 3], _seen.Order());
+        await program.StopAsync(_limit);
+    }
+
+    [Fact]
+    public async Task A_worker_that_ignores_or_never_confirms_a_record_is_replaced()
+    {
+        await _client.CreateProducer<int>().SendAsync(new(_name, "key", 7) { Headers = [new("from", "test"u8.ToArray())] }, _limit);
+        var (workers, got) = (0, new TaskCompletionSource<Record<int>>());
+        using var program = await broker.StartAsync(akka => akka.WithShareWorkers<int>(
+            _name, _name,
+            _ => ++workers switch
+            {
+                1 => Worker(_ => { }), // It has a handler only for values.
+                2 => Handler<ConsumerController.Delivery<Record<int>>>.Props(_ => { }),
+                _ => Handler<ConsumerController.Delivery<Record<int>>>.Props(delivery =>
+                {
+                    got.TrySetResult(delivery.Message);
+                    delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance);
+                }),
+            },
+            new() { Workers = 1, Backoff = Soon, DeliversRecords = true, ConfirmTimeout = TimeSpan.FromMilliseconds(500) }));
+        var record = await got.Task.WaitAsync(_limit);
+        Assert.Equal(("key", 7, "test"), (record.Key!.Text, record.Value, Encoding.UTF8.GetString(Assert.Single(record.Headers).Value!)));
+        await program.StopAsync(_limit);
+    }
+
+    [Fact]
+    public async Task A_stream_answers_in_any_order_also_after_it_has_cancelled_the_source()
+    {
+        await broker.ProduceAsync(_name, Enumerable.Range(0, 50));
+        using var program = await broker.StartAsync(_ => { });
+        var system = program.Services.GetRequiredService<ActorSystem>();
+        var values = await ActorBroker.Client.Topics.ShareSource<int>(system, _name, _name, maxOpenRecords: 10).Take(50).Grouped(5)
+            .SelectMany(records => records.Reverse()).Select(record =>
+            {
+                record.Accept();
+                return record.Record.Value;
+            })
+            .RunWith(Sink.Seq<int>(), system.Materializer()).WaitAsync(_limit);
+        Assert.Equal(Enumerable.Range(0, 50), values.Order());
+        await FinishedAsync(50);
+        await program.StopAsync(_limit);
+    }
+
+    [Fact]
+    [Trait("Category", "Process")]
+    public async Task A_stream_keeps_a_record_for_longer_than_its_lock_and_fails_if_it_never_answers()
+    {
+        await ConfigureAsync(("share.record.lock.duration.ms", "3000"));
+        await broker.ProduceAsync(_name, [0]);
+        using var program = await broker.StartAsync(_ => { });
+        var system = program.Services.GetRequiredService<ActorSystem>();
+        var error = await Assert.ThrowsAsync<TimeoutException>(() => ActorBroker.Client.Topics
+            .ShareSource<int>(system, _name, _name, configure: options => options with { MaxPollInterval = TimeSpan.FromSeconds(5) })
+            .RunForeach(record => _seen.Enqueue(record.DeliveryCount), system.Materializer()).WaitAsync(_limit));
+        Assert.Contains("Accept, release or reject", error.Message);
+        Assert.Equal([1], _seen);
+        await program.StopAsync(_limit);
+    }
+
+    [Fact]
+    [Trait("Category", "Process")]
+    public async Task Without_a_right_a_stream_fails_and_workers_wait_until_they_have_it()
+    {
+        await using var secured = await EmbeddedBroker.StartAsync(
+            new() { Configs = { ["authorizer.class.name"] = "acls", ["allow.everyone.if.no.acl.found"] = "true" } });
+        await using var client = await ActorBrokerClient.ConnectAsync(secured.BootstrapServers);
+        await client.CreateProducer<int>().SendAsync(new("jobs", null, 7), _limit);
+        await client.Admin.CreateAclsAsync(
+            [new(AclResourceType.Group, "workers", AclPatternType.Literal, "User:*", "*", AclOperation.Read, AclPermission.Deny)]);
+        using var program = await Programs.StartAsync(secured.BootstrapServers, akka => akka.WithShareWorkers<int>(
+            "jobs", "workers", _ => Worker(delivery => delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance))));
+        var system = program.Services.GetRequiredService<ActorSystem>();
+        var error = await Assert.ThrowsAsync<KafkaException>(() => ActorBroker.Client.Topics.ShareSource<int>(system, "jobs", "workers")
+            .RunForeach(record => record.Accept(), system.Materializer()).WaitAsync(_limit));
+        Assert.Equal(Protocol.ErrorCode.GroupAuthorizationFailed, error.Code);
+        await client.Admin.DeleteAclsAsync(AclFilter.All);
+        await UntilAsync(() => _seen.Contains(7));
+        await program.StopAsync(_limit);
+    }
+
+    [Theory]
+    [InlineData("earliest", "latest")]
+    [InlineData("latest", null)]
+    public async Task A_new_group_starts_at_the_end_if_its_own_config_or_else_the_client_says_so(string ofClient, string? ofGroup)
+    {
+        await broker.ProduceAsync(_name, [0, 1], partition: value => value);
+        await ConfigureAsync(("share.auto.offset.reset", ofGroup));
+        await using var client = new ActorBrokerClient(broker.Options with { Settings = new() { ["auto.offset.reset"] = ofClient } });
+        await using var consumer = client.CreateShareConsumer<int>(_name, [_name]);
+        var receiving = consumer.ReceiveAsync(cancellation: _limit);
+        await FinishedAsync(2);
+        await broker.ProduceAsync(_name, [2]);
+        Assert.Equal(2, Assert.Single(await receiving).Record.Value);
+    }
+
+    public Task InitializeAsync() => broker.CreateTopicAsync(_name, partitions: 2);
+
+    public async Task DisposeAsync() => await _client.DisposeAsync();
+
+    private Task ConfigureAsync(params (string Key, string? Value)[] configs) =>
+        _client.Admin.AlterConfigsAsync(ConfigResourceType.Group, _name, configs.ToDictionary(), _limit);
+
+    private Task FinishedAsync(long records) =>
+        UntilAsync(async () => (await _client.Admin.ListGroupOffsetsAsync(_name, _limit)).Values.Sum() == records);
+
+    private Props Worker(Action<ConsumerController.Delivery<int>> handle) => Handler<ConsumerController.Delivery<int>>.Props(delivery =>
+    {
+        _seen.Enqueue(delivery.Message);
+        handle(delivery);
+    });
+
+    /// <summary>No time elapses, but timers fire, so that the client repeats requests and sends heartbeats.</summary>
+    private sealed class StoppedTime : TimeProvider
+    {
+        public override long GetTimestamp() => 0;
+    }
+}

@@ -1,0 +1,230 @@
+using System.Net;
+using System.Net.Sockets;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using Akka.Actor;
+
+namespace ActorBroker.Tests.Broker.Hosting;
+
+public sealed class EmbeddedBrokerTests : IDisposable
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Several_brokers_run_in_one_process()
+    {
+        // No other process may get these ports after the brokers have stopped.
+        var brokers = await Task.WhenAll(
+            Enumerable.Range(0, 3).Select(_ => EmbeddedBroker.StartAsync(new() { Port = Ports.Free() })));
+        Assert.Equal(3, brokers.Select(b => b.BootstrapServers).Distinct().Count());
+        foreach (var broker in brokers)
+        {
+            await broker.DisposeAsync();
+            await broker.Stopped;
+            await Assert.ThrowsAsync<SocketException>(() => BrokerClient.ConnectAsync(broker));
+        }
+    }
+
+    [Fact]
+    public async Task The_folders_of_a_topic_are_created_and_deleted_with_it()
+    {
+        await using var broker = await StartAsync();
+        using var client = await BrokerClient.ConnectAsync(broker);
+        await client.AskAsync(new CreateTopicsRequest([new() { Name = "t", NumPartitions = 2 }]));
+        Assert.Equal(["t-0", "t-1"], Folders("t").Order()); // The topic itself has no folder.
+        await client.AskAsync(new DeleteTopicsRequest([new("t")], 60_000));
+        await UntilAsync(() => Folders("t-").All(f => f.EndsWith("-delete", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task A_broker_creates_the_folder_of_a_partition_later_if_it_could_not_at_first()
+    {
+        await using var broker = await StartAsync();
+        using var client = await BrokerClient.ConnectAsync(broker);
+        var obstacle = _folder.Write("t-0", "no folder");
+        Assert.Equal(ErrorCode.None,
+            (await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]))).Topics[0].ErrorCode);
+        File.Delete(obstacle);
+        await UntilAsync(() => File.Exists(Path.Combine(_folder.Path, "t-0", "00000000000000000000.log")));
+    }
+
+    [Fact]
+    public async Task New_partitions_are_created_in_the_directory_with_the_fewest()
+    {
+        var (a, b) = (Path.Combine(_folder.Path, "a"), Path.Combine(_folder.Path, "b"));
+        await using var broker = await EmbeddedBroker.StartAsync(new()
+        {
+            DataDirectory = _folder.Path,
+            Configs = new Dictionary<string, string?> { ["log.dirs"] = $"{a},{b}" },
+        });
+        using var client = await BrokerClient.ConnectAsync(broker);
+        await client.AskAsync(new CreateTopicsRequest([new() { Name = "t", NumPartitions = 6 }]));
+        Assert.Equal(3, Directory.GetDirectories(a, "t-*").Length);
+        Assert.Equal(3, Directory.GetDirectories(b, "t-*").Length);
+    }
+
+    [Fact]
+    public async Task A_folder_without_a_topic_is_renamed_as_stray()
+    {
+        await (await StartAsync()).DisposeAsync();
+        Directory.CreateDirectory(Path.Combine(_folder.Path, "lost-0"));
+        await using var broker = await StartAsync();
+        var stray = Assert.Single(Folders("lost-"));
+        Assert.EndsWith("-stray", stray, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_start_fails_if_there_are_partitions_without_metadata()
+    {
+        await using (var broker = await StartAsync())
+        {
+            using var client = await BrokerClient.ConnectAsync(broker);
+            await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]));
+        }
+        Directory.Move(Path.Combine(_folder.Path, "__cluster_metadata"), Path.Combine(_folder.Path, "elsewhere"));
+        var refused = await Assert.ThrowsAsync<LogStorageException>(() => StartAsync());
+        Assert.Contains("__cluster_metadata", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(["t-0"], Folders("t-"));
+    }
+
+    [Fact]
+    public async Task The_start_fails_at_once_if_the_metadata_can_t_be_read()
+    {
+        await (await StartAsync()).DisposeAsync();
+        var journal = Path.Combine(_folder.Path, "__cluster_metadata", "journal");
+        Directory.Delete(journal, recursive: true);
+        await File.WriteAllTextAsync(journal, "no folder");
+        var refused = await Assert.ThrowsAsync<LogStorageException>(() => StartAsync());
+        Assert.Contains("__cluster_metadata", refused.Message, StringComparison.Ordinal);
+        File.Delete(journal);
+        await (await StartAsync()).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task The_metadata_can_be_in_any_directory()
+    {
+        var (a, b) = (Path.Combine(_folder.Path, "a"), Path.Combine(_folder.Path, "b"));
+        await using (var broker = await StartAsync(("log.dirs", a)))
+        {
+            using var client = await BrokerClient.ConnectAsync(broker);
+            await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]));
+        }
+        await using (var broker = await StartAsync(("log.dirs", $"{b},{a}")))
+        {
+            using var client = await BrokerClient.ConnectAsync(broker);
+            Assert.Equal("t", Assert.Single((await client.AskAsync(new MetadataRequest())).Topics).Name);
+        }
+    }
+
+    [Fact]
+    public async Task A_missing_folder_is_created_again()
+    {
+        await using (var broker = await StartAsync())
+        {
+            using var client = await BrokerClient.ConnectAsync(broker);
+            await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]));
+        }
+        Directory.Delete(Path.Combine(_folder.Path, "t-0"), recursive: true);
+        await using (await StartAsync()) Assert.Equal(["t-0"], Folders("t-"));
+    }
+
+    [Fact]
+    public async Task A_data_directory_belongs_to_one_broker()
+    {
+        await using (await StartAsync())
+        {
+            var used = await Assert.ThrowsAsync<LogStorageException>(() => StartAsync());
+            Assert.Contains(_folder.Path, used.Message, StringComparison.Ordinal);
+        }
+        var foreign = await Assert.ThrowsAsync<LogStorageException>(() => StartAsync(("broker.id", "7")));
+        Assert.Contains("broker 0", foreign.Message, StringComparison.Ordinal);
+        await (await StartAsync()).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task The_start_fails_if_a_port_is_in_use_and_unlocks_the_data_directory()
+    {
+        using var other = new TcpListener(IPAddress.Loopback, 0);
+        other.Start();
+        var port = ((IPEndPoint)other.LocalEndpoint).Port;
+        var refused = await Assert.ThrowsAsync<IOException>(
+            () => EmbeddedBroker.StartAsync(new() { DataDirectory = _folder.Path, Port = port }));
+        Assert.Contains($"PLAINTEXT://127.0.0.1:{port}", refused.Message, StringComparison.Ordinal);
+        await (await StartAsync()).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task For_a_listener_on_all_interfaces_Metadata_has_the_address_to_which_the_client_connected()
+    {
+        await using var broker = await StartAsync(("listeners", "PLAINTEXT://:0"));
+        using var client = await BrokerClient.ConnectAsync(broker);
+        Assert.Equal("127.0.0.1", Assert.Single((await client.AskAsync(new MetadataRequest())).Brokers).Host);
+    }
+
+    [Fact]
+    public async Task Metadata_has_the_advertised_address_of_the_clients_listener()
+    {
+        var (inner, outer) = (Ports.Free(), Ports.Free());
+        await using var broker = await StartAsync(
+            ("listeners", $"INNER://127.0.0.1:{inner},OUTER://127.0.0.1:{outer}"),
+            ("advertised.listeners", "INNER://inner.example:1234,OUTER://outer.example:9"),
+            ("listener.security.protocol.map", "INNER:PLAINTEXT,OUTER:PLAINTEXT"));
+        foreach (var (port, advertised) in new[] { (inner, ("inner.example", 1234)), (outer, ("outer.example", 9)) })
+        {
+            using var client = await BrokerClient.ConnectAsync($"127.0.0.1:{port}");
+            var returned = Assert.Single((await client.AskAsync(new MetadataRequest())).Brokers);
+            Assert.Equal(advertised, (returned.Host, returned.Port));
+        }
+    }
+
+    [Fact]
+    public async Task A_thousand_partitions_are_created_and_survive_a_restart()
+    {
+        await using (var broker = await StartAsync())
+        {
+            using var client = await BrokerClient.ConnectAsync(broker);
+            var made = await client.AskAsync(new CreateTopicsRequest([new() { Name = "many", NumPartitions = 1000 }]));
+            Assert.Equal(ErrorCode.None, made.Topics[0].ErrorCode);
+        }
+        await using (var broker = await StartAsync())
+        {
+            using var client = await BrokerClient.ConnectAsync(broker);
+            Assert.Equal(1000, (await client.AskAsync(new MetadataRequest())).Topics[0].Partitions.Length);
+        }
+    }
+
+    [Theory]
+    [InlineData("metadata")] // This actor closes the logs.
+    [InlineData("logs")]
+    public async Task A_broker_stops_when_one_of_its_actors_fails_and_can_start_again(string part)
+    {
+        var broker = await StartAsync();
+        broker.System.ActorSelection($"/user/broker/{part}").Tell(PoisonPill.Instance);
+        await broker.Stopped.WaitAsync(Patience);
+        await (await StartAsync()).DisposeAsync();
+    }
+
+    [Fact]
+    public async Task The_start_fails_at_once_if_an_actor_can_t_start()
+    {
+        var port = $"{Ports.Free()}";
+        await Assert.ThrowsAsync<OperationCanceledException>(() => StartAsync(
+            ("akka.actor.provider", "cluster"), ("akka.cluster.sharding.state-store-mode", "nonsense"),
+            ("akka.remote.dot-netty.tcp.hostname", "\"127.0.0.1\""), ("akka.remote.dot-netty.tcp.port", port),
+            ("controller.quorum.voters", $"0@127.0.0.1:{port}")).WaitAsync(Patience));
+    }
+
+    private Task<EmbeddedBroker> StartAsync(params (string Key, string Value)[] configs) => EmbeddedBroker.StartAsync(new()
+    {
+        DataDirectory = _folder.Path,
+        Configs = configs.ToDictionary(c => c.Key, c => (string?)c.Value),
+    });
+
+    private IEnumerable<string> Folders(string start) =>
+        Directory.GetDirectories(_folder.Path, start + "*").Select(d => Path.GetFileName(d));
+}

@@ -1,0 +1,78 @@
+using System.Net;
+using ActorBroker.Appending.Handlers;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Kafka;
+using ActorBroker.Metadata.Handlers;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Reading.Handlers;
+using ActorBroker.Replicas;
+using ActorBroker.Replicas.Handlers;
+using ActorBroker.Replicas.Regions;
+using Akka.Actor;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Broker.Kafka;
+
+/// <summary>Only the parts of a broker between socket and file: a listener, replicas and a disk.</summary>
+internal sealed class ReplicaBroker : IAsyncDisposable, IDataDirectories
+{
+    private static readonly BrokerId Self = new(1);
+
+    private readonly ActorSystem _system = ActorSystem.Create("broker", ReplicaDispatchers.Config);
+    private readonly LocalReplicas _replicas = new();
+    private readonly LocalReplicaRegion _region;
+
+    private readonly ILogFileSystem _disk;
+    private readonly string _folder;
+
+    public ReplicaBroker(ILogFileSystem? disk = null, string folder = "/data")
+    {
+        (_disk, _folder) = (disk ?? new InMemoryFileSystem(TimeProvider.System), folder);
+        var disks = new DiskQueues(_system.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 4, TimeProvider.System);
+        var home = new ReplicaEnvironment(Self, _replicas, this, disks, TimeProvider.System, NullLogger.Instance);
+        _system.ActorOf(UndeliveredRequests.Props(), "undelivered");
+        _region = new LocalReplicaRegion(_system.ActorOf(LocalReplicaRegion.Props(home), "replicas"));
+        IApiHandler[] handlers =
+        [
+            new FetchHandler(_replicas, maxBytes: 50 << 20, Sessions, TimeProvider.System), new ListOffsetsHandler(_replicas),
+            new OffsetForLeaderEpochHandler(_replicas), new DeleteRecordsHandler(_replicas), new ApiVersionsHandler(),
+        ];
+        Listener = new KafkaListener(
+            "PLAINTEXT", new(IPAddress.Loopback, 0), BrokerOptions.Load().Sockets,
+            new(new ProduceHandler(_replicas, new(Self, _replicas, new(max: 0), TimeProvider.System, NullLogger.Instance)), handlers),
+            TimeProvider.System, NullLogger.Instance);
+        Listener.Start();
+    }
+
+    public FetchSessions Sessions { get; } = new(2, TimeProvider.System, Random.Shared.Next);
+
+    public KafkaListener Listener { get; }
+
+    public async Task CreateAsync(string topic, TopicId id, int partitions, LogConfig? log = null, TopicRecordRules? rules = null)
+    {
+        for (var i = 0; i < partitions; i++)
+        {
+            var assign = new Replica.Assign(
+                new(topic, i), id, PartitionImage.New(i, [Self]), log ?? LogConfig.Default, rules ?? TopicRecordRules.Default, 1);
+            _region.Tell(new(id, i), assign, ActorRefs.NoSender);
+        }
+        await UntilAsync(() => Enumerable.Range(0, partitions).All(i => _replicas.TryFind(topic, i, out _)));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Listener.DisposeAsync();
+        await _system.Terminate();
+    }
+
+    PartitionLog IDataDirectories.Open(TopicPartition partition, TopicId topic, LogConfig config) =>
+        PartitionLog.Open(new(_disk, Path.Combine(_folder, partition.ToString()), partition, topic), config, CheckpointedOffsets.None, 0,
+            NullLogger.Instance);
+
+    void IDataDirectories.Delete(TopicPartition partition, TopicId topic) =>
+        _disk.DeleteDirectory(Path.Combine(_folder, partition.ToString()));
+}

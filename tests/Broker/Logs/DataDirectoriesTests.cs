@@ -1,0 +1,203 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Logs;
+using ActorBroker.Metadata;
+using ActorBroker.Protocol;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Broker.Logs;
+
+public sealed class DataDirectoriesTests
+{
+    private static readonly BrokerId Broker = new(0);
+
+    private readonly InMemoryFileSystem _files = new(TimeProvider.System);
+    private UInt128 _nextId = 100;
+    private string? _failed;
+
+    [Fact]
+    public void If_one_directory_is_foreign_no_directory_is_changed()
+    {
+        _files.CreateDirectory("kafka");
+        WholeFile.Write(_files, "kafka/bootstrap.checkpoint", [], durable: true);
+        Assert.Throws<LogStorageException>(() => Open("a", "kafka"));
+        Assert.False(_files.DirectoryExists("a"));
+        Assert.Single(_files.List("kafka"));
+    }
+
+    [Fact]
+    public void A_new_partition_is_created_in_the_directory_with_the_fewest()
+    {
+        var directories = Open("a");
+        directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        directories.Open(new("t", 1), new TopicId(1), LogConfig.Default);
+        directories.Close(clean: true, brokerEpoch: 1);
+
+        directories = Open("b", "a");
+        Assert.StartsWith("a", directories.Open(new("t", 0), new TopicId(1), LogConfig.Default).Directory,
+            StringComparison.Ordinal);
+        Assert.StartsWith("b", directories.Open(new("t", 2), new TopicId(1), LogConfig.Default).Directory,
+            StringComparison.Ordinal);
+        Assert.StartsWith("b", directories.Open(new("t", 3), new TopicId(1), LogConfig.Default).Directory,
+            StringComparison.Ordinal);
+        directories.Close(clean: true, brokerEpoch: 1);
+    }
+
+    [Fact]
+    public void The_start_fails_if_a_partition_is_in_two_directories_and_unlocks_them()
+    {
+        foreach (var path in new[] { "a", "b" })
+        {
+            var one = Open(path);
+            one.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+            one.Close(clean: true, brokerEpoch: 1);
+        }
+        var refused = Assert.Throws<LogStorageException>(() => Open("a", "b"));
+        Assert.Contains("t-0", refused.Message, StringComparison.Ordinal);
+        Open("a").Close(clean: true, brokerEpoch: 1);
+    }
+
+    [Fact]
+    public void The_folder_of_an_earlier_topic_with_the_same_name_is_renamed_as_stray()
+    {
+        var directories = Open("a");
+        directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        directories.Open(new("u", 0), new TopicId(2), LogConfig.Default);
+        directories.Close(clean: true, brokerEpoch: 1);
+
+        directories = Open("a");
+        directories.RenameStrays(Plan(("t", 7), ("u", 2)));
+        var folders = _files.List("a").Where(f => f.IsDirectory).Select(f => f.Name).Order().ToArray();
+        Assert.Equal(2, folders.Length);
+        Assert.EndsWith("-stray", folders[0], StringComparison.Ordinal);
+        Assert.Equal("u-0", folders[1]);
+        Assert.Equal(new TopicId(7), directories.Open(new("t", 0), new TopicId(7), LogConfig.Default).TopicId);
+        directories.Close(clean: true, brokerEpoch: 1);
+    }
+
+    [Fact]
+    public void The_folder_of_a_deleted_partition_is_renamed_and_later_deleted()
+    {
+        var directories = Open("a");
+        var log = directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        directories.RemoveDeleted(directories.All[0]);
+        log.Close(clean: false);
+        directories.Delete(log.Partition, log.TopicId);
+        Assert.EndsWith("-delete", Assert.Single(_files.List("a"), f => f.IsDirectory).Name, StringComparison.Ordinal);
+        directories.Open(new("t", 0), new TopicId(2), LogConfig.Default); // The name can be used again at once.
+        directories.RemoveDeleted(directories.All[0]);
+        Assert.Equal("t-0", Assert.Single(_files.List("a"), f => f.IsDirectory).Name);
+        directories.Close(clean: true, brokerEpoch: 1);
+    }
+
+    [Fact]
+    public void The_cluster_id_is_read_from_any_directory()
+    {
+        Assert.Null(DataDirectories.ClusterIdOf(_files, ["a", "b"]));
+        Open("b").Close(clean: true, brokerEpoch: 1);
+        Assert.Equal("cluster", DataDirectories.ClusterIdOf(_files, ["a", "b"]));
+    }
+
+    [Fact]
+    public void A_failed_directory_is_reported_once_and_gets_no_new_partitions()
+    {
+        var directories = Open("a", "b");
+        var first = directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        List<DirectoryFailed> reported = [];
+        directories.WhenFailed(reported.Add);
+        Assert.False(directories.IsOffline(new("t", 0), Full));
+        Assert.False(directories.IsOffline(new("t", 0), new IOException("Too many open files", 24)));
+        Assert.True(directories.IsOffline(new("t", 0), Broken));
+        Assert.True(directories.IsOffline(new("t", 0), Full)); // The directory of the partition has failed.
+        Assert.Equal("a", Assert.Single(reported).Directory.Path);
+        Assert.Equal((1, false), (directories.FailedCount, directories.AllFailed));
+
+        first.Close(clean: false);
+        Assert.Throws<LogStorageException>(() => directories.Open(new("t", 0), new TopicId(1), LogConfig.Default));
+        for (var i = 1; i < 4; i++)
+            Assert.StartsWith(
+                "b", directories.Open(new("t", i), new TopicId(1), LogConfig.Default).Directory, StringComparison.Ordinal);
+        Assert.Equal([("a", true, 0), ("b", false, 3)], directories.Describe().Select(d => (d.Path, d.HasFailed, d.Logs.Length)));
+        directories.Close(clean: true, brokerEpoch: 5);
+        // Without the directory, the broker does not have all its data.
+        var left = Open("b");
+        Assert.Equal(-1, left.ClosedInEpoch);
+        left.Close(clean: true, brokerEpoch: 5);
+    }
+
+    [Fact]
+    public void Partitions_that_may_be_in_a_directory_that_can_not_be_opened_are_offline()
+    {
+        var directories = Open("a", "b");
+        for (var i = 0; i < 2; i++) directories.Open(new("t", i), new TopicId(1), LogConfig.Default);
+        directories.Close(clean: true, brokerEpoch: 1);
+
+        _failed = "b";
+        Assert.Throws<LogStorageException>(() => Open("b"));
+        Assert.Equal("cluster", DataDirectories.ClusterIdOf(Files, ["b", "a"]));
+        directories = Open("b", "a");
+        directories.RenameStrays(Plan(2, ("t", 1)));
+        Assert.Equal((1, -1), (directories.FailedCount, (int)directories.ClosedInEpoch));
+        directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        Assert.Throws<LogStorageException>(() => directories.Open(new("t", 1), new TopicId(1), LogConfig.Default));
+        Assert.True(directories.IsOffline(new("t", 1), Broken));
+        Assert.StartsWith(
+            "a", directories.Open(new("new", 0), new TopicId(2), LogConfig.Default).Directory, StringComparison.Ordinal);
+        directories.Close(clean: true, brokerEpoch: 1);
+
+        _failed = null;
+        directories = Open("a", "b");
+        Assert.StartsWith(
+            "b", directories.Open(new("t", 1), new TopicId(1), LogConfig.Default).Directory, StringComparison.Ordinal);
+        directories.Close(clean: true, brokerEpoch: 1);
+    }
+
+    /// <summary>Found by simulation: the broker did not start after the directory was repaired.</summary>
+    [Fact]
+    public void A_copy_in_a_repaired_directory_is_replaced_by_the_newer_one()
+    {
+        var directories = Open("a", "b");
+        var old = directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        Assert.True(directories.IsOffline(new("t", 0), Broken));
+        old.Close(clean: false);
+        directories.Delete(old.Partition, old.TopicId);
+        var made = directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        Assert.StartsWith("b", made.Directory, StringComparison.Ordinal);
+        directories.Close(clean: false, brokerEpoch: 1);
+
+        for (var i = 0; i < 2; i++)
+        {
+            directories = Open("a", "b");
+            Assert.EndsWith("-stray", Assert.Single(_files.List("a"), f => f.IsDirectory).Name, StringComparison.Ordinal);
+            Assert.StartsWith(
+                "b", directories.Open(new("t", 0), new TopicId(1), LogConfig.Default).Directory, StringComparison.Ordinal);
+            directories.Close(clean: true, brokerEpoch: 1);
+        }
+    }
+
+    private static LogStorageException Broken =>
+        new(LogStorageFailure.InputOutput, "x", "Input/output error", new IOException("Input/output error", 5));
+
+    private static LogStorageException Full => new(LogStorageFailure.DiskFull, "x", "No space left on device");
+
+    private FaultyFileSystem Files => new(_files)
+    {
+        Fault = path => path == _failed || path.StartsWith($"{_failed}/", StringComparison.Ordinal)
+            ? FaultyFileSystem.InputOutputError(path)
+            : null,
+    };
+
+    private DataDirectories Open(params string[] paths) => DataDirectories.Open(
+        Files, paths, Broker, "cluster", () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);
+
+    private static ReplicaPlan Plan(params (string Name, int Id)[] topics) => Plan(1, topics);
+
+    private static ReplicaPlan Plan(int partitions, params (string Name, int Id)[] topics)
+    {
+        var image = topics.Aggregate(MetadataImage.Empty, (image, topic) => image.Apply(new MetadataEvent.TopicCreated(
+            new TopicImage(topic.Name, new TopicId((UInt128)topic.Id), [.. Enumerable.Range(0, partitions).Select(i => PartitionImage.New(i, [Broker]))]))));
+        return ReplicaPlan.Empty.Next(image, Broker, Reference.Settings);
+    }
+}

@@ -1,0 +1,196 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Logs;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Broker.Logs;
+
+/// <summary>A log moves between the directories a and b.</summary>
+public sealed class LogMoveTests
+{
+    private const long Now = 1_700_000_000_000;
+    private static readonly TopicPartition Orders = new("orders", 0);
+    private static readonly TopicId Topic = new(1);
+    private static readonly LogConfig Config = LogConfig.Default with { SegmentBytes = 300, RetentionMs = -1 };
+
+    private readonly FaultyFileSystem _files = new(TimeProvider.System);
+    private UInt128 _nextId = 100;
+
+    [Fact]
+    public void The_copy_is_exact_whatever_the_owner_does_meanwhile()
+    {
+        for (var seed = 0; seed < 10; seed++)
+        {
+            var (random, directories) = (new Random(seed), Open());
+            var log = directories.Open(Orders, Topic, Config);
+            Append(log, 200, $"{seed}"); // So many files need several steps.
+            var move = Start(directories, log);
+            for (var step = 0; step < 6 || move.Continue() > 0; step++)
+            {
+                move.Continue();
+                if (step >= 6) continue;
+                var offset = log.LogStartOffset + random.NextInt64(log.LogEndOffset - log.LogStartOffset + 1);
+                if (random.Next(3) is var change and < 2)
+                {
+                    if (change == 0) log.TruncateTo(offset, Now);
+                    else log.AdvanceLogStart(offset, Now);
+                }
+                Append(log, random.Next(30), $"{step}");
+            }
+            var content = ContentOf(log);
+            Assert.True(move.Switch());
+            var moved = directories.Open(Orders, Topic, Config);
+            Assert.StartsWith(move.Target.Path, moved.Directory, StringComparison.Ordinal);
+            Assert.Equal(content, ContentOf(moved));
+            moved.Close(clean: false);
+            directories.Delete(Orders, Topic);
+            directories.Close(clean: true, brokerEpoch: 1);
+        }
+    }
+
+    /// <summary>A copy that waits for the disk once for each file is slower than a writer that starts many segments, and never
+    /// ends.</summary>
+    [Fact]
+    public void The_files_of_a_step_go_to_the_disk_together()
+    {
+        var directories = Open();
+        var log = directories.Open(Orders, Topic, Config);
+        Append(log, 400, "v");
+        var (move, started, waits) = (Start(directories, log), new HashSet<string>(), 0);
+        _files.BeforeStartFlush = path => started.Add(path);
+        _files.Watch = call =>
+        {
+            // One wait covers all files whose write-back has started.
+            if (call.Kind == FileCallKind.Flush && call.Path.StartsWith('b') && !started.Remove(call.Path)) waits++;
+            else if (call.Kind == FileCallKind.Flush && started.Count == 0) waits++;
+        };
+        Run(move);
+        Assert.InRange(waits, 1, _files.List("b/orders-0").Count / 10);
+    }
+
+    /// <summary>The log has moved before, so the new directory still has its deleted folder.</summary>
+    [Fact]
+    public void After_a_power_cut_at_any_step_the_log_is_whole_and_in_one_directory()
+    {
+        HashSet<string> homes = [];
+        for (var (steps, hasFailed) = (0, true); hasFailed; steps++)
+        {
+            _files.Replace("a");
+            _files.Replace("b");
+            var directories = Open();
+            var log = directories.Open(Orders, Topic, Config);
+            Append(log, 8, "v");
+            log.AdvanceLogStart(new(1), Now);
+            Run(Start(directories, log));
+            log = directories.Open(Orders, Topic, Config);
+            var (content, left) = (ContentOf(log), steps);
+            _files.PowerFails = () => left-- == 0;
+            Run(Start(directories, log));
+            (hasFailed, _files.PowerFails) = (left < 0, null);
+            _files.CutPower(steps % 2 == 0 ? null : new Random(steps));
+
+            directories = Open();
+            log = directories.Open(Orders, Topic, Config);
+            Assert.Equal(content, ContentOf(log));
+            Assert.Equal(["orders-0"], Folders().Where(name => !name.EndsWith("-delete", StringComparison.Ordinal)));
+            homes.Add(log.Directory[..1]);
+            directories.Close(clean: true, brokerEpoch: 1);
+        }
+        Assert.Equal(2, homes.Count);
+    }
+
+    [Fact]
+    public void A_complete_copy_is_not_used_while_the_directory_of_the_log_has_failed()
+    {
+        var directories = Open();
+        var log = directories.Open(Orders, Topic, Config);
+        Append(log, 8, "v");
+        var (content, move) = (ContentOf(log), Start(directories, log));
+        move.Continue();
+        _files.Fault = path => log.IsClosedCleanly && path == "a/orders-0" && _files.List("b").Any(HasMark) ? Broken(path) : null;
+        Assert.Throws<LogStorageException>(() => move.Switch());
+        move.End();
+        _files.EndProcess();
+
+        _files.Fault = path => path.StartsWith('a') ? Broken(path) : null;
+        directories = Open();
+        Assert.Empty(directories.All.Single().Found);
+        directories.Close(clean: true, brokerEpoch: 1);
+        _files.Fault = null;
+        Assert.Equal(content, ContentOf(Open().Open(Orders, Topic, Config)));
+
+        bool HasMark(LogFileInfo folder) => folder.IsDirectory && _files.FileExists($"b/{folder.Name}/copy-complete");
+        static IOException Broken(string path) => FaultyFileSystem.InputOutputError(path);
+    }
+
+    [Fact]
+    public void A_move_that_fails_or_is_given_up_leaves_the_log_as_it_was()
+    {
+        var directories = Open();
+        var log = directories.Open(Orders, Topic, Config);
+        Append(log, 8, "v");
+        var (content, move) = (ContentOf(log), Start(directories, log));
+        move.Continue();
+        _files.FailWrite = path => path.StartsWith('b');
+        Assert.Throws<LogStorageException>(() => move.Switch());
+        move.End();
+        Assert.False(move.Switch());
+        Assert.Equal(["orders-0"], Folders());
+        Assert.Equal(content, ContentOf(directories.Open(Orders, Topic, Config)));
+    }
+
+    [Fact]
+    public void A_replica_that_the_broker_gets_later_is_created_in_the_requested_directory()
+    {
+        var directories = Open();
+        Assert.Equal(ErrorCode.LogDirNotFound, directories.RequestMove(Orders, "c"));
+        Assert.Equal(ErrorCode.ReplicaNotAvailable, directories.RequestMove(Orders, Path.GetFullPath("b") + "/"));
+        Assert.StartsWith("b", directories.Open(Orders, Topic, Config).Directory, StringComparison.Ordinal);
+        Assert.Null(directories.NextMove());
+    }
+
+    private static LogMove Start(DataDirectories directories, PartitionLog log)
+    {
+        Assert.Equal(ErrorCode.None, directories.RequestMove(Orders, log.Directory.StartsWith('a') ? "b" : "a"));
+        return directories.NextMove()!;
+    }
+
+    private static void Run(LogMove move)
+    {
+        while (move.Continue() > 0)
+        {
+        }
+        Assert.True(move.Switch());
+    }
+
+    private static void Append(PartitionLog log, int batches, string value)
+    {
+        for (var i = 0; i < batches; i++)
+        {
+            using var builder = new RecordBatchBuilder();
+            builder.Append(Now, default, System.Text.Encoding.UTF8.GetBytes($"{value}-{i}"));
+            var batch = builder.Build();
+            Assert.True(RecordBatchHeader.TryRead(batch, out var header));
+            log.Append(batch, header, Epoch.Zero, Now);
+        }
+    }
+
+    private static string ContentOf(PartitionLog log)
+    {
+        var content = $"{log.LogStartOffset} to {log.LogEndOffset}:";
+        for (var next = log.LogStartOffset; next < log.LogEndOffset; next += 1)
+        {
+            Assert.True(log.TryRead(next, next + 1, int.MaxValue, minOneBatch: true, out var range));
+            using (range) content += Convert.ToBase64String(range.ToArray());
+        }
+        return content;
+    }
+
+    private IEnumerable<string> Folders() =>
+        _files.List("a").Concat(_files.List("b")).Where(entry => entry.IsDirectory).Select(entry => entry.Name);
+
+    private DataDirectories Open() => DataDirectories.Open(
+        _files, ["a", "b"], new BrokerId(0), "cluster", () => new TopicId(_nextId++), TimeProvider.System, NullLogger.Instance);
+}

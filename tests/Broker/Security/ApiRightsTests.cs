@@ -1,0 +1,153 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Security.Acls;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security.Acls;
+using ActorBroker.Tests.Broker.Hosting;
+
+namespace ActorBroker.Tests.Broker.Security;
+
+/// <summary>Each API without each of its rights: the client gets the error of the table, and nothing changes.</summary>
+public sealed class ApiRightsTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    private EmbeddedBroker _broker = null!;
+    private BrokerClient _client = null!;
+
+    public async Task InitializeAsync()
+    {
+        _broker = await EmbeddedBroker.StartAsync(new() { Configs = { ["authorizer.class.name"] = "acls" } });
+        _client = await BrokerClient.ConnectAsync(_broker);
+        foreach (var type in new[] { AclResourceType.Topic, AclResourceType.Group, AclResourceType.Cluster, AclResourceType.TransactionalId })
+            await ChangeAsync(AclPermission.Allow, AclOperation.All, type, exists: true);
+        await _client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }, new() { Name = "hidden" }]));
+        await UntilAsync(async () =>
+            (await _client.AskAsync(new FindCoordinatorRequest(CoordinatorType.Group, ["g"]))).Coordinators[0].ErrorCode == ErrorCode.None);
+        await UntilAsync(async () => (await _client.AskAsync(new ListGroupsRequest())).ErrorCode == ErrorCode.None);
+    }
+
+    public async Task DisposeAsync()
+    {
+        _client.Dispose();
+        await _broker.DisposeAsync();
+    }
+
+    [Fact]
+    public void The_table_has_all_apis()
+    {
+        foreach (var api in ApiVersionTable.All.ToArray()) Assert.Single(ApiRights.All, rule => rule.Key == api.Key);
+    }
+
+    [Fact]
+    public async Task Without_a_right_each_api_has_its_error_and_changes_nothing()
+    {
+        var wrong = new List<string>();
+        foreach (var rule in ApiRights.All)
+        {
+            foreach (var need in rule.Needs.Where(need => need.Refused != Refused.Hidden))
+            {
+                var missing = new List<Right> { need.Right };
+                // These have an alternative, which the client must lack too.
+                if (need.Operation == AclOperation.Create) missing.Add(new(AclOperation.Create, AclResourceType.Cluster));
+                if (rule.Key == ApiKey.WriteTxnMarkers) missing.Add(new(AclOperation.Alter, AclResourceType.Cluster));
+                if (need.Operation == AclOperation.IdempotentWrite) missing.Add(new(AclOperation.Write, AclResourceType.Topic));
+                foreach (var right in missing) await ChangeAsync(AclPermission.Deny, right.Operation, right.Type, exists: true);
+                var before = _broker.Host.Metadata.Current;
+                var error = await SampleRequests.SendAsync(_client, rule.Key, need.Type);
+                if (error != need.Error) wrong.Add($"{rule.Key} without {need.Operation} on {need.Type}: {error}");
+                if (before != _broker.Host.Metadata.Current) wrong.Add($"{rule.Key} changed metadata without {need.Operation} on {need.Type}");
+                foreach (var right in missing) await ChangeAsync(AclPermission.Deny, right.Operation, right.Type, exists: false);
+            }
+        }
+        Assert.Empty(wrong);
+    }
+
+    [Fact]
+    public async Task With_all_rights_no_api_has_such_an_error()
+    {
+        ErrorCode[] errors = [.. Enum.GetValues<AclResourceType>().Select(Need.ErrorOf)];
+        foreach (var rule in ApiRights.All)
+            foreach (var need in rule.Needs.Where(need => need.Refused != Refused.Hidden && need.Type != AclResourceType.TransactionalId))
+                Assert.DoesNotContain(await SampleRequests.SendAsync(_client, rule.Key, need.Type), errors);
+    }
+
+    [Fact]
+    public async Task A_topic_that_the_client_may_not_describe_looks_like_one_that_does_not_exist()
+    {
+        var id = (await _client.AskAsync(new MetadataRequest { Topics = [new("hidden")] })).Topics[0].TopicId;
+        await ChangeAsync(AclPermission.Deny, AclOperation.Describe, AclResourceType.Topic, exists: true, "hidden");
+        await ChangeAsync(AclPermission.Deny, AclOperation.Describe, AclResourceType.Topic, exists: true, "missing");
+
+        var all = await _client.AskAsync(new MetadataRequest());
+        Assert.Equal(["__consumer_offsets", "t"], all.Topics.Select(topic => topic.Name).Order());
+        Assert.NotEmpty(all.Brokers);
+        var pages = await _client.AskAsync(new DescribeTopicPartitionsRequest([], ResponsePartitionLimit: 1));
+        Assert.NotEqual("hidden", pages.NextCursor?.TopicName);
+        var named = (await _client.AskAsync(new MetadataRequest { Topics = [new("hidden"), new("missing")] })).Topics;
+        Assert.Equal(named[0] with { Name = null }, named[1] with { Name = null, Partitions = named[0].Partitions });
+        var byId = Assert.Single((await _client.AskAsync(new MetadataRequest { Topics = [new(null, id)] })).Topics);
+        Assert.Equal((null, ErrorCode.TopicAuthorizationFailed), (byId.Name, byId.ErrorCode));
+    }
+
+    [Fact]
+    public async Task Records_that_wait_need_the_right_to_read_their_topic()
+    {
+        await _client.AskAsync(new CreateTopicsRequest([new() { Name = "secret", Configs = [new("delivery.delay.ms", "0")] }]));
+        var image = _broker.Host.Metadata.Current;
+        var waiting = image.Topic(ScheduledTopic.NameOf(image.Topic("secret")!.Id))!;
+        Assert.Equal((ErrorCode.None, ErrorCode.None), await ReadAsync());
+        await ChangeAsync(AclPermission.Deny, AclOperation.Read, AclResourceType.Topic, exists: true, "secret");
+        Assert.Equal((ErrorCode.TopicAuthorizationFailed, ErrorCode.TopicAuthorizationFailed), await ReadAsync());
+
+        async Task<(ErrorCode, ErrorCode)> ReadAsync()
+        {
+            var fetched = await _client.AskAsync(new FetchRequest { Topics = [new("", waiting.Id, [new() { Index = 0, PartitionMaxBytes = 1000 }])] });
+            var shared = await _client.AskAsync(new ShareFetchRequest { GroupId = "g", MemberId = "m", Topics = [new(waiting.Id, [new(0, [])])] });
+            return (fetched.Responses[0].Partitions[0].Head.ErrorCode, shared.Responses.SelectMany(topic => topic.Partitions).FirstOrDefault()?.ErrorCode ?? ErrorCode.None);
+        }
+    }
+
+    [Fact]
+    public async Task The_client_learns_which_operations_are_allowed()
+    {
+        await ChangeAsync(AclPermission.Deny, AclOperation.Write, AclResourceType.Topic, exists: true);
+        var metadata = await _client.AskAsync(new MetadataRequest { Topics = [new("t")], IncludeTopicAuthorizedOperations = true });
+        Assert.Equal(
+            AuthorizedOperations.AllOfTopic & ~(1 << (int)AclOperation.Write), Assert.Single(metadata.Topics).TopicAuthorizedOperations);
+    }
+
+    [Fact]
+    public async Task Acls_are_described_created_and_deleted_by_clients()
+    {
+        var acl = new Acl(AclResourceType.Group, "team-", AclPatternType.Prefixed, "User:bob", "*", AclOperation.Read, AclPermission.Allow);
+        Assert.Equal(ErrorCode.None, Assert.Single((await _client.AskAsync(new CreateAclsRequest([acl]))).Results).ErrorCode);
+        var filter = AclFilter.All with { PrincipalFilter = "User:bob" };
+        var described = Assert.Single((await _client.AskAsync(new DescribeAclsRequest(filter))).Resources);
+        Assert.Equal(("team-", AclPatternType.Prefixed), (described.ResourceName, described.PatternType));
+        Assert.Equal(acl, Assert.Single(Assert.Single((await _client.AskAsync(new DeleteAclsRequest([filter]))).FilterResults).MatchingAcls).Acl);
+        Assert.Empty((await _client.AskAsync(new DescribeAclsRequest(filter))).Resources);
+    }
+
+    [Fact]
+    public async Task Without_an_authorizer_there_are_no_acls()
+    {
+        await using var open = await EmbeddedBroker.StartAsync();
+        using var client = await BrokerClient.ConnectAsync(open);
+        Assert.Equal(ErrorCode.SecurityDisabled, (await client.AskAsync(new DescribeAclsRequest(AclFilter.All))).ErrorCode);
+    }
+
+    private async Task ChangeAsync(
+        AclPermission permission, AclOperation operation, AclResourceType type, bool exists, string name = AclMatching.Any)
+    {
+        if (type == AclResourceType.Cluster) name = AclMatching.ClusterName;
+        var acl = new Acl(type, name, AclPatternType.Literal, "User:ANONYMOUS", AclMatching.Any, operation, permission);
+        var answer = await _broker.Host.Controller.AskAsync(
+            exists
+                ? new ControllerCommand.CreateAcls([acl])
+                : new ControllerCommand.DeleteAcls([new(type, name, AclPatternType.Literal, acl.Principal, null, operation, permission)]),
+            Patience);
+        Assert.Empty(Refusals.Of(answer));
+    }
+}

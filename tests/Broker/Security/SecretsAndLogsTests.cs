@@ -1,0 +1,51 @@
+using System.Runtime.Versioning;
+using ActorBroker.Hosting;
+using ActorBroker.Tests.Broker.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
+
+namespace ActorBroker.Tests.Broker.Security;
+
+public sealed class SecretsAndLogsTests
+{
+    [Fact]
+    [UnsupportedOSPlatform("windows")]
+    public async Task Only_the_owner_can_read_the_journal_of_the_controller_also_one_of_an_older_broker()
+    {
+        const UnixFileMode owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using var data = new TempFolder();
+        for (var start = 0; start < 2; start++)
+        {
+            await (await EmbeddedBroker.StartAsync(new() { DataDirectory = data.Path })).DisposeAsync();
+            var files = Directory.GetFiles(Path.Combine(data.Path, "__cluster_metadata"), "*", SearchOption.AllDirectories);
+            Assert.NotEmpty(files);
+            Assert.All(files, file => Assert.Equal(owner, File.GetUnixFileMode(file)));
+            foreach (var file in files) File.SetUnixFileMode(file, owner | UnixFileMode.OtherRead);
+        }
+    }
+
+    [Fact]
+    public void A_name_can_neither_forge_a_line_of_the_log_nor_control_a_terminal()
+    {
+        using var lines = new LogLines(0);
+        using var logging = new LoggerLevels(lines);
+        logging.CreateLogger("any").Log(
+            LogLevel.Warning, default, "g\e[2J\nwarn\u202E", new FormatException("g\e"), static (name, cause) => $"{name}");
+        Assert.True(lines.Has(@"g\u001B[2J\u000Awarn\u202E"));
+    }
+
+    [Fact]
+    public void The_actor_system_for_clients_logs_one_warning_in_ten_seconds()
+    {
+        var time = new FakeTimeProvider();
+        using var lines = new LogLines(0);
+        using var logging = new ThrottledLogging(lines, time);
+        string[] texts = ["first", "second", "third"];
+        foreach (var text in texts)
+        {
+            logging.CreateLogger(text).Log(LogLevel.Warning, default, text, null, static (text, _) => text);
+            time.Advance(TimeSpan.FromSeconds(6));
+        }
+        Assert.Equal(["first", "third"], texts.Where(lines.Has));
+    }
+}

@@ -1,0 +1,158 @@
+using System.Buffers.Binary;
+using ActorBroker.Core.Groups.Records;
+using ActorBroker.Journal.Producers;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Server.Commands;
+using ActorBroker.Tests.Broker.Server.Support;
+
+namespace ActorBroker.Tests.Broker.Server.Commands;
+
+public sealed class LogDumpTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("actorbroker-dump-").FullName;
+
+    [Fact]
+    public async Task The_batches_of_a_segment_are_shown_and_on_request_their_records()
+    {
+        var file = Write(".log", [.. Batch(5, CompressionCodec.None, "one", "two"), .. Batch(7, CompressionCodec.Zstd, "three")]);
+
+        var (exit, io) = await TestIo.RunAsync("", "log", "dump", file);
+        Assert.Equal(ExitCode.Ok, exit);
+        Assert.Equal(3, io.Lines.Length);
+        Assert.Contains("baseOffset: 5 lastOffset: 6 count: 2", io.Lines[1], StringComparison.Ordinal);
+        Assert.Contains("compresscodec: zstd", io.Lines[2], StringComparison.Ordinal);
+        Assert.Contains("isvalid: true", io.Lines[2], StringComparison.Ordinal);
+
+        (_, io) = await TestIo.RunAsync("", "log", "dump", "--files", file, "--deep-iteration", "--print-data-log");
+        Assert.Contains(
+            "| offset: 7 CreateTime: 1000 keySize: 3 valueSize: 5 sequence: -1 headerKeys: [h] key: key payload: three",
+            io.Lines[^1],
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Damaged_and_incomplete_batches_are_shown_and_the_command_exits_with_1()
+    {
+        byte[] bytes = [.. Batch(0, CompressionCodec.None, "one"), .. Batch(1, CompressionCodec.None, "two")];
+        bytes[70] ^= 1;
+        var (exit, io) = await TestIo.RunAsync("", "log", "dump", Write(".log", [.. bytes, 1, 2, 3]), "--json");
+        Assert.Equal(ExitCode.Failed, exit);
+        Assert.Contains("\"isvalid\":false", io.Lines[0], StringComparison.Ordinal);
+        Assert.Contains("\"isvalid\":true", io.Lines[1], StringComparison.Ordinal);
+        Assert.Contains("the batch is incomplete", io.Lines[2], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Files_before_a_missing_one_are_shown()
+    {
+        var file = Write(".log", Batch(5, CompressionCodec.None, "one"));
+        var (exit, io) = await TestIo.RunAsync("", "log", "dump", file, file + ".missing");
+        Assert.Equal(ExitCode.Usage, exit);
+        Assert.Contains("no such file", io.Error, StringComparison.Ordinal);
+        Assert.Equal(2, io.Lines.Length);
+        Assert.Contains("baseOffset: 5", io.Lines[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_folder_is_named_as_such()
+    {
+        var (exit, io) = await TestIo.RunAsync("", "log", "dump", _folder);
+        Assert.Equal(ExitCode.Usage, exit);
+        Assert.Contains($"{_folder} is a directory", io.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Committed_offsets_are_decoded()
+    {
+        using var builder = new RecordBatchBuilder();
+        var committed = new CommittedOffset(new(42), Epoch.None, "note", DateTimeOffset.UnixEpoch);
+        var (key, value) = OffsetsRecordCodec.Write(new OffsetsRecord.OffsetCommitted("g", new("t", 3), committed));
+        builder.Append(1, key, value);
+        var (exit, io) = await TestIo.RunAsync("", "log", "dump", Write(".log", builder.Build()), "--offsets-decoder");
+        Assert.Equal(ExitCode.Ok, exit);
+        Assert.Contains("key: offset_commit::group=g,partition=t-3 payload: offset=42", io.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Records_of_consumer_groups_are_decoded()
+    {
+        using var builder = new RecordBatchBuilder();
+        var topic = new TopicId(1);
+        var member = new ConsumerMemberMetadata(null, "r", "c", "/h", ["t", "u"], null, TimeSpan.FromSeconds(60), "range", null);
+        var current = new CurrentAssignment(7, 6, ConsumerMemberState.Stable, [new(topic, [0, 2])], []);
+        OffsetsRecord[] records =
+        [
+            new OffsetsRecord.ConsumerGroupStored("g", 7), new OffsetsRecord.ConsumerMemberStored("g", "m", member),
+            new OffsetsRecord.TargetEpochStored("g", 7), new OffsetsRecord.TargetStored("g", "m", [new(topic, [0])]),
+            new OffsetsRecord.CurrentAssignmentStored("g", "m", current),
+            new OffsetsRecord.ConsumerRecordDeleted("g", ConsumerRecordKind.Member, "m"),
+            new OffsetsRecord.HistoryStored("g", [new(DateTimeOffset.UnixEpoch, 7, 2, ["a joined", "b left"])]), new OffsetsRecord.HistoryDeleted("g"),
+        ];
+        foreach (var record in records)
+        {
+            var (key, value) = OffsetsRecordCodec.Write(record);
+            builder.Append(1, key, value);
+        }
+        var (exit, io) = await TestIo.RunAsync("", "log", "dump", Write(".log", builder.Build()), "--offsets-decoder");
+        Assert.Equal(ExitCode.Ok, exit);
+        string[] shown =
+        [
+            "key: consumer_group::group=g payload: epoch=7",
+            "key: consumer_group_member::group=g,member=m payload: instance=,rack=r,clientId=c,clientHost=/h,topics=[t,u]",
+            "key: consumer_group_target_epoch::group=g payload: epoch=7",
+            $"key: consumer_group_target::group=g,member=m payload: [{topic}:0]",
+            $"key: consumer_group_current_assignment::group=g,member=m payload: epoch=7,previousEpoch=6,state=Stable,assigned=[{topic}:0+2]",
+            "key: consumer_group_member::group=g,member=m payload: <DELETE>",
+            "key: group_history::group=g payload: [at=1970-01-01T00:00:00.0000000+00:00,generation=7,members=2,reasons=[a joined; b left]]",
+            "key: group_history::group=g payload: <DELETE>",
+        ];
+        Assert.All(shown, line => Assert.Contains(line, io.Out, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Index_entries_are_checked_against_the_segment()
+    {
+        var first = Batch(0, CompressionCodec.None, "one");
+        Write(".log", [.. first, .. Batch(1, CompressionCodec.None, "two", "three")]);
+        var index = new byte[24]; // the last entry is zeros, as in a preallocated file
+        BinaryPrimitives.WriteInt32BigEndian(index, 2);
+        BinaryPrimitives.WriteInt32BigEndian(index.AsSpan(4), first.Length);
+        var (exit, io) = await TestIo.RunAsync("", "log", "dump", Write(".index", index));
+        Assert.Equal(ExitCode.Ok, exit);
+        Assert.Equal($"offset: 2 position: {first.Length}", io.Lines[1]);
+        Assert.Equal(2, io.Lines.Length);
+
+        BinaryPrimitives.WriteInt32BigEndian(index, 1);
+        (exit, io) = await TestIo.RunAsync("", "log", "dump", Write(".index", index));
+        Assert.Equal(ExitCode.Failed, exit);
+        Assert.Contains("mismatch", io.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Producers_of_a_snapshot_are_shown()
+    {
+        var file = Write(".snapshot", ProducerSnapshot.Write([new(7, 1, 9, new(100), 3, 1000, 0, Offset.None)]));
+        var (exit, io) = await TestIo.RunAsync("", "log", "dump", file);
+        Assert.Equal(ExitCode.Ok, exit);
+        Assert.Contains("producerId: 7 producerEpoch: 1", io.Out, StringComparison.Ordinal);
+        Assert.Contains("lastSequence: 9 lastOffset: 100", io.Out, StringComparison.Ordinal);
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private string Write(string suffix, byte[] bytes)
+    {
+        var file = Path.Combine(_folder, new string('0', 20) + suffix);
+        File.WriteAllBytes(file, bytes);
+        return file;
+    }
+
+    private static byte[] Batch(long offset, CompressionCodec codec, params string[] values)
+    {
+        using var builder = new RecordBatchBuilder(new() { BaseOffset = new(offset), Codec = codec });
+        foreach (var value in values)
+            builder.Append(1000, "key"u8.ToArray(), System.Text.Encoding.UTF8.GetBytes(value), [new("h", null)]);
+        return builder.Build();
+    }
+}

@@ -1,0 +1,111 @@
+using ActorBroker.Tests.Broker.Server.Support;
+
+namespace ActorBroker.Tests.Broker.Server.EndToEnd;
+
+public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<RunningBroker>
+{
+    [Fact]
+    public async Task Dead_letters_are_listed_shown_and_sent_back_once()
+    {
+        await broker.RunAsync("topics create dead --partitions 1 --config errors.deadletterqueue.group.enable=true");
+        await broker.RunAsync("topics create jobs --partitions 1");
+        await broker.RunAsync(
+            "produce dead --property parse.headers=true",
+            "__dlq.errors.topic:jobs,__dlq.errors.partition:0,__dlq.errors.offset:7,__dlq.errors.group:workers,ab-deliver-after:60000,own:1\tbroken\n");
+        await broker.RunAsync("produce dead --property parse.headers=true", "own:1\tnot a dead letter\n");
+
+        Assert.Equal(["dead", "2", "0"], Words((await broker.RunAsync("dlq list")).Lines[1]));
+        Assert.Equal(["0", "0", "jobs-0@7", "workers"], Words((await broker.RunAsync("dlq show dead --group workers")).Lines[1])[..4]);
+        Assert.Single((await broker.RunAsync("dlq show dead --group others")).Lines);
+
+        Assert.Contains("1 records of dead would be sent back", (await broker.RunAsync("dlq redrive dead --dry-run")).Error, StringComparison.Ordinal);
+        Assert.Contains("1 records of dead were sent back", (await broker.RunAsync("dlq redrive dead")).Error, StringComparison.Ordinal);
+        Assert.Contains("0 records of dead were sent back", (await broker.RunAsync("dlq redrive dead")).Error, StringComparison.Ordinal);
+        Assert.Equal(["dead", "2", "2"], Words((await broker.RunAsync("dlq list")).Lines[1]));
+        var json = (await broker.RunAsync("consume jobs --from-beginning --max-messages 1 --json")).Json;
+        Assert.Equal("broken", json.GetProperty("value").GetString());
+        Assert.Null(json.GetProperty("key").GetString());
+        Assert.Equal("own", Assert.Single(json.GetProperty("headers").EnumerateArray()).GetProperty("key").GetString());
+    }
+
+    [Fact]
+    public async Task Letters_without_a_copy_of_the_record_are_not_sent_back()
+    {
+        await broker.RunAsync("topics create empty --partitions 1 --config errors.deadletterqueue.group.enable=true");
+        await broker.RunAsync("produce empty --property parse.headers=true --property null.marker=NULL", "__dlq.errors.topic:jobs\tNULL\n");
+        await broker.RunAsync(
+            "produce empty --property parse.headers=true --property parse.key=true",
+            "__dlq.errors.topic:jobs,__dlq.errors.partition:0,__dlq.errors.offset:7\tjobs-0@7\tjobs-0@7\n");
+        var redriven = (await broker.RunAsync("dlq redrive empty")).Error;
+        Assert.Contains("empty-0@1 has no copy of the record and is skipped", redriven, StringComparison.Ordinal);
+        Assert.Contains("empty-0@0 has no copy of the record and is skipped", redriven, StringComparison.Ordinal);
+        Assert.Contains("0 records of empty were sent back", redriven, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Letters_whose_topic_was_deleted_do_not_keep_back_the_others()
+    {
+        await broker.RunAsync("topics create old --partitions 1 --config errors.deadletterqueue.group.enable=true");
+        await broker.RunAsync("topics create kept --partitions 1");
+        await broker.RunAsync(
+            "produce old --property parse.headers=true", "__dlq.errors.topic:deleted\t1\n__dlq.errors.topic:kept\t2\n__dlq.errors.topic:no/name\t3\n");
+        var error = (await broker.RunAsync("dlq redrive old")).Error;
+        Assert.Contains("old-0@0 came from deleted, which does not exist, and is skipped", error, StringComparison.Ordinal);
+        Assert.Contains("1 records of old were sent back", error, StringComparison.Ordinal);
+        Assert.Equal("2\n", (await broker.RunAsync("consume kept --from-beginning --max-messages 1")).Out);
+        Assert.Contains("0 records of old were sent back", (await broker.RunAsync("dlq redrive old")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_queue_that_is_named_by_mistake_gets_no_offsets()
+    {
+        await broker.RunAsync("topics create queue --partitions 1 --config retention.consumed=true");
+        await broker.RunAsync("dlq redrive queue");
+        await broker.RunAsync("produce queue", "a job\n");
+        Assert.Contains("queue is no dead-letter topic", await broker.FailAsync("dlq redrive queue"), StringComparison.Ordinal);
+        Assert.DoesNotContain("queue", (await broker.RunAsync("groups describe --all-groups")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Letters_of_a_programs_workers_are_sent_back_from_a_topic_without_a_config()
+    {
+        await broker.RunAsync("topics create parcels --partitions 1");
+        await broker.RunAsync("produce parcels.failed --property parse.headers=true", "__dlq.errors.topic:parcels\t1\n");
+        var listed = (await broker.RunAsync("dlq list")).Lines.Select(line => Words(line)[0]).ToList();
+        Assert.Equal((true, false), (listed.Contains("parcels.failed"), listed.Contains("parcels")));
+        Assert.Contains("1 records of", (await broker.RunAsync("dlq redrive parcels.failed")).Error, StringComparison.Ordinal);
+        Assert.Contains("0 records of", (await broker.RunAsync("dlq redrive parcels.failed")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task With_ACLs_records_go_only_to_the_topics_that_the_administrator_names()
+    {
+        await using var guarded = await EmbeddedBroker.StartAsync(new()
+        {
+            Configs =
+            {
+                ["authorizer.class.name"] = "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                ["super.users"] = "User:ANONYMOUS",
+            },
+        });
+        await RunAsync(0, "topics create payroll");
+        await RunAsync(0, "topics create jobs");
+        await RunAsync(
+            0, "produce dead --property parse.headers=true", "__dlq.errors.topic:jobs\tjob\n__dlq.errors.topic:payroll\tforged\n");
+
+        Assert.Contains("1 records of dead claim to come from payroll", (await RunAsync(0, "dlq redrive dead --dry-run")).Error);
+        await RunAsync(1, "dlq redrive dead");
+        await RunAsync(1, "dlq redrive dead --to jobs");
+        await RunAsync(0, "dlq redrive dead --to jobs --skip-others");
+        Assert.Equal(["job"], (await RunAsync(0, "consume jobs,payroll --from-beginning --timeout-ms 600")).Lines);
+
+        async Task<TestIo> RunAsync(int expected, string line, string input = "")
+        {
+            var (exit, io) = await TestIo.RunAsync(input, [.. line.Split(' '), "-b", guarded.BootstrapServers]);
+            Assert.True(exit == expected, $"{line}: {io.Error}");
+            return io;
+        }
+    }
+
+    private static string[] Words(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+}

@@ -1,0 +1,65 @@
+using ActorBroker.Tests.Broker.Server.Support;
+
+namespace ActorBroker.Tests.Broker.Server.EndToEnd;
+
+public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture<RunningBroker>
+{
+    [Fact]
+    public async Task An_exchange_is_created_bound_used_and_deleted()
+    {
+        foreach (var topic in (string[])["invoices", "reports", "rest"]) await broker.RunAsync($"topics create {topic} --partitions 1");
+        await broker.RunAsync("exchanges create orders --type topic --alternate rest --partitions 1");
+        Assert.Equal("Records of orders go to invoices.", (await broker.RunAsync("exchanges bind orders invoices --key *.paid")).Lines[0]);
+        await broker.RunAsync("exchanges create files --type headers --partitions 1 --config retention.consumed=false");
+        await broker.RunAsync("exchanges bind files reports --header format=pdf --header urgent --any");
+        Assert.Equal(
+            [
+                ["EXCHANGE", "TYPE", "TOPIC", "RECORDS"], ["files", "headers", "reports", "any&format=pdf&urgent"], ["orders", "topic", "invoices", "*.paid"],
+                ["orders", "topic", "rest", "others"],
+            ],
+            await ListAsync());
+
+        Assert.Contains("retention.ms=-1", (await broker.RunAsync("kafka-topics.sh --describe --topic orders")).Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("retention.ms", (await broker.RunAsync("kafka-topics.sh --describe --topic files")).Out, StringComparison.Ordinal);
+
+        await broker.RunAsync("produce orders --key-separator :", "eu.paid:1\neu.open:2\n");
+        Assert.Equal(["1"], (await broker.RunAsync("consume invoices --from-beginning --max-messages 1")).Lines);
+        Assert.Equal(["2"], (await broker.RunAsync("consume rest --from-beginning --max-messages 1")).Lines);
+
+        // Its group has no members, and needs none.
+        await UntilAsync(async () => (await broker.RunAsync("groups list")).Lines.Contains("exchange-orders"));
+        Assert.Empty((await broker.RunAsync("groups describe exchange-orders")).Error);
+
+        // As in Kafka's script, brackets keep a list together.
+        await broker.RunAsync("configs alter topic files --add exchange.bindings=[reports?all&format=pdf,rest?any&urgent=1],retention.ms=1000");
+        Assert.Equal(["all&format=pdf", "any&urgent=1"], (await ListAsync()).Where(row => row[0] == "files").Select(row => row[3]));
+        await broker.RunAsync("exchanges unbind orders invoices --key *.paid");
+        await broker.RunAsync("exchanges delete orders");
+        Assert.Equal(["EXCHANGE", "files"], (await ListAsync()).Select(row => row[0]).Distinct());
+    }
+
+    [Theory]
+    [InlineData("exchanges bind missing t", "There is no exchange missing")]
+    [InlineData("exchanges bind direct missing --key 1", "there is no such topic")]
+    [InlineData("exchanges bind direct t", "has the type direct: give --key")]
+    [InlineData("exchanges bind direct t --header a=b", "has the type direct: give --key")]
+    [InlineData("exchanges unbind direct t --key 1", "has no such binding")]
+    [InlineData("exchanges delete t", "There is no exchange t")]
+    public async Task Mistakes_are_explained(string command, string error)
+    {
+        await broker.RunAsync("topics create t --partitions 1 --if-not-exists");
+        await broker.RunAsync("topics create direct --partitions 1 --config exchange.type=direct --if-not-exists");
+        Assert.Contains(error, await broker.FailAsync(command), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_binding_to_an_actor_warns_that_the_exchange_waits_for_it()
+    {
+        await broker.RunAsync("topics create direct --partitions 1 --config exchange.type=direct --if-not-exists");
+        Assert.Contains("direct sends no records", (await broker.RunAsync("exchanges bind direct /user/mailer --key 2")).Error, StringComparison.Ordinal);
+    }
+
+    /// <summary>The table without the exchange of the other tests.</summary>
+    private async Task<IEnumerable<string[]>> ListAsync() =>
+        (await broker.RunAsync("exchanges list")).Lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Where(row => row[0] != "direct");
+}

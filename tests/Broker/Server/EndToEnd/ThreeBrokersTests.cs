@@ -1,0 +1,177 @@
+using ActorBroker.Hosting.Options;
+using ActorBroker.Tests.Broker.Server.Support;
+
+namespace ActorBroker.Tests.Broker.Server.EndToEnd;
+
+/// <summary>A cluster of three brokers, each with its own server.properties, and the command lines of Kafka's scripts.</summary>
+public sealed class ThreeBrokersTests : IAsyncLifetime
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("three").FullName;
+    private readonly List<EmbeddedBroker> _brokers = [];
+    private readonly int[] _ports = [Ports.Free(), Ports.Free(), Ports.Free(), Ports.Free()];
+
+    private string List => string.Join(",", _brokers.Select(b => b.BootstrapServers));
+
+    public async Task InitializeAsync()
+    {
+        var starting = Enumerable.Range(0, 3)
+            .Select(async id => await EmbeddedBroker.StartAsync(BrokerOptions.Load(await WriteAsync(id, place: id))));
+        _brokers.AddRange(await Task.WhenAll(starting).WaitAsync(TimeSpan.FromSeconds(90)));
+    }
+
+    /// <returns>The server.properties of a broker. Besides broker.id only ports and log.dir differ between brokers.</returns>
+    private async Task<string> WriteAsync(int id, int place)
+    {
+        var file = Path.Combine(_folder, $"server-{place}.properties");
+        await File.WriteAllTextAsync(file, $"""
+            broker.id={id}
+            listeners=PLAINTEXT://127.0.0.1:0
+            log.dir={DataOf(place)}
+            controller.quorum.voters={string.Join(",", _ports[..3].Select((port, voter) => $"{voter}@127.0.0.1:{port}"))}
+            akka.actor.provider=cluster
+            akka.remote.dot-netty.tcp.hostname="127.0.0.1"
+            akka.remote.dot-netty.tcp.port={_ports[place]}
+            akka.cluster.seed-nodes=["akka.tcp://actorbroker@127.0.0.1:{_ports[0]}"]
+            akka.cluster.gossip-interval=100ms
+            akka.cluster.leader-actions-interval=100ms
+            broker.session.timeout.ms=60000
+            """);
+        return file;
+    }
+
+    private string DataOf(int place) => Path.Combine(_folder, $"kafka-logs-{place}");
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(_brokers.Select(b => b.DisposeAsync().AsTask()));
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task Command_lines_of_Kafkas_scripts_work_with_three_brokers()
+    {
+        var one = _brokers[0].BootstrapServers;
+        await RunAsync(
+            $"topics --create --bootstrap-server {one} --replication-factor 3 --partitions 2 --topic my-replicated-topic");
+        var described = await RunAsync($"topics --describe --bootstrap-server {one} --topic my-replicated-topic");
+        Assert.Contains("PartitionCount: 2  ReplicationFactor: 3", described.Lines[0], StringComparison.Ordinal);
+        foreach (var line in described.Lines[^2..])
+        {
+            var columns = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+            Assert.Equal("my-replicated-topic", columns[0]);
+            Assert.Contains(columns[2], new[] { "0", "1", "2" });
+            foreach (var replicas in columns[4..6])
+                Assert.Equal(["0", "1", "2"], replicas.Split(',').Order(StringComparer.Ordinal));
+        }
+
+        await RunAsync($"produce --broker-list {List} --topic my-replicated-topic --acks all", "hello\nworld\n");
+        var read = await RunAsync(
+            $"consume --bootstrap-server {List} --from-beginning --topic my-replicated-topic --max-messages 2");
+        Assert.Equal(["hello", "world"], read.Lines.Order(StringComparer.Ordinal));
+
+        // With ZooKeeper, Kafka's users list the live brokers by: ls /brokers/ids.
+        var brokers = (await RunAsync($"cluster brokers --bootstrap-server {one} --json")).Json;
+        Assert.Equal([0, 1, 2], brokers.EnumerateArray().Select(b => b.GetProperty("id").GetInt32()));
+        Assert.All(brokers.EnumerateArray(), b => Assert.Equal("serving", b.GetProperty("state").GetString()));
+        Assert.Equal(
+            _brokers.Select(b => b.BootstrapServers), brokers.EnumerateArray().Select(b => b.GetProperty("address").GetString()));
+    }
+
+    [Fact]
+    public async Task Partitions_at_and_below_min_insync_replicas_are_listed()
+    {
+        var one = _brokers[0].BootstrapServers;
+        var strict = await RunAsync($"topics --create --bootstrap-server {one} --replication-factor 3 --topic strict "
+            + "--config min.insync.replicas=3");
+        Assert.Contains("warning: min.insync.replicas is as large as the replication factor, 3", strict.Error, StringComparison.Ordinal);
+        var lax = await RunAsync($"topics --create --bootstrap-server {one} --replication-factor 3 --topic lax");
+        Assert.Empty(lax.Error);
+        Assert.Equal(["strict"], await DescribedAsync("--at-min-isr-partitions"));
+        Assert.Empty(await DescribedAsync("--under-min-isr-partitions"));
+
+        await _brokers[2].DisposeAsync();
+        _brokers.RemoveAt(2);
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(120));
+        while (await DescribedAsync("--under-min-isr-partitions") is not ["strict"]) patience.Token.ThrowIfCancellationRequested();
+        Assert.Empty(await DescribedAsync("--at-min-isr-partitions"));
+        var (exit, io) = await TestIo.RunAsync("", "cluster", "status", "--bootstrap-server", one, "--json");
+        Assert.Equal(1, exit);
+        var status = io.Json;
+        Assert.Equal((1, 0), (status.GetProperty("underMinIsrPartitions").GetInt32(), status.GetProperty("atMinIsrPartitions").GetInt32()));
+
+        async Task<string[]> DescribedAsync(string filter) =>
+            [.. (await RunAsync($"topics describe --bootstrap-server {one} {filter} --json")).Json.EnumerateArray()
+                .Where(t => t.GetProperty("partitions").GetArrayLength() > 0).Select(t => t.GetProperty("topic").GetString()!)];
+    }
+
+    [Fact]
+    public async Task A_balance_is_planned_run_and_verified_by_its_json()
+    {
+        var at = $"--bootstrap-server {_brokers[0].BootstrapServers}";
+        await UntilAsync(async () => (await RunAsync($"cluster ids {at}")).Lines is ["[0, 1, 2]"]);
+        await RunAsync($"topics create t --replica-assignment 0:1,0:1,0:1 {at}");
+        await RunAsync($"produce t --acks all {at}", "a\nb\nc\n");
+        Assert.EndsWith("Run it with --execute.", (await RunAsync($"cluster balance {at}")).Lines[^1], StringComparison.Ordinal);
+        var file = Path.Combine(_folder, "plan.json");
+        await File.WriteAllLinesAsync(file, (await RunAsync($"cluster balance --json {at}")).Lines);
+        var verify = $"kafka-reassign-partitions.sh --reassignment-json-file {file} --verify {at}";
+        Assert.Equal(1, (await TestIo.RunAsync("", verify.Split(' '))).Exit);
+
+        await RunAsync($"cluster balance --execute {at}");
+        await RunAsync(verify);
+        foreach (var broker in (await RunAsync($"cluster brokers --json {at}")).Json.EnumerateArray())
+            Assert.Equal((1, 2), (broker.GetProperty("leaders").GetInt32(), broker.GetProperty("replicas").GetInt32()));
+        Assert.Equal("The cluster is balanced.", (await RunAsync($"cluster balance {at}")).Lines[^1]);
+
+        await File.WriteAllTextAsync(
+            file, """{"version":1,"partitions":[{"topic":"t","partition":0,"replicas":[2],"log_dirs":["any"]}]}""");
+        await RunAsync($"topics reassign --reassignment-json-file {file} --execute --wait {at}");
+        await RunAsync(verify);
+        var (_, refused) = await TestIo.RunAsync("", $"kafka-cluster.sh unregister --id 2 {at}".Split(' '));
+        Assert.Contains("is running", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Two_of_three_voters_must_keep_running()
+    {
+        var one = _brokers[0].BootstrapServers;
+        await RunAsync($"topics create t --bootstrap-server {one} --replication-factor 3");
+        await RunAsync($"cluster status --can-stop 1 --bootstrap-server {one}");
+        await _brokers[2].DisposeAsync();
+        _brokers.RemoveAt(2);
+        await UntilAsync(async () => (await TestIo.RunAsync("", "cluster", "status", "--can-stop", "1", "--bootstrap-server", one)).Exit == 1);
+    }
+
+    [Fact]
+    public async Task A_broker_with_another_clusters_data_exits_with_1_and_names_both_clusters()
+    {
+        Directory.CreateDirectory(DataOf(3));
+        await File.WriteAllTextAsync(
+            Path.Combine(DataOf(3), "meta.properties"),
+            "version=1\nnode.id=3\ncluster.id=AnotherClusterAltogether\ndirectory.id=AAAAAAAAAAAAAAAAAAAABQ\n");
+        var (exit, io) = await TestIo.RunAsync("", "serve", "--no-http", "--config", await WriteAsync(3, place: 3), "--log-level", "None");
+        Assert.Equal(1, exit);
+        Assert.Contains("AnotherClusterAltogether", io.Error, StringComparison.Ordinal);
+        Assert.Contains("Correct log.dirs", io.Error, StringComparison.Ordinal);
+        await RunAsync(
+            $"topics --create --bootstrap-server {_brokers[0].BootstrapServers} --replication-factor 3 --topic goes-on");
+    }
+
+    [Fact]
+    public async Task A_second_broker_with_an_id_exits_with_2_and_names_the_key()
+    {
+        var (exit, io) = await TestIo.RunAsync("", "serve", "--no-http", "--config", await WriteAsync(2, place: 3), "--log-level", "None",
+            "--set", "broker.session.timeout.ms=1500"); // It waits twice as long for the end of the other one.
+        Assert.Equal(2, exit);
+        Assert.Contains("broker.id = 2: Another process is broker 2", io.Error, StringComparison.Ordinal);
+        await RunAsync(
+            $"topics --create --bootstrap-server {_brokers[2].BootstrapServers} --replication-factor 3 --topic goes-on");
+    }
+
+    private static async Task<TestIo> RunAsync(string commandLine, string input = "")
+    {
+        var (exit, io) = await TestIo.RunAsync(input, commandLine.Split(' '));
+        Assert.True(exit == 0, $"{commandLine}: {io.Error}");
+        return io;
+    }
+}

@@ -1,0 +1,81 @@
+using System.Reflection;
+using ActorBroker.Client;
+using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
+using Aspire.Hosting.Testing;
+
+namespace ActorBroker.Tests.Interop.AppHost;
+
+[Trait("Category", "Process")]
+public sealed class AppHostTests : IDisposable
+{
+    private static readonly string Executable =
+        typeof(AppHostTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(each => each.Key == "Broker").Value!
+        + (OperatingSystem.IsWindows() ? ".exe" : "");
+
+    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(4));
+
+    public void Dispose() => _patience.Dispose();
+
+    [Fact]
+    public async Task A_broker_becomes_healthy_with_its_topics_and_its_dashboard_and_a_refused_topic_is_an_error()
+    {
+        await using var builder = DistributedApplicationTestingBuilder.Create();
+        var kafka = builder.AddActorBroker("kafka", executable: Executable)
+            .WithConfig("auto.create.topics.enable", "false")
+            .WithTopic("orders", partitions: 3)
+            .WithTopic("prices", configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
+        builder.AddActorBroker("wrong", executable: Executable).WithTopic("no topic!");
+        await using var app = await builder.BuildAsync(_patience.Token);
+        await app.StartAsync(_patience.Token);
+        var healthy = await app.ResourceNotifications.WaitForResourceHealthyAsync("kafka", _patience.Token);
+
+        await using (var client = await ActorBrokerClient.ConnectAsync((await app.GetConnectionStringAsync("kafka", _patience.Token))!))
+        {
+            var producer = client.CreateProducer<string>();
+            Assert.Equal(0, (await producer.SendAsync(new("orders", null, "first") { Partition = 2 })).Offset);
+            var refused = await Assert.ThrowsAsync<KafkaException>(async () => await producer.SendAsync(new("prices", null, "no key")));
+            Assert.Equal(Protocol.ErrorCode.InvalidRecord, refused.Code);
+        }
+        using var http = new HttpClient();
+        var dashboard = Assert.Single(healthy.Snapshot.Urls, url => url.DisplayProperties.DisplayName == "Dashboard");
+        Assert.Contains("ActorBroker", await http.GetStringAsync(dashboard.Url, _patience.Token), StringComparison.Ordinal);
+
+        // The gateway is the listener that sends Kafka clients away.
+        var gateway = new Uri((await kafka.Resource.GatewayPath.GetValueAsync(_patience.Token))!);
+        var stray = await Assert.ThrowsAnyAsync<IOException>(() => ActorBrokerClient.ConnectAsync($"{gateway.Host}:{gateway.Port}"));
+        Assert.Contains("Akka.Remote", stray.Message, StringComparison.Ordinal);
+
+        var failure = await Assert.ThrowsAsync<DistributedApplicationException>(
+            () => app.ResourceNotifications.WaitForResourceHealthyAsync("wrong", _patience.Token));
+        Assert.Contains("INVALID_TOPIC", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_data_directory_keeps_the_records_for_the_next_run()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorbroker-");
+        for (var run = 0; run < 2; run++)
+        {
+            await using var builder = DistributedApplicationTestingBuilder.Create();
+            builder.AddActorBroker("kafka", executable: Executable).WithDataDirectory(folder.FullName).WithTopic("orders");
+            await using var app = await builder.BuildAsync(_patience.Token);
+            await app.StartAsync(_patience.Token);
+            await app.ResourceNotifications.WaitForResourceHealthyAsync("kafka", _patience.Token);
+            await using var client = await ActorBrokerClient.ConnectAsync((await app.GetConnectionStringAsync("kafka", _patience.Token))!);
+            Assert.Equal(run, (await client.CreateProducer<string>().SendAsync(new("orders", null, "v"))).Offset);
+        }
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public void Wrong_use_fails_while_the_app_host_is_built()
+    {
+        using var builder = DistributedApplicationTestingBuilder.Create();
+        var missing = Assert.Throws<FileNotFoundException>(() => builder.AddActorBroker("missing", executable: "nowhere"));
+        Assert.Contains("dotnet tool install", missing.Message, StringComparison.Ordinal);
+        var kafka = builder.AddActorBroker("kafka", executable: Executable).WithTopic("orders");
+        Assert.Throws<ArgumentException>(() => kafka.WithTopic("orders", partitions: 2));
+        Assert.Throws<ArgumentException>(() => kafka.WithConfig("listeners", "PLAINTEXT://:9092"));
+    }
+}

@@ -1,0 +1,86 @@
+using ActorBroker.Tests.Interop.Processes;
+
+namespace ActorBroker.Tests.Interop.Clients;
+
+/// <summary>A Kafka client of another project, run as a program.</summary>
+internal abstract class ExternalClient(string name)
+{
+    public static readonly ExternalClient Kcat = new Kcat();
+    public static readonly ExternalClient Confluent =
+        new ClientProgram("confluent-kafka", Python.WithModule("confluent_kafka"), "confluent.py");
+    public static readonly ExternalClient KafkaPython =
+        new ClientProgram("kafka-python", Python.WithModule("kafka"), "kafkapython.py");
+    public static readonly ExternalClient KafkaJs =
+        new ClientProgram("kafkajs", Node.WithPackage("kafkajs"), Path.Combine("node", "kafkajs.js"));
+    public static readonly ExternalClient Platformatic =
+        new ClientProgram("platformatic", Node.WithPackage("@platformatic"), Path.Combine("node", "platformatic.js"));
+
+    public static IReadOnlyList<ExternalClient> All { get; } = [Kcat, Confluent, KafkaPython, KafkaJs, Platformatic];
+
+    public string Name => name;
+
+    /// <summary>The reason why this client can't run on this machine; null: it can.</summary>
+    public abstract string? Missing { get; }
+
+    public static ExternalClient Named(string name) => All.Single(client => client.Name == name);
+
+    /// <summary>Skips the test if this client is not installed.</summary>
+    public ExternalClient OrSkip()
+    {
+        Skip.If(Missing is not null, Missing);
+        return this;
+    }
+
+    /// <summary>Produces with acks=all and returns when all records are acknowledged.</summary>
+    public abstract Task ProduceAsync(string bootstrap, string topic, IEnumerable<SentRecord> records, string codec = "none");
+
+    /// <summary>Consumes <paramref name="count"/> records from the beginning.</summary>
+    public abstract Task<IReadOnlyList<SeenRecord>> ConsumeAsync(string bootstrap, string topic, int count, string? group = null);
+
+    public override string ToString() => Name;
+
+    /// <summary>The first of <paramref name="programs"/> that runs with these arguments and ends with 0.</summary>
+    protected static string? FirstThatRuns(IEnumerable<string> programs, params string[] arguments)
+    {
+        foreach (var program in programs)
+        {
+            try
+            {
+                // On another thread: test threads may block here for this result, and the process needs one for its output.
+                Task.Run(() => ChildProcess.RunAsync(program, arguments)).GetAwaiter().GetResult();
+                return program;
+            }
+            catch (Exception cause) when (cause is ProcessFailedException or System.ComponentModel.Win32Exception)
+            {
+                // The program is not installed or has no such module.
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Debian's packages can be imported only by Debian's own Python.</summary>
+    private static class Python
+    {
+        public static string? WithModule(string module) =>
+            FirstThatRuns(["/usr/bin/python3", "python3"], "-c", "import " + module);
+    }
+
+    private static class Node
+    {
+        public static string? WithPackage(string name) =>
+            Directory.Exists(Path.Combine(Repository.Clients, "node", "node_modules", name))
+            ? FirstThatRuns(["node"], "--version")
+            : null;
+    }
+}
+
+/// <summary>A record to produce.</summary>
+/// <param name="Partition">Null: the client's partitioner chooses.</param>
+internal sealed record SentRecord(
+    string? Key, string? Value, int? Partition = null, IReadOnlyDictionary<string, string>? Headers = null);
+
+/// <summary>A record that a client has consumed.</summary>
+internal sealed record SeenRecord(
+    string Topic, int Partition, long Offset, string? Key, string? Value, long Timestamp,
+    IReadOnlyDictionary<string, string> Headers);

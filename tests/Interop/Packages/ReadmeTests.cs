@@ -1,0 +1,133 @@
+using System.Text.RegularExpressions;
+using System.Xml.Linq;
+
+namespace ActorBroker.Tests.Interop.Packages;
+
+/// <summary>Runs the C# programs of the README and of some pages in ops unchanged, in a project with the packages.</summary>
+public sealed partial class ReadmeTests : IDisposable
+{
+    private static readonly string[] Others = ["Microsoft.Extensions.Hosting", "Microsoft.Extensions.TimeProvider.Testing"];
+
+    private static readonly string[] Files =
+        ["README.md", "ops/client.md", "ops/from-other-brokers.md", "ops/testing.md", "ops/gateway.md"];
+
+    private const string Address = "127.0.0.1:9092", AkkaAddress = "localhost:9192";
+
+    /// <summary>The broker that the README starts before its programs with a client.</summary>
+    private const string Broker = $$"""
+        await using var broker = await ActorBroker.EmbeddedBroker.StartAsync(
+            new() { Configs = { ["listeners"] = "PLAINTEXT://{{Address}},AKKA://{{AkkaAddress}}" } });
+        Console.WriteLine("ready");
+        Console.ReadLine();
+        """;
+
+    private readonly Feed _feed = new();
+
+    public void Dispose() => _feed.Dispose();
+
+    [Fact]
+    public async Task The_programs_of_the_README_compile_and_run()
+    {
+        List<Match> programs = [];
+        foreach (var file in Files)
+            programs.AddRange(Programs().Matches(await File.ReadAllTextAsync(Repository.PathOf(file))));
+        Assert.True(programs.Count > Files.Length);
+        (string Name, string Text)[] texts =
+            [.. programs.Select((program, i) => ($"Program{i + 1}", program.Groups[1].Value)), ("Broker", Broker)];
+        var (address, akka) = ($"127.0.0.1:{Ports.Free()}", $"localhost:{Ports.Free()}");
+        foreach (var (name, text) in texts)
+            _feed.Write(
+                $"{name}.cs",
+                text.Replace(Address, address, StringComparison.Ordinal).Replace(AkkaAddress, akka, StringComparison.Ordinal));
+        _feed.Write("nuget.config", Sources());
+        var versions = Versions();
+
+        // Those that only use the client have no other package of this repository.
+        var clients = texts.Where(p => p.Text.StartsWith("using ActorBroker.Client;", StringComparison.Ordinal)).Select(p => p.Name).ToArray();
+        await BuildAsync("clients", ["ActorBroker.Client"], clients, versions);
+        var remote = texts.Where(p => p.Text.StartsWith("using ActorBroker.Messages;", StringComparison.Ordinal))
+            .Select(p => p.Name).ToArray();
+        Assert.NotEmpty(remote);
+        await BuildAsync("remote", ["ActorBroker.Messages"], remote, versions, others: ["Akka.Remote"]);
+        var names = texts.Select(p => p.Name).ToArray();
+        await BuildAsync(
+            "programs", ["ActorBroker", "ActorBroker.Client", "ActorBroker.Hosting", "ActorBroker.TestKit"],
+            [.. names.Except(clients).Except(remote)], versions);
+        using var broker = _feed.Start("dotnet", "bin/Broker.dll");
+        Assert.Equal("ready", await broker.StandardOutput.ReadLineAsync());
+        await Parallel.ForEachAsync(
+            names.SkipLast(1), new ParallelOptions { MaxDegreeOfParallelism = 2 }, async (name, _) => await _feed.RunAsync("dotnet", $"bin/{name}.dll"));
+        broker.StandardInput.Close();
+        await broker.WaitForExitAsync();
+    }
+
+    [Fact]
+    public void The_messages_of_the_gateway_depend_on_Akka_alone()
+    {
+        using var package = System.IO.Compression.ZipFile.OpenRead(Path.Combine(Feed.Source, $"ActorBroker.Messages.{Feed.Version}.nupkg"));
+        using var description = package.GetEntry("ActorBroker.Messages.nuspec")!.Open();
+        var dependencies = XDocument.Load(description).Descendants().Where(element => element.Name.LocalName == "dependency");
+        Assert.Equal(["Akka"], dependencies.Select(dependency => dependency.Attribute("id")!.Value));
+    }
+
+    /// <summary>Adds the packages of this build to the user's package sources.</summary>
+    internal static string Sources()
+    {
+        var installed = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
+            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
+        return $"""
+            <configuration>
+              <packageSources><add key="feed" value="{Feed.Source}" /></packageSources>
+              <fallbackPackageFolders><add key="installed" value="{installed}" /></fallbackPackageFolders>
+            </configuration>
+            """;
+    }
+
+    internal static Dictionary<string, string> Versions()
+    {
+        var document = XDocument.Load(Repository.PathOf("Directory.Packages.props"));
+        var akka = document.Descendants("AkkaVersion").Single().Value;
+        return document.Descendants("PackageVersion").ToDictionary(
+            p => p.Attribute("Include")!.Value,
+            p => p.Attribute("Version")!.Value.Replace("$(AkkaVersion)", akka, StringComparison.Ordinal));
+    }
+
+    /// <summary>Restores the packages once, and then builds the programs.</summary>
+    private async Task BuildAsync(
+        string project, string[] packages, string[] programs, Dictionary<string, string> versions, string[]? others = null)
+    {
+        _feed.Write($"{project}.csproj", Project(project, packages, others ?? Others, programs, versions));
+        await _feed.RunAsync("dotnet", $"msbuild {project}.csproj -restore -t:BuildAll -v:minimal");
+    }
+
+    private static string Project(
+        string name, string[] packages, string[] others, string[] programs, Dictionary<string, string> versions) => $"""
+        <Project Sdk="Microsoft.NET.Sdk">
+          <PropertyGroup>
+            <OutputType>Exe</OutputType>
+            <TargetFramework>net10.0</TargetFramework>
+            <Nullable>enable</Nullable>
+            <ImplicitUsings>enable</ImplicitUsings>
+            <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
+            <EnableDefaultCompileItems>false</EnableDefaultCompileItems>
+            <AssemblyName>$(Program)</AssemblyName>
+            <OutputPath>bin/</OutputPath>
+            <IntermediateOutputPath>obj/$(Program)/</IntermediateOutputPath>
+            <AppendTargetFrameworkToOutputPath>false</AppendTargetFrameworkToOutputPath>
+            <UseAppHost>false</UseAppHost>
+          </PropertyGroup>
+          <ItemGroup>
+            <Compile Include="$(Program).cs" />
+            {string.Concat(packages.Select(id => $"""<PackageReference Include="{id}" Version="{Feed.Version}" />"""))}
+            {string.Concat(others.Select(id => $"""<PackageReference Include="{id}" Version="{versions[id]}" />"""))}
+          </ItemGroup>
+          <Target Name="BuildAll">
+            <MSBuild Projects="{name}.csproj" Targets="Build" Properties="Program=%(Name.Identity)" />
+          </Target>
+          <ItemGroup>{string.Concat(programs.Select(program => $"""<Name Include="{program}" />"""))}</ItemGroup>
+        </Project>
+        """;
+
+    [GeneratedRegex("^```csharp\n(using .*?)^```", RegexOptions.Singleline | RegexOptions.Multiline)]
+    private static partial Regex Programs();
+}

@@ -1,0 +1,194 @@
+using ActorBroker.Tests.Interop.Chaos;
+using ActorBroker.Tests.Interop.Clients;
+using ActorBroker.Tests.Interop.Processes;
+using ActorBroker.Tests.Support.Checker;
+using Xunit.Abstractions;
+
+namespace ActorBroker.Tests.Interop;
+
+/// <summary>Upgrades from the executable, the configuration and the data of the last release, by the commands of
+/// ops/upgrading.md.</summary>
+[Collection(Alone.Name)]
+public sealed class UpgradeTests(ITestOutputHelper output)
+{
+    private const string Topic = "chaos";
+    private const int Partitions = 6;
+    private static readonly TimeSpan _healing = TimeSpan.FromSeconds(90);
+
+    [SkippableFact]
+    public async Task A_cluster_is_upgraded_under_load_and_loses_no_record()
+    {
+        ExternalClient.Confluent.OrSkip();
+        ExternalClient.KafkaJs.OrSkip();
+        var release = await LastReleaseAsync();
+        using var folder = new TempFolder();
+        await using var cluster = await ChaosCluster.StartAsync(release, folder, Workers.Settings);
+        try
+        {
+            await UnderLoadAsync(cluster, load => UpgradeAsync(cluster, load, Path.Combine(release, "actorbroker")));
+        }
+        catch
+        {
+            foreach (var node in cluster.Nodes) output.WriteLine(
+                $"--- broker {node.Id}\n{string.Join('\n', node.Process.AllLogs.Split('\n').TakeLast(80))}");
+            throw;
+        }
+    }
+
+    /// <summary>The second file is that of Kafka's quickstart, whose voters the last release ignored.</summary>
+    [Theory]
+    [InlineData("")]
+    [InlineData("process.roles=broker,controller\nnode.id=1\ncontroller.quorum.voters=1@localhost:PORT\n")]
+    public async Task A_single_broker_can_go_back_to_the_last_release_until_its_upgrade_is_finalized(string properties)
+    {
+        var old = Path.Combine(await LastReleaseAsync(), "actorbroker");
+        using var folder = new TempFolder();
+        await File.WriteAllTextAsync(folder["server.properties"], properties.Replace("PORT", $"{Ports.Free()}", StringComparison.Ordinal));
+        await using var broker = await BrokerProcess.StartAsync(
+            folder["data"], $"127.0.0.1:{Ports.Free()}", folder["server.properties"], [], executable: old);
+        await ChildProcess.RunAsync(Repository.Broker, ["topics", "create", "t", "-b", broker.Bootstrap]);
+        foreach (var (record, next) in new[] { ("a", null), ("b", old), ("c", null) })
+        {
+            await ChildProcess.RunAsync(Repository.Broker, ["produce", "t", "-b", broker.Bootstrap], [record]);
+            await RestartAsync(broker, next, isSingle: true);
+        }
+        await FinalizeAsync(broker.Bootstrap);
+        Assert.Contains("newer than this broker", await RefusalAsync(broker, old, isSingle: true), StringComparison.Ordinal);
+        Assert.Equal(
+            ["a", "b", "c"],
+            await ChildProcess.RunAsync(
+                Repository.Broker, ["consume", "t", "--from-beginning", "--max-messages", "3", "-b", broker.Bootstrap]));
+    }
+
+    private async Task UpgradeAsync(ChaosCluster cluster, Load load, string old)
+    {
+        // The controller comes last, so two new brokers register with an old controller. It also goes back once, which an operator may do.
+        int[] order = [.. cluster.Ids.OrderBy(id => id == cluster.Controller())];
+        foreach (var (id, executable) in new[] { (order[0], null), (order[1], null), (order[2], null), (order[2], old) })
+            await ReplaceAsync(id, executable);
+        var (code, text) = await RunAsync("actorbroker cluster upgrade -b $B", cluster[order[0]].Address.ToString());
+        Assert.True(code == 1 && text.Contains($"broker {order[2]} supports 1", StringComparison.Ordinal), text);
+        await ReplaceAsync(order[2], null);
+
+        await FinalizeAsync(cluster.Bootstrap);
+        await load.UntilWrittenAsync();
+        Assert.Contains("The cluster has metadata.version 3", await RefusalAsync(cluster[order[0]].Process, old), StringComparison.Ordinal);
+        await cluster.HealAsync(_healing);
+        await load.UntilWrittenAsync();
+
+        async Task ReplaceAsync(int id, string? executable)
+        {
+            output.WriteLine(
+                $"Broker {id} gets the {(executable is null ? "new" : "old")} release; the controller is {cluster.Controller()}");
+            foreach (var line in CommandsOf("## Replace the brokers"))
+            {
+                if (line.StartsWith("systemctl restart", StringComparison.Ordinal)) await RestartAsync(cluster[id].Process, executable);
+                else if (line.StartsWith("actorbroker", StringComparison.Ordinal))
+                    await RepeatAsync(line.Replace("$ID", $"{id}", StringComparison.Ordinal), cluster.Bootstrap);
+            }
+            await load.UntilWrittenAsync();
+            Assert.DoesNotContain(cluster.Nodes, node => node.Process.HasExited);
+        }
+    }
+
+    private static async Task FinalizeAsync(string bootstrap)
+    {
+        Assert.Contains("is not finalized", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
+        foreach (var line in CommandsOf("## Finalize")) await RepeatAsync(line, bootstrap);
+        Assert.EndsWith("metadata.version: 3", await RepeatAsync("actorbroker cluster status -b $B", bootstrap), StringComparison.Ordinal);
+    }
+
+    /// <summary>Starts the broker with an executable that must end, and then with the new one again.</summary>
+    /// <returns>What the executable has printed.</returns>
+    private static async Task<string> RefusalAsync(BrokerProcess broker, string executable, bool isSingle = false)
+    {
+        var refusal = await Assert.ThrowsAsync<ProcessFailedException>(() => RestartAsync(broker, executable, isSingle));
+        Assert.Contains("exited without", refusal.Message, StringComparison.Ordinal);
+        broker.Executable = null;
+        await broker.StartAgainAsync();
+        return refusal.Message;
+    }
+
+    private static async Task RestartAsync(BrokerProcess broker, string? executable, bool isSingle = false)
+    {
+        Assert.Equal(0, await broker.StopAsync());
+        broker.Executable = executable;
+        // The page demands this of a single broker with voters.
+        var metadata = Path.Combine(broker.Data, "__cluster_metadata");
+        if (isSingle && executable is not null && Directory.Exists($"{metadata}/quorum"))
+            Directory.Move($"{metadata}/quorum", $"{metadata}/journal");
+        await broker.StartAgainAsync();
+    }
+
+    /// <summary>The commands in a section of the page, without their comments.</summary>
+    private static string[] CommandsOf(string heading)
+    {
+        string[] commands =
+        [
+            .. File.ReadLines(Repository.Upgrading).SkipWhile(line => line != heading).Skip(1).TakeWhile(line => !line.StartsWith('#'))
+                .Where(line => line.StartsWith("    ", StringComparison.Ordinal)).Select(line => line.Split('#')[0].Trim()),
+        ];
+        Assert.NotEmpty(commands);
+        return commands;
+    }
+
+    /// <summary>Repeats a command until it succeeds, as the page says.</summary>
+    private static async Task<string> RepeatAsync(string line, string bootstrap)
+    {
+        using var patience = new CancellationTokenSource(_healing);
+        while (true)
+        {
+            var (code, text) = await RunAsync(line, bootstrap);
+            if (code == 0) return text;
+            Assert.False(patience.IsCancellationRequested, $"{line}: {text}");
+        }
+    }
+
+    private static async Task<(int Code, string Text)> RunAsync(string line, string bootstrap)
+    {
+        await using var command = ChildProcess.Start(
+            Repository.Broker, line.Replace("$B", bootstrap, StringComparison.Ordinal).Split(' ')[1..]);
+        var code = await command.ExitAsync();
+        return (code, command.Errors + string.Join('\n', await command.RestOfLinesAsync().ToListAsync()));
+    }
+
+    /// <summary>The clients of the chaos test use all kinds of messages between brokers.</summary>
+    private async Task UnderLoadAsync(ChaosCluster cluster, Func<Load, Task> upgrade)
+    {
+        await HistoryClient.CreateTopicAsync(cluster.Bootstrap, Topic, Partitions);
+        await cluster.HealAsync(_healing);
+        await using var observer = new Observer(Topic, cluster.Nodes.ToDictionary(node => node.Id, node => node.Address));
+        await using var load = Load.Start(cluster, Topic, Partitions, perSecond: 50);
+        var bank = await Bank.OpenAsync(cluster.Bootstrap);
+        var workers = new Workers(cluster.Bootstrap, Topic);
+        var reminders = await Reminders.StartAsync(cluster.Bootstrap);
+        await load.UntilWrittenAsync();
+
+        await upgrade(load);
+
+        var failed = await load.EndAsync();
+        var end = await cluster.HealAsync(_healing);
+        output.WriteLine(
+            $"{await bank.AuditAsync()} transfers are committed, {await reminders.CheckAsync()} delayed records were delivered.");
+        var deliveries = await workers.EndAsync(
+            [.. load.Producers.SelectMany(producer => producer.Events).Where(e => e.Event == "acked").Select(e => e.Value!)]);
+        await observer.DisposeAsync();
+        foreach (var node in cluster.Nodes) Assert.Equal(0, await node.Process.StopAsync());
+        var history = RecordedHistory.Of(Topic, load, observer, end, cluster) with
+        {
+            Deliveries = [.. deliveries],
+            Shared = [new(Workers.Group, Topic, [])],
+        };
+        output.WriteLine($"{history.Produced.Length} sent, {history.Produced.Count(p => p.Acknowledged is not null)} acknowledged.");
+        Assert.Empty(HistoryChecker.Check(history).Take(20));
+        Assert.Empty(failed);
+    }
+
+    /// <summary>The folder with the executable of the last release. The first call on a machine builds it.</summary>
+    private static async Task<string> LastReleaseAsync()
+    {
+        await using var script = ChildProcess.Start(Repository.PathOf(".ci", "last-release"), []);
+        Assert.True(await script.ExitAsync(TimeSpan.FromMinutes(10)) == 0, script.Errors);
+        return (await script.NextLineAsync())!;
+    }
+}

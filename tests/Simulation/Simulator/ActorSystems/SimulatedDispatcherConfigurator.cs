@@ -1,0 +1,36 @@
+using ActorBroker.Tests.Simulation.Simulator.World;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Dispatch;
+using Akka.Event;
+
+namespace ActorBroker.Tests.Simulation.Simulator.ActorSystems;
+
+/// <summary>The <c>type</c> of all dispatchers, which runs mailboxes as steps of the world.</summary>
+internal sealed class SimulatedDispatcherConfigurator : MessageDispatcherConfigurator
+{
+    private readonly MessageDispatcher _dispatcher;
+
+    public SimulatedDispatcherConfigurator(Config config, IDispatcherPrerequisites prerequisites)
+        : base(config, prerequisites) => _dispatcher = new SimulatedDispatcher(this);
+
+    public override MessageDispatcher Dispatcher() => _dispatcher;
+
+    private sealed class SimulatedDispatcher : MessageDispatcher
+    {
+        private readonly SimulatedNode _node = SimulatedNode.Current!;
+
+        public SimulatedDispatcher(MessageDispatcherConfigurator configurator)
+            : base(configurator)
+        {
+            Id = configurator.Config.GetString("id");
+            Throughput = 1; // Allows any order of the messages to several actors.
+        }
+
+        protected override void ExecuteTask(IRunnable run) => _node.World.Add(_node, run);
+
+        protected override void Shutdown()
+        {
+        }
+    }
+}

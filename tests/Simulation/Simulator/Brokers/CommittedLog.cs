@@ -1,0 +1,66 @@
+using System.Text;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Inspection;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
+
+/// <summary>The records of a replica's files that a read_committed consumer gets. Strings have one character for each byte.</summary>
+internal sealed class CommittedLog
+{
+    private readonly List<Entry> _committed = [];
+    private readonly SortedDictionary<long, List<Entry>> _open = [];
+
+    private sealed record Entry(Offset Offset, string Key, string? Value);
+
+    public CommittedLog(ILogFileSystem files, string folder)
+    {
+        var segments = files.List(folder).Select(file => file.Name).Where(name => name.EndsWith(SegmentName.Log, StringComparison.Ordinal));
+        foreach (var segment in segments.Order(StringComparer.Ordinal))
+            foreach (var batch in SegmentDump.Batches(files, Path.Combine(folder, segment)))
+            {
+                if (!batch.IsValid) throw new InvalidDataException($"{folder}/{segment} has no valid batch at position {batch.Position}.");
+                Add(batch.Header, batch.Bytes);
+            }
+    }
+
+    /// <summary>The producers whose last transaction has no marker.</summary>
+    public IEnumerable<long> OpenTransactions => _open.Keys;
+
+    /// <summary>The headers of all batches, for the trace of a failure.</summary>
+    public List<string> Batches { get; } = [];
+
+    public IEnumerable<string?> Values => _committed.Select(entry => entry.Value);
+
+    /// <summary>The last value of each key that is not deleted.</summary>
+    public SortedDictionary<string, string> Table()
+    {
+        var table = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (_, key, value) in _committed.OrderBy(entry => entry.Offset))
+            if (value is null) table.Remove(key);
+            else table[key] = value;
+        return table;
+    }
+
+    private void Add(RecordBatchHeader header, byte[] batch)
+    {
+        Batches.Add(FormattableString.Invariant($"{header.BaseOffset}-{header.LastOffset} of {header.ProducerId}/{header.ProducerEpoch}: ")
+            + (header.Attributes.IsControl
+                ? $"{ControlRecord.Of(batch)?.Type}" : FormattableString.Invariant($"{header.RecordCount} records")));
+        if (header.Attributes.IsControl)
+        {
+            if (_open.Remove(header.ProducerId, out var ended) && ControlRecord.Of(batch) is { Type: ControlRecordType.Commit })
+                _committed.AddRange(ended);
+            return;
+        }
+        if (header.Attributes.IsTransactional) _open.TryAdd(header.ProducerId, []);
+        var entries = header.Attributes.IsTransactional ? _open[header.ProducerId] : _committed;
+        using var records = RecordBatchReader.Open(batch, maxDecompressedBytes: 1 << 20);
+        foreach (var record in records)
+            entries.Add(new(
+                record.Offset, record.HasKey ? Encoding.Latin1.GetString(record.Key) : "",
+                record.HasValue ? Encoding.Latin1.GetString(record.Value) : null));
+    }
+}

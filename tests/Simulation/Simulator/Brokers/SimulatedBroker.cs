@@ -1,0 +1,220 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using System.Diagnostics.Metrics;
+using System.Globalization;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+using ActorBroker.Replicas.Fetching;
+using ActorBroker.Tests.Simulation.Simulator.Network;
+using ActorBroker.Tests.Simulation.Simulator.World;
+using Akka.Configuration;
+
+namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
+
+/// <summary>A broker with its disks, through all restarts of its process.</summary>
+internal sealed class SimulatedBroker : IDisposable
+{
+    /// <summary>The first data directory, which also has the metadata.</summary>
+    public const string DataFolder = "data";
+
+    private readonly SimulatedWorld _world;
+    private readonly LeaderLog _leaders;
+    private readonly int _brokers;
+    private readonly Features _features;
+    private readonly List<Meter> _meters = [];
+    private string? _failing;
+    private EmbeddedBroker? _broker;
+    private CancellationTokenSource _stop = new();
+
+    public SimulatedBroker(SimulatedWorld world, int id, int brokers, Features features, LeaderLog leaders)
+    {
+        (_world, _brokers, _features, _leaders) = (world, brokers, features, leaders);
+        Id = new BrokerId(id);
+        var clock = new WorldTime(world);
+        Disk = features.PowerMayFail ? new FaultyFileSystem(clock) : new FaultyFileSystem(new InMemoryFileSystem(clock));
+    }
+
+    public BrokerId Id { get; }
+    public string Host => HostOf(Id.Value);
+
+    /// <summary>All disks of the broker: each has a folder of <see cref="Folders"/>.</summary>
+    public FaultyFileSystem Disk { get; }
+
+    public ImmutableArray<string> Folders => FoldersOf(_features.Disks);
+
+    /// <summary>A disk has failed. Its unflushed bytes are lost when the machine restarts with a repaired disk.</summary>
+    public bool HasFailedDisk { get; private set; }
+
+    /// <summary>The disks may be full.</summary>
+    public bool HasFullDisk => Disk.FreeBytes != long.MaxValue;
+
+    /// <summary>The time at which a disk was full or failed the last time.</summary>
+    public TimeSpan DiskFailedAt { get; set; }
+
+    /// <summary>The state of the broker as a voter.</summary>
+    public VoterLog Voter { get; } = new();
+
+    /// <summary>The present or the last process.</summary>
+    public SimulatedNode? Node { get; private set; }
+
+    /// <summary>Null during the start, and while the broker joins again.</summary>
+    public BrokerHost? Broker => _broker?.Host is { Rejoins: false } host ? host : null;
+
+    /// <summary>Processes that have ended although nothing stopped them and their disks worked.</summary>
+    public int EndedByItself { get; private set; }
+
+    /// <summary>The error of the last start.</summary>
+    public Exception? StartFailed { get; private set; }
+
+    public bool IsRunning => Node is { State: not NodeState.Ended };
+
+    /// <summary>Is the broker a member of an Akka cluster, by its own state?</summary>
+    public bool IsMember => IsRunning && HasSystem && Cluster is { IsTerminated: false } cluster && cluster.State.Members.Count > 0;
+
+    /// <summary>The voters have elected it, as far as it knows.</summary>
+    public bool RunsController => IsRunning && Broker is { } broker && broker.Metadata.Controller == Id;
+
+    /// <summary>The metadata for clients; empty during the start.</summary>
+    public MetadataImage Metadata => IsRunning && Broker is { } broker ? broker.Metadata.Current : MetadataImage.Empty;
+
+    /// <summary>Does the broker still hold its lease as a leader?</summary>
+    public bool IsServing => IsRunning && Broker is { } broker && broker.Metadata.Lease.IsHeld;
+
+    private bool HasSystem { get; set; }
+
+    private Akka.Cluster.Cluster Cluster => Akka.Cluster.Cluster.Get(Node!.System);
+
+    public static ImmutableArray<string> FoldersOf(int disks) =>
+        [.. Enumerable.Range(1, disks).Select(i => i == 1 ? DataFolder : string.Create(CultureInfo.InvariantCulture, $"{DataFolder}{i}"))];
+
+    public static string HostOf(int id) => string.Create(CultureInfo.InvariantCulture, $"b{id}");
+
+    /// <summary>Returns whether the broker's connections find its replica of a partition.</summary>
+    public bool Serves(string topic, int partition) =>
+        IsRunning && Broker is { } broker && broker.Replicas.TryFind(topic, partition, out _);
+
+    /// <summary>Starts the process.</summary>
+    public void Start()
+    {
+        (_broker, StartFailed, HasSystem, _stop) = (null, null, false, new());
+        Voter.Starts();
+        Node = _world.StartProcess(Host, node => _ = RunAsync(node));
+        Node.Time.SetRate(1 + ((_world.Random.NextDouble() - 0.5) * 0.002)); // Real clocks are ten times better.
+    }
+
+    /// <summary>Disposes the meters, which .NET otherwise keeps for ever.</summary>
+    public void Dispose()
+    {
+        foreach (var meter in _meters) meter.Dispose();
+    }
+
+    /// <summary>Ends the process like kill -9. The page cache is kept.</summary>
+    public void Crash()
+    {
+        if (Node is not null) _world.Crash(Node);
+        Disk.EndProcess();
+    }
+
+    /// <summary>Switches the machine off: unflushed writes may be lost or torn.</summary>
+    public void LosePower(Random random)
+    {
+        if (Node is not null) _world.Crash(Node);
+        Disk.CutPower(random);
+        HasFailedDisk = _failing is not null;
+    }
+
+    /// <summary>Makes writes and flushes of a disk fail, or only flushes.</summary>
+    public void FailDisk(string folder, bool onFlush)
+    {
+        (_failing, HasFailedDisk) = (folder, true);
+        bool Fails(string path) => path.StartsWith(folder + "/", StringComparison.Ordinal);
+        (Disk.FailWrite, Disk.FailFlush) = (onFlush ? null : Fails, Fails);
+    }
+
+    /// <summary>Ends all errors of the disks.</summary>
+    public void RepairDisks()
+    {
+        _failing = null;
+        (Disk.FailWrite, Disk.FailFlush, Disk.FreeBytes) = (null, null, long.MaxValue);
+    }
+
+    /// <summary>Stops the broker like SIGTERM, also during its start.</summary>
+    public void Stop()
+    {
+        if (HasSystem && Node is { State: NodeState.Running } node) node.Queue(_stop.Cancel);
+    }
+
+    private async Task RunAsync(SimulatedNode node)
+    {
+        var (stop, failedAt, hadFault) = (_stop.Token, DiskFailedAt, HasFailedDisk || HasFullDisk);
+        try
+        {
+            var time = node.Time;
+            var environment = new BrokerEnvironment(Disk, time, new SimulatedLogging(node, _leaders, Voter), () => NewId(node.Random))
+            {
+                FetchSources = (options, clock) => new SocketFetchSources(options, clock, async (host, port, cancellation) =>
+                    new SimulatedSocket(node, await node.ConnectAsync(host, port, cancellation).ConfigureAwait(false))),
+                Listeners = (parts, handlers) => new SimulatedListeners(node, parts, handlers),
+                IsRefused = (host, port) => IsRefusedAsync(node, host, port),
+                Pool = new SimulatedPool(node),
+                NewMeter = NewMeter,
+            };
+            var options = SimulatedOptions.Of(Id.Value, _brokers, _features);
+            var config = (_world.Seed % 2 == 0 ? Config.Empty : SimulatedOptions.OfPlainDispatchers)
+                .WithFallback(node.DefaultConfig).WithFallback(options.Config);
+            HasSystem = true;
+            var broker = await EmbeddedBroker.StartAsync(options with { Config = config }, environment, stop).ConfigureAwait(false);
+            if (Node == node) _broker = broker;
+            using (stop.Register(() => _ = broker.DisposeAsync().AsTask())) await broker.Stopped.ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            // Like the executable, which logs the error and exits.
+            StartFailed = e;
+            _world.Trace?.Invoke($"{_world.Now.TotalSeconds,12:F6} {Host} could not start: {e}");
+        }
+        if (node is { IsMute: false, State: not NodeState.Ended } && !stop.IsCancellationRequested && !hadFault && failedAt == DiskFailedAt)
+            EndedByItself++;
+        _world.Schedule(TimeSpan.Zero, () =>
+        {
+            if (Node != node || !IsRunning) return;
+            _world.ProcessEnds(node);
+            Disk.EndProcess();
+        });
+    }
+
+    private static async Task<bool> IsRefusedAsync(SimulatedNode node, string host, int port)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1), node.Time);
+        try
+        {
+            (await node.ConnectAsync(host, port, limit.Token).ConfigureAwait(false)).Close();
+            return false;
+        }
+        catch (IOException)
+        {
+            return true;
+        }
+        catch (OperationCanceledException)
+        {
+            return false;
+        }
+    }
+
+    private Meter NewMeter()
+    {
+        var meter = new Meter(nameof(Simulation));
+        _meters.Add(meter);
+        return meter;
+    }
+
+    private static UInt128 NewId(Random random)
+    {
+        Span<byte> bytes = stackalloc byte[16];
+        random.NextBytes(bytes);
+        return BinaryPrimitives.ReadUInt128BigEndian(bytes);
+    }
+}

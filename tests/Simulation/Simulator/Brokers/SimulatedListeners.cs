@@ -1,0 +1,64 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Sockets;
+using ActorBroker.Tests.Simulation.Simulator.Network;
+using ActorBroker.Tests.Simulation.Simulator.World;
+using Akka.Actor;
+
+namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
+
+/// <summary>The broker's Kafka listener on the simulated network. The broker's own code handles the connections.</summary>
+internal sealed class SimulatedListeners(
+    SimulatedNode node, BrokerParts parts, ApiHandlers handlers) : IKafkaListeners
+{
+    public const int Port = 9092;
+
+    private const string Name = "PLAINTEXT";
+    private const long IdleBufferBytes = 1 << 20;
+
+    private readonly BrokerEnvironment _environment = parts.Environment;
+    private readonly SocketBufferPool _buffers = new(IdleBufferBytes, new RequestMemory(long.MaxValue));
+    private readonly Dictionary<long, (KafkaConnection Connection, Task Served)> _connections = [];
+    private readonly RepeatedEvent _malformed = new(parts.Environment.Time);
+    private IDisposable? _port;
+    private long _ids;
+
+    public ImmutableArray<BrokerEndpoint> Endpoints => [new(Name, node.Name, Port)];
+
+    public string LocalAddress => string.Create(CultureInfo.InvariantCulture, $"{node.Name}:{Port}");
+
+    public IActorRef Gateway => ActorRefs.Nobody;
+
+    public IEnumerable<(string Listener, int Count)> Connections => [(Name, _connections.Count)];
+
+    public void Open() => _port = node.Listen(Port, Accept);
+
+    public async ValueTask DisposeAsync()
+    {
+        _port?.Dispose();
+        var open = _connections.Values.ToArray();
+        foreach (var (connection, _) in open) connection.Close(new OperationCanceledException("the broker stops"));
+        foreach (var (_, served) in open) await served.ConfigureAwait(false);
+    }
+
+    private void Accept(IConnection accepted)
+    {
+        var client = new ClientConnection(++_ids, accepted.Peer, "/" + accepted.Peer, Name, node.Name);
+        var connection = new KafkaConnection(
+            new SimulatedSocket(node, accepted), client, parts.Options.Sockets, handlers, _buffers, _environment.Time,
+            _environment.Logging.CreateLogger(nameof(KafkaConnection)), _malformed, _environment.Pool);
+        var served = new TaskCompletionSource();
+        _connections.Add(client.Id, (connection, served.Task));
+        _ = ServeAsync(connection, served);
+    }
+
+    private async Task ServeAsync(KafkaConnection connection, TaskCompletionSource served)
+    {
+        await connection.RunAsync().ConfigureAwait(false);
+        _connections.Remove(connection.Client.Id);
+        served.SetResult();
+    }
+}

@@ -1,0 +1,83 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Protocol.Assignors;
+using ActorBroker.Tests.Simulation.Simulator.World;
+using Akka.Configuration;
+
+namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
+
+/// <summary>The configuration of the simulated brokers: <c>hocon/cluster.conf</c> with small segments and short intervals, so
+/// that a run of two minutes has the events of several days.</summary>
+internal static class SimulatedOptions
+{
+    /// <summary>Of all share groups.</summary>
+    public const string DeadLetterTopic = "dlq";
+
+    private static readonly ConcurrentDictionary<(int Id, int Brokers, bool Flushes, int Disks, bool Racks, bool Balancing), BrokerOptions>
+        Known = new();
+
+    public static BrokerOptions Of(int id, int brokers, Features features) => Known.GetOrAdd(
+        (id, brokers, features.Flushes, features.Disks, features.Racks, features.Balancing), key => Load(key.Id, key.Brokers, features));
+
+    public static string RackOf(int id) => string.Create(CultureInfo.InvariantCulture, $"rack{id}");
+
+    /// <summary>Replicas never run on the threads of connections, and handle one message at a time, which gives other orders than
+    /// usual.</summary>
+    public static Config OfPlainDispatchers { get; } =
+        ConfigurationFactory.ParseString($"partition-dispatcher.type = \"{SimulatedNode.DispatcherType}\"");
+
+    private static BrokerOptions Load(int id, int brokers, Features features)
+    {
+        var host = SimulatedBroker.HostOf(id);
+        var voters = string.Join(
+            ",", Enumerable.Range(1, brokers).Select(i => string.Create(CultureInfo.InvariantCulture, $"{i}@{SimulatedBroker.HostOf(i)}:4053")));
+        Dictionary<string, string?> keys = new()
+        {
+            ["broker.id"] = id.ToString(CultureInfo.InvariantCulture),
+            ["listeners"] = $"PLAINTEXT://{host}:9092",
+            ["log.dirs"] = string.Join(',', SimulatedBroker.FoldersOf(features.Disks)),
+            ["controller.quorum.voters"] = voters,
+            ["min.insync.replicas"] = "2",
+            ["replica.lag.time.max.ms"] = "4000",
+            ["log.segment.bytes"] = "4096",
+            ["log.index.interval.bytes"] = "256",
+            ["offsets.topic.num.partitions"] = "2",
+            ["offsets.topic.segment.bytes"] = "4096",
+            ["transaction.state.log.num.partitions"] = "2",
+            ["transaction.state.log.segment.bytes"] = "4096",
+            ["transaction.abort.timed.out.transaction.cleanup.interval.ms"] = "1000",
+            ["log.cleaner.backoff.ms"] = "2000",
+            ["group.initial.rebalance.delay.ms"] = "1000",
+            ["group.consumer.session.timeout.ms"] = "6000",
+            ["group.consumer.min.session.timeout.ms"] = "6000",
+            ["group.share.auto.offset.reset"] = "earliest",
+            ["group.share.record.lock.duration.ms"] = "3000",
+            ["group.share.session.timeout.ms"] = "6000",
+            ["group.errors.deadletterqueue.topic.name"] = DeadLetterTopic,
+            ["share.coordinator.state.topic.num.partitions"] = "2",
+            ["share.coordinator.state.topic.segment.bytes"] = "4096",
+            ["leader.imbalance.check.interval.seconds"] = "20",
+            ["log.flush.offset.checkpoint.interval.ms"] = "10000",
+            ["log.retention.check.interval.ms"] = "7000",
+            ["akka.remote.dot-netty.tcp.hostname"] = $"\"{host}\"",
+            ["akka.remote.dot-netty.tcp.port"] = "4053",
+            ["akka.remote.log-remote-lifecycle-events"] = "off",
+            ["akka.coordinated-shutdown.exit-clr"] = "off",
+        };
+        if (features.Racks)
+        {
+            keys["broker.rack"] = RackOf(id);
+            keys["replica.selector.class"] = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
+        }
+        if (features.Balancing)
+        {
+            keys["auto.replica.rebalance.enable"] = "true";
+            keys["replica.rebalance.check.interval.ms"] = "2000";
+            keys["replica.rebalance.dead.broker.ms"] = "3000";
+            keys["replica.rebalance.throttled.rate"] = "50000";
+        }
+        if (features.Flushes) keys["log.flush.interval.messages"] = "1";
+        return BrokerOptions.Load(Path.Combine(AppContext.BaseDirectory, "cluster.conf"), keys);
+    }
+}

@@ -1,0 +1,31 @@
+namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
+
+/// <summary>The state of a broker as a voter, from its log.</summary>
+internal sealed class VoterLog
+{
+    private bool _isOpen;
+    private bool _isNew;
+
+    /// <summary>The voter has read its disk, and the journal has the disk's id.</summary>
+    public bool Counts => _isOpen && !_isNew;
+
+    /// <summary>A new process: its disk was not read yet.</summary>
+    public void Starts() => _isOpen = false;
+
+    /// <param name="entry">Name of the voter's log entry.</param>
+    public void Logs(string? entry)
+    {
+        switch (entry)
+        {
+            case nameof(Controller.Log.VoterOpened):
+                _isOpen = true;
+                break;
+            case nameof(Controller.Log.VoterIsNew):
+                (_isOpen, _isNew) = (true, true);
+                break;
+            case nameof(Controller.Log.VoterCounts):
+                _isNew = false;
+                break;
+        }
+    }
+}

@@ -1,0 +1,114 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Simulation.Simulator.Brokers;
+using ActorBroker.Tests.Simulation.Simulator.Clients;
+using ActorBroker.Tests.Support.Checker;
+
+namespace ActorBroker.Tests.Simulation.Simulator;
+
+/// <summary>This part compares the files of the replicas with each other and with what the clients have sent.</summary>
+internal sealed partial class ClusterRun
+{
+    private static readonly string[] BoundTopics = ["bound-a", "bound-b"];
+    private static readonly string[] CheckedInOtherWays =
+        [Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, EventWriter.Topic, ProbeTopic, .. BoundTopics];
+
+    /// <summary>Describes a replica of a compacted topic from which a consumer reads another table than from the first replica, or than
+    /// the producers wrote. Returns null if there is none.</summary>
+    private string? Diverged()
+    {
+        var image = Brokers[0].Metadata;
+        foreach (var topic in image.Topics.Values)
+        {
+            if (image.ConfigsOf(ConfigResource.Topic(topic.Name)).GetValueOrDefault("cleanup.policy") != "compact") continue;
+            if (topic.Name == EventWriter.Topic) continue; // It is no table. Its writers compare what each leader returns.
+            foreach (var replicas in ReplicasOf(topic).GroupBy(replica => replica.Partition))
+            {
+                var expected = topic.Name == KeyValueTable.Topic ? [.. Rows(_table.Expected, [])] : Read(replicas.First());
+                foreach (var replica in replicas)
+                    if (Difference(expected, Read(replica)) is { } difference)
+                    {
+                        foreach (var each in replicas) World.Trace?.Invoke(
+                            $"### {each.Broker.Host}:\n{string.Join('\n', each.Committed().Batches)}");
+                        return $"{replica.Partition} reads differently on {replica.Broker.Host}: {difference}";
+                    }
+            }
+        }
+        return null;
+
+        static List<string> Read(Replica replica)
+        {
+            var log = replica.Committed();
+            return [.. Rows(log.Table(), log.OpenTransactions)];
+        }
+
+        static IEnumerable<string> Rows(SortedDictionary<string, string> table, IEnumerable<long> open) =>
+            table.Select(row => $"{row.Key}={row.Value}")
+                .Concat(open.Select(id => FormattableString.Invariant($"open transaction of {id}")));
+    }
+
+    /// <summary>Describes a replica of a bound topic that does not have each acknowledged record of the exchange exactly once. Returns
+    /// null if there is none.</summary>
+    private string? NotForwarded()
+    {
+        if (!_features.Exchanges) return null;
+        List<string> expected = [.. _recorder.AcknowledgedValues(ExchangeTopic)];
+        foreach (var replica in BoundTopics.SelectMany(name => ReplicasOf(Brokers[0].Metadata.Topic(name)!)))
+            if (Difference(expected, [.. replica.Committed().Values.Select(value => value ?? "null")]) is { } difference)
+                return $"{replica.Partition} on {replica.Broker.Host} differs from the exchange: {difference}";
+        return null;
+    }
+
+    private static string? Difference(List<string> expected, List<string> found)
+    {
+        var surplus = found.Except(expected)
+            .Concat(found.CountBy(row => row).Where(row => row.Value > 1).Select(row => $"{row.Key} again"));
+        var text = string.Join(", ", expected.Except(found).Select(row => $"no {row}").Take(3).Concat(surplus.Take(3)));
+        return text.Length == 0 ? null : new([.. text.Select(character => char.IsControl(character) ? '.' : character)]);
+    }
+
+    private History History()
+    {
+        var image = Brokers[0].Metadata;
+        return _recorder.History(
+            from topic in image.Topics.Values
+            where !topic.IsInternal && !CheckedInOtherWays.Contains(topic.Name)
+            from log in Logs(topic)
+            select log,
+            from topic in image.Topics.Values
+            from partition in topic.Partitions
+            select new InSyncReplicas(new(topic.Name, partition.Index), partition.Replicas, partition.Isr))
+            with
+        {
+            Complete = _features.Members > 0 ? [new(MembersGroup, Topic)] : [],
+            Shared = _features.Shares
+                ?
+                [
+                    new(ShareGroup, Topic,
+                        [.. Logs(image.Topic(SimulatedOptions.DeadLetterTopic)!).First().Records.Select(record => record.Value!)])
+                    {
+                        MayBeDeleted = image.Topic(Topic)!.Partitions.Select(partition => new TopicPartition(Topic, partition.Index))
+                            .ToDictionary(partition => partition, _recorder.DeletedBefore),
+                    },
+                ]
+                : [],
+        };
+    }
+
+    private IEnumerable<ReplicaLog> Logs(TopicImage topic) =>
+        ReplicasOf(topic)
+            .Select(replica => DataDirectory.Read(replica.Broker.Disk, replica.Directory, replica.Broker.Id, replica.Partition));
+
+    private IEnumerable<Replica> ReplicasOf(TopicImage topic) =>
+        from partition in topic.Partitions
+        from broker in Brokers
+        where partition.Replicas.Contains(broker.Id)
+        select new Replica(broker, new(topic.Name, partition.Index));
+
+    private sealed record Replica(SimulatedBroker Broker, TopicPartition Partition)
+    {
+        public string Directory => Broker.Folders.Single(folder => Broker.Disk.DirectoryExists(Path.Combine(folder, Partition.ToString())));
+
+        public CommittedLog Committed() => new(Broker.Disk, Path.Combine(Directory, Partition.ToString()));
+    }
+}

@@ -1,0 +1,139 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using System.Text;
+using ActorBroker.Protocol.Assignors;
+
+namespace ActorBroker.Tests.Simulation.Simulator;
+
+/// <summary>The optional parts of a run. The seed switches each part on or off by itself, so that all combinations occur.</summary>
+/// <param name="Flushes">Brokers flush before they acknowledge, so all may lose power together.</param>
+/// <param name="Members">The number of consumers that join and leave a group.</param>
+/// <param name="Administrator">An administrator changes topics and configs, and reassigns partitions.</param>
+/// <param name="Disks">The number of disks of each broker. With two, disks also fail, fill up and are replaced.</param>
+/// <param name="Racks">Each broker has its own rack, and a consumer in the second rack reads from its follower (KIP-392).</param>
+internal sealed record Features(bool Flushes, int Members, bool Administrator, int Disks, bool Racks)
+{
+    public static readonly Features None = new(Flushes: false, Members: 0, Administrator: false, Disks: 1, Racks: false);
+
+    public GroupKind Group { get; init; }
+
+    /// <summary>Tellers transfer money by transactions.</summary>
+    public bool Transactions { get; init; }
+
+    /// <summary>A share group reads the topic, and has a dead-letter topic.</summary>
+    public bool Shares { get; init; }
+
+    /// <summary>Producers also send to a topic whose records wait in the broker.</summary>
+    public bool Delays { get; init; }
+
+    /// <summary>Producers write and delete keys of a compacted topic, and the topic of the transactions is compacted too.</summary>
+    public bool Compaction { get; init; }
+
+    /// <summary>Producers also send to an exchange, which has two bound topics.</summary>
+    public bool Exchanges { get; init; }
+
+    /// <summary>Writers compete for the sequence numbers of keys, in a topic with a key index.</summary>
+    public bool Conditions { get; init; }
+
+    /// <summary>The controller moves replicas by itself, also away from a broker that is down for a few seconds.</summary>
+    public bool Balancing { get; init; }
+
+    /// <summary>An administrator removes and adds voters. Only in runs with one disk, because two voters don't survive the loss
+    /// of one.</summary>
+    public bool VoterChanges { get; init; }
+
+    /// <summary>Each topic gets its own codec, flushes, timestamps and segment size, or the broker's.</summary>
+    public bool TopicConfigs { get; init; }
+
+    /// <summary>Disks know what they have flushed, which takes long with very many files.</summary>
+    public bool PowerMayFail { get; init; } = true;
+
+    public static Features Of(int seed)
+    {
+        return new(
+            Flushes: Has(nameof(Flushes), percent: 25),
+            Members: Has(nameof(Members), percent: 40) ? 2 + Draw(seed, "member count", 2) : 0,
+            Administrator: Has(nameof(Administrator), percent: 40),
+            Disks: Has(nameof(Disks), percent: 30) ? 2 : 1,
+            Racks: Has(nameof(Racks), percent: 30))
+        {
+            Group = (GroupKind)Draw(seed, nameof(Group), 4),
+            Transactions = Has(nameof(Transactions), percent: 40),
+            Shares = Has(nameof(Shares), percent: 40),
+            Delays = Has(nameof(Delays), percent: 30),
+            Compaction = Has(nameof(Compaction), percent: 40),
+            Exchanges = Has(nameof(Exchanges), percent: 40),
+            Conditions = Has(nameof(Conditions), percent: 40),
+            Balancing = Has(nameof(Balancing), percent: 35),
+            VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
+            TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
+        };
+
+        bool Has(string feature, int percent) => Draw(seed, feature, 100) < percent;
+    }
+
+    /// <summary>The configs that a topic has in the run of a seed, besides those that its clients need.</summary>
+    public IEnumerable<(string Key, string Value)> ConfigsOf(string topic, int seed)
+    {
+        if (!TopicConfigs) yield break;
+        (string Key, string[] Values)[] choices =
+        [
+            ("compression.type", ["gzip", "snappy", "lz4", "zstd"]),
+            ("flush.messages", Flushes ? ["1"] : ["1", "5"]), // All brokers may lose power together only if each record is flushed.
+            ("message.timestamp.type", ["LogAppendTime"]),
+            ("segment.bytes", ["2048", "16384"]),
+        ];
+        foreach (var (key, values) in choices)
+            if (Draw(seed, $"{topic} {key}", 2 * values.Length) is var choice && choice < values.Length) yield return (key, values[choice]);
+    }
+
+    public override string ToString()
+    {
+        var all = ImmutableArray.CreateBuilder<string>();
+        if (Flushes) all.Add("log.flush.interval.messages=1");
+        if (Members > 0) all.Add(Group switch
+        {
+            GroupKind.ClientsAssign => "members that assign partitions",
+            GroupKind.Classic => "members",
+            GroupKind.Consumer => "members with the consumer protocol",
+            _ => "members with both protocols",
+        });
+        if (Transactions) all.Add("transactions");
+        if (Shares) all.Add("a share group");
+        if (Delays) all.Add("delays");
+        if (Compaction) all.Add("compaction");
+        if (Exchanges) all.Add("an exchange");
+        if (Conditions) all.Add("conditional appends");
+        if (TopicConfigs) all.Add("topic configs");
+        if (Balancing) all.Add("balancing");
+        if (VoterChanges) all.Add("voter changes");
+        if (Disks > 1) all.Add("disks");
+        if (Racks) all.Add("racks");
+        if (Administrator) all.Add("administrator");
+        return all.Count == 0 ? "" : $" ({string.Join(", ", all)})";
+    }
+
+    /// <summary>A number below <paramref name="limit"/> that depends only on seed and name. A new feature changes no others.</summary>
+    private static int Draw(int seed, string name, int limit)
+    {
+        var hash = SHA256.HashData(Encoding.UTF8.GetBytes(FormattableString.Invariant($"{seed} {name}")));
+        return (int)(BinaryPrimitives.ReadUInt32BigEndian(hash) % limit);
+    }
+}
+
+/// <summary>The protocol of a group's members.</summary>
+internal enum GroupKind
+{
+    /// <summary>The classic one, and a member assigns the partitions.</summary>
+    ClientsAssign,
+
+    /// <summary>The classic one, and the coordinator assigns the partitions.</summary>
+    Classic,
+
+    /// <summary>That of KIP-848.</summary>
+    Consumer,
+
+    /// <summary>Some members have the classic one, the others that of KIP-848.</summary>
+    Mixed,
+}

@@ -1,0 +1,191 @@
+namespace ActorBroker.Tests.Support;
+
+/// <summary>
+/// What a disk keeps at a power cut, and the changes that are only in the cache. As strict as POSIX allows: a name that its
+/// folder's flush did not cover may be lost too.
+/// </summary>
+internal sealed class DurableState
+{
+    private readonly Dictionary<string, DurableFile> _files = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _directories = new(StringComparer.Ordinal);
+    private readonly List<NameChange> _unflushed = [];
+
+    public IReadOnlyDictionary<string, DurableFile> Files => _files;
+
+    public IReadOnlyCollection<string> Directories => _directories;
+
+    public void CreateFile(string path, DurableFile file) => _unflushed.Add(new(NameChangeKind.CreateFile, path, File: file));
+
+    public void CreateDirectory(string path) => _unflushed.Add(new(NameChangeKind.CreateDirectory, path));
+
+    public void Rename(string from, string to) => _unflushed.Add(new(NameChangeKind.Rename, from, to));
+
+    public void Delete(string path) => _unflushed.Add(new(NameChangeKind.Delete, path));
+
+    public void FlushDirectory(string path)
+    {
+        var rest = new List<NameChange>();
+        foreach (var change in _unflushed)
+        {
+            if (Path.GetDirectoryName(change.Path) != path && (change.To is null || Path.GetDirectoryName(change.To) != path))
+            {
+                rest.Add(change);
+                continue;
+            }
+            Apply(change);
+            // Earlier changes below a folder that is deleted or renamed here go with it.
+            if (change.Kind == NameChangeKind.Delete) rest.RemoveAll(before => IsUnder(change.Path, before.Path));
+            if (change.Kind == NameChangeKind.Rename) rest = rest.ConvertAll(before => before.Moved(change.Path, change.To!));
+        }
+        _unflushed.Clear();
+        _unflushed.AddRange(rest);
+    }
+
+    /// <summary>Removes a folder as if it had never been there.</summary>
+    public void Replace(string directory)
+    {
+        _unflushed.RemoveAll(change => IsUnder(directory, change.Path) || (change.To is { } to && IsUnder(directory, to)));
+        Apply(new(NameChangeKind.Delete, directory));
+    }
+
+    public DurableState Copy()
+    {
+        var copies = new Dictionary<DurableFile, DurableFile>();
+        DurableFile CopyOf(DurableFile file) => copies.TryGetValue(file, out var copy) ? copy : copies[file] = file.Copy();
+        var state = new DurableState();
+        foreach (var (path, file) in _files) state._files.Add(path, CopyOf(file));
+        state._directories.UnionWith(_directories);
+        state._unflushed.AddRange(_unflushed.Select(change => change.File is { } file ? change with { File = CopyOf(file) } : change));
+        return state;
+    }
+
+    /// <param name="random">Decides which of the unflushed changes survive; <c>null</c>: none.</param>
+    public void CutPower(Random? random)
+    {
+        // A file system journals names in order, but not data.
+        var surviving = random?.Next(_unflushed.Count + 1) ?? 0;
+        foreach (var change in _unflushed.Take(surviving)) Apply(change);
+        _unflushed.Clear();
+        foreach (var file in _files.Values) file.CutPower(random);
+    }
+
+    private void Apply(NameChange change)
+    {
+        switch (change.Kind)
+        {
+            case NameChangeKind.CreateFile:
+                _files[change.Path] = change.File!;
+                break;
+            case NameChangeKind.CreateDirectory:
+                _directories.Add(change.Path);
+                break;
+            case NameChangeKind.Rename:
+                foreach (var path in Under(_files.Keys, change.Path))
+                {
+                    _files.Remove(path, out var file);
+                    _files[change.To + path[change.Path.Length..]] = file!;
+                }
+                foreach (var path in Under(_directories, change.Path))
+                {
+                    _directories.Remove(path);
+                    _directories.Add(change.To + path[change.Path.Length..]);
+                }
+                break;
+            case NameChangeKind.Delete:
+                foreach (var path in Under(_files.Keys, change.Path)) _files.Remove(path);
+                foreach (var path in Under(_directories, change.Path)) _directories.Remove(path);
+                break;
+        }
+    }
+
+    private static List<string> Under(IEnumerable<string> paths, string directory) => [.. paths.Where(path => IsUnder(directory, path))];
+
+    private static bool IsUnder(string directory, string path) =>
+        path.StartsWith(directory, StringComparison.Ordinal)
+        && (path.Length == directory.Length || path[directory.Length] == Path.DirectorySeparatorChar);
+
+    private enum NameChangeKind
+    {
+        CreateFile,
+        CreateDirectory,
+        Rename,
+        Delete,
+    }
+
+    private sealed record NameChange(NameChangeKind Kind, string Path, string? To = null, DurableFile? File = null)
+    {
+        public NameChange Moved(string from, string to) => this with
+        {
+            Path = IsUnder(from, Path) ? to + Path[from.Length..] : Path,
+            To = To is { } target && IsUnder(from, target) ? to + target[from.Length..] : To,
+        };
+    }
+}
+
+/// <summary>The flushed bytes of one file, and the changes that are only in the cache.</summary>
+internal sealed class DurableFile
+{
+    private readonly List<Change> _unflushed = [];
+    private byte[] _bytes;
+    private int _length;
+
+    public DurableFile(ReadOnlySpan<byte> bytes) => (_bytes, _length) = (bytes.ToArray(), bytes.Length);
+
+    public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, _length);
+
+    public DurableFile Copy()
+    {
+        var copy = new DurableFile(Bytes);
+        copy._unflushed.AddRange(_unflushed);
+        return copy;
+    }
+
+    public void Write(ReadOnlySpan<byte> bytes, long position) => _unflushed.Add(new(position, bytes.ToArray()));
+
+    public void SetLength(long lengthBytes) => _unflushed.Add(new(lengthBytes, null));
+
+    public void Flush()
+    {
+        foreach (var change in _unflushed) Apply(change, change.Bytes?.Length ?? 0);
+        _unflushed.Clear();
+    }
+
+    /// <summary>When Linux can't write pages back, it marks them as clean, so no later flush writes them.</summary>
+    public void FailFlush() => _unflushed.Clear();
+
+    /// <summary>Each unflushed write survives whole, torn, or not at all, in any mixture: the cache is written in no
+    /// order.</summary>
+    public void CutPower(Random? random)
+    {
+        foreach (var change in _unflushed)
+        {
+            if (random is null) break;
+            var fate = random.Next(3);
+            if (fate == 0) continue;
+            Apply(change, fate == 1 ? change.Bytes?.Length ?? 0 : random.Next((change.Bytes?.Length ?? 0) + 1));
+        }
+        _unflushed.Clear();
+    }
+
+    private void Apply(Change change, int count)
+    {
+        var end = (int)change.Position + count;
+        if (change.Bytes is null)
+        {
+            if (end < _length) _bytes.AsSpan(end).Clear();
+            Resize(end);
+            return;
+        }
+        if (end > _length) Resize(end);
+        change.Bytes.AsSpan(0, count).CopyTo(_bytes.AsSpan((int)change.Position));
+    }
+
+    private void Resize(int length)
+    {
+        if (length > _bytes.Length) Array.Resize(ref _bytes, Math.Max(length, 2 * _bytes.Length));
+        _length = length;
+    }
+
+    /// <param name="Bytes"><c>null</c>: the file was truncated or extended to <paramref name="Position"/>.</param>
+    private readonly record struct Change(long Position, byte[]? Bytes);
+}

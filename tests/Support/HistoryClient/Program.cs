@@ -1,0 +1,12 @@
+using ActorBroker.Tests.Support.HistoryClient;
+
+// The command line and the events are those of tests/Interop/Scripts/history.py.
+var options = args.Skip(1).Chunk(2).ToDictionary(pair => pair[0].TrimStart('-'), pair => pair[1]);
+var ended = Task.Run(Console.In.ReadToEndAsync); // Console.In has no asynchronous reads.
+if (args[0] == "produce") await Producing.RunAsync(options, ended);
+else
+{
+    using var stop = new CancellationTokenSource();
+    _ = ended.ContinueWith(_ => stop.Cancel(), TaskScheduler.Default);
+    await Reading.RunAsync(options, stop.Token);
+}

@@ -1,0 +1,111 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Controller.Codecs;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using FsCheck;
+using FsCheck.Fluent;
+
+namespace ActorBroker.Tests.Unit.Core.Controller;
+
+/// <summary>Commands and answers are equal after a round trip.</summary>
+public class CommandCodecTests
+{
+    [Fact]
+    public void Any_command_and_its_answer_are_equal_after_a_round_trip() => Prop.ForAll(AnyCommands.All.ToArbitrary(), commands =>
+    {
+        var state = Clusters.Of(3).State;
+        foreach (var command in commands)
+        {
+            Assert.Equal(Shape.Of(command), Shape.Of(Again(command)));
+            var decision = state.Handle(command, Clusters.DefaultPolicy);
+            Assert.Equal(Shape.Of(decision.Answer), Shape.Of(Again(decision.Answer)));
+            state = decision.Events.Aggregate(state, (s, change) => s.Apply(change));
+        }
+    }).Check(Runs.Of(100));
+
+    [Fact]
+    public void Commands_with_every_field_are_equal_after_a_round_trip()
+    {
+        BrokerId one = new(1), two = new(2);
+        ControllerCommand[] commands =
+        [
+            new ControllerCommand.RegisterBroker(
+                one, [new BrokerEndpoint("PLAINTEXT", "h", 9092), new BrokerEndpoint("OUTSIDE", "", 1)], "rack", "c",
+                UInt128.MaxValue - 5, 77, IsFenced: true)
+            { Settings = [new("num.partitions", "4"), new("min.insync.replicas", "2")] },
+            new ControllerCommand.DecommissionBroker(one),
+            new ControllerCommand.DescribeQuorum(),
+            new ControllerCommand.AddVoter(two, [new(two, "h", 4053)]),
+            new ControllerCommand.RemoveVoter(two, UInt128.MaxValue - 7),
+            new ControllerCommand.UnregisterBroker(two),
+            new ControllerCommand.ReportSizes([new(new TopicId(5), 1, 1L << 40)]),
+            new ControllerCommand.ElectLeaders(ElectionType.Unclean),
+            new ControllerCommand.ElectLeaders(ElectionType.Preferred, [new TopicPartition("t", 3)]),
+            new ControllerCommand.AlterReassignments(
+                [new Reassignment(new TopicPartition("t", 3), [one, two]), new Reassignment(new TopicPartition("t", 4), default)],
+                AllowReplicationFactorChange: false),
+            new ControllerCommand.ReportReplicas(one, 7, [new(new TopicId(5), 1, true), new(new TopicId(5), 2, false)],
+                [new(new TopicId(5), 3, new Epoch(4), new Offset(5), new Offset(6), new Offset(7))]),
+            new ControllerCommand.CreateTopics(
+            [
+                new NewTopic("t", new TopicId(9), -1, -1,
+                    ImmutableSortedDictionary<int, ImmutableArray<BrokerId>>.Empty.Add(0, [one, two]).Add(1, [two]),
+                    [new KeyValuePair<string, string?>("k", null), new KeyValuePair<string, string?>("l", "v")]),
+            ]),
+            new ControllerCommand.CreatePartitions([new MorePartitions("t", 3, [[one], [two]])], ValidateOnly: true),
+            new ControllerCommand.DeleteTopics([new TopicRef(null, new TopicId(5))]),
+            new ControllerCommand.AlterPartition(one, 7,
+                [new IsrChange(new TopicId(5), 1, new Epoch(3), 4, [new InSyncReplica(two, -1), new InSyncReplica(one, 8)])]),
+        ];
+        foreach (var command in commands) Assert.Equal(Shape.Of(command), Shape.Of(Again(command)));
+    }
+
+    [Fact]
+    public void Answers_about_the_voters_are_equal_after_a_round_trip()
+    {
+        var verdict = new Verdict(ErrorCode.RequestTimedOut, "why");
+        ControllerAnswer[] answers =
+        [
+            new ControllerCommand.DescribeQuorum.Answer(
+                Verdict.Ok,
+                new(new(1), new Epoch(2), new Offset(3), [new(new(new(4), "h", 5), 6, new Offset(7), TimeSpan.FromSeconds(8), true)])),
+            new ControllerCommand.DescribeQuorum.Answer(verdict, null),
+            new ControllerCommand.AddVoter.Answer(new(verdict, IsPending: true)),
+            new ControllerCommand.RemoveVoter.Answer(default),
+        ];
+        foreach (var answer in answers) Assert.Equal(answer.ToString(), Again(answer).ToString());
+        Assert.Equal(
+            ((ControllerCommand.DescribeQuorum.Answer)answers[0]).Status!.Voters[0],
+            ((ControllerCommand.DescribeQuorum.Answer)Again(answers[0])).Status!.Voters[0]);
+    }
+
+    [Fact]
+    public void Commands_of_a_later_version_are_refused()
+    {
+        Assert.Throws<WireException>(() => ReadCommand("split-brain", [0, 0, 0]));
+        Assert.Throws<WireException>(() => ReadCommand("unregister-broker", [0, 9, 0, 0, 0, 1, 0]));
+    }
+
+    private static ControllerCommand Again(ControllerCommand command)
+    {
+        using var wire = new WireWriter();
+        ControllerCommandCodec.Write(wire, command);
+        return ReadCommand(ControllerCommandCodec.KindOf(command), wire.WrittenSpan.ToArray());
+    }
+
+    private static ControllerCommand ReadCommand(string kind, byte[] bytes)
+    {
+        var wire = new WireReader(bytes.AsSpan());
+        return ControllerCommandCodec.Read(kind, ref wire);
+    }
+
+    private static ControllerAnswer Again(ControllerAnswer answer)
+    {
+        using var wire = new WireWriter();
+        ControllerAnswerCodec.Write(wire, answer);
+        var reader = new WireReader(wire.WrittenSpan.ToArray().AsSpan());
+        return ControllerAnswerCodec.Read(ControllerAnswerCodec.KindOf(answer), ref reader);
+    }
+}

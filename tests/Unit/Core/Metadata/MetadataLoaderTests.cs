@@ -1,0 +1,120 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using FsCheck;
+using FsCheck.Fluent;
+
+namespace ActorBroker.Tests.Unit.Core.Metadata;
+
+/// <summary>A broker gets the controller's image, even if messages are lost.</summary>
+public class MetadataLoaderTests
+{
+    private const int Events = 60;
+
+    [Fact]
+    public void After_lost_repeated_and_reordered_messages_the_image_is_an_earlier_one_until_the_gap_is_closed() => Prop.ForAll(
+        Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
+    {
+        var random = new Random(seed);
+        var history = new MetadataHistory(20);
+        var state = ClusterState.Empty;
+        var images = new List<MetadataImage> { state.Image };
+        var loader = new MetadataLoader();
+        var sent = new List<object>();
+        for (var i = 0; i < Events; i++)
+        {
+            var change = Change(i);
+            state = state.Apply(change);
+            history.Add(change);
+            images.Add(state.Image);
+            sent.Add(new MetadataDelta(i, [change]));
+            var at = random.Next(sent.Count);
+            switch (random.Next(4))
+            {
+                case 0: break; // Later, and out of order.
+                case 1: sent.RemoveAt(at); break;
+                default: Load(sent[at]); break;
+            }
+        }
+        foreach (var message in Answer(history, state, loader.Image.Version)) Load(message);
+        Assert.Equal(state.Image.Version, loader.Image.Version);
+
+        void Load(object message)
+        {
+            var before = loader.Image.Version;
+            var isComplete = message is MetadataDelta delta
+                ? loader.TryLoad(delta)
+                : loader.TryLoad((MetadataSnapshotPart)message);
+            Assert.True(loader.Image.Version >= before);
+            if (!isComplete) Assert.Equal(before, loader.Image.Version);
+            Assert.Equal(Shape.Of(images[(int)loader.Image.Version].Topics.Keys.Order()),
+                Shape.Of(loader.Image.Topics.Keys.Order()));
+        }
+    }).Check(Runs.Of(100));
+
+    [Fact]
+    public void A_snapshot_replaces_the_image_when_all_parts_have_arrived_in_order()
+    {
+        var state = Enumerable.Range(0, 5).Aggregate(ClusterState.Empty, (s, i) => s.Apply(Change(i)));
+        var events = ClusterSnapshot.Of(state).Events;
+        MetadataSnapshotPart first = new(5, 0, 3, events[..1]), second = new(5, 1, 3, events[1..3]);
+        MetadataSnapshotPart third = new(5, 2, 3, events[3..]);
+        var loader = new MetadataLoader();
+        Assert.True(loader.TryLoad(first));
+        Assert.False(loader.TryLoad(third));
+        Assert.False(loader.TryLoad(second));
+        Assert.Equal(0, loader.Image.Version);
+        foreach (var part in new[] { first, second, third }) Assert.True(loader.TryLoad(part));
+        Assert.Equal((5, 5), (loader.Image.Version, loader.Image.Topics.Count));
+    }
+
+    [Fact]
+    public void The_history_has_the_last_events_only()
+    {
+        var history = new MetadataHistory(3);
+        history.Begin(10);
+        for (var i = 0; i < 5; i++) history.Add(Change(i));
+        Assert.Equal((12, 15), (history.Start, history.End));
+        Assert.Null(history.Since(11));
+        Assert.Null(history.Since(16));
+        Assert.Equal(3, history.Since(12)!.Events.Length);
+        Assert.Empty(history.Since(15)!.Events);
+    }
+
+    [Fact]
+    public void Long_lists_of_events_are_split_into_messages()
+    {
+        ImmutableArray<MetadataEvent> events = [.. Enumerable.Range(0, 12_000).Select(Change)];
+        var parts = MetadataEvents.Split(events);
+        Assert.True(parts.Length > 1);
+        Assert.Equal(events, parts.SelectMany(p => p));
+        Assert.Empty(Assert.Single(MetadataEvents.Split([])));
+    }
+
+    /// <summary>If the controller fails between two entries of the journal, the topic must not be left without its configs.</summary>
+    [Fact]
+    public void A_new_topic_and_its_configs_are_not_split()
+    {
+        ImmutableArray<MetadataEvent> events =
+        [
+            Change(6_000), .. Enumerable.Range(0, 6_000).SelectMany(i => new[] { Change(i), Configured($"t{i}") }),
+        ];
+        var parts = MetadataEvents.Split(events);
+        Assert.True(parts.Length > 1);
+        Assert.All(parts, part => Assert.IsType<MetadataEvent.TopicCreated>(part[0]));
+
+        static MetadataEvent Configured(string topic) => new MetadataEvent.ConfigChanged(
+            ConfigResource.Topic(topic), ImmutableSortedDictionary<string, string?>.Empty.Add("retention.ms", "1"));
+    }
+
+    private static MetadataEvent Change(int i) => new MetadataEvent.TopicCreated(
+        new TopicImage($"t{i}", new TopicId((UInt128)(i + 2)), [PartitionImage.New(0, [new BrokerId(1)])]));
+
+    private static IEnumerable<object> Answer(MetadataHistory history, ClusterState state, long held)
+    {
+        if (history.Since(held) is { } delta) return [delta];
+        var parts = MetadataEvents.Split(ClusterSnapshot.Of(state).Events);
+        return parts.Select((p, i) => (object)new MetadataSnapshotPart(state.Image.Version, i, parts.Length, p));
+    }
+}

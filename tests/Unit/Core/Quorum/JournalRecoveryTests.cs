@@ -1,0 +1,89 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Unit.Core.Controller;
+
+namespace ActorBroker.Tests.Unit.Core.Quorum;
+
+/// <summary>Three voters, of which voter 0 is recovered.</summary>
+public sealed class JournalRecoveryTests
+{
+    private readonly QuorumCluster _quorum = new();
+    private readonly QuorumCandidate _old;
+
+    public JournalRecoveryTests()
+    {
+        var cluster = Clusters.Of(3);
+        cluster.CreateOn("led-elsewhere", 1, 2, 0);
+        cluster.CreateOn("behind", 1, 0);
+        cluster.Alter("behind", 1);
+        cluster.CreateOn("gone", 1, 2);
+        using var wire = new WireWriter();
+        MetadataEventCodec.WriteAll(wire, [.. cluster.Events]);
+        _old = _quorum.Candidate(0, 1, 2);
+        _quorum.Win(_old);
+        _old.Append([wire.WrittenSpan.ToArray()], _quorum.Now);
+        _quorum.Tick(_old);
+        _quorum.Reach(_old, 1, 2);
+    }
+
+    [Fact]
+    public void The_recovery_names_the_partitions_that_lose_records()
+    {
+        var recovery = new JournalRecovery(new(0), _quorum.Nodes[0].Voter, intact: []);
+        Assert.Equal(("behind", "gone"), (Assert.Single(recovery.Behind).Topic, Assert.Single(recovery.Gone).Topic));
+        recovery = new JournalRecovery(new(0), _quorum.Nodes[0].Voter, intact: [new(1)]);
+        Assert.Empty(recovery.Behind.Concat(recovery.Gone));
+    }
+
+    [Theory]
+    [InlineData(0, 1, 2)]
+    [InlineData(2, 1, 0)]
+    public void The_remaining_replica_leads_in_whichever_order_the_brokers_return(params int[] order)
+    {
+        _quorum.Nodes[0].Recover(5);
+        var wire = new WireReader(_quorum.Nodes[0].Snapshot!.State.Span);
+        var state = ClusterSnapshot.Read(ref wire).Restore();
+        foreach (var id in order.Select(id => new BrokerId(id)))
+        {
+            Do(new ControllerCommand.RegisterBroker(id, Clusters.Endpoints, null, "", IsFenced: true)
+            { Versions = MetadataVersions.Supported });
+            Do(new ControllerCommand.ChangeBroker(id, state.Image.Brokers[id].Epoch, BrokerChange.Unfence));
+        }
+        Assert.Equal([0, 0, 1], [LeaderOf("led-elsewhere"), LeaderOf("behind"), LeaderOf("gone")]);
+        Assert.All(state.Image.Topics.Values, topic => Assert.True(topic.Partitions[0].LeaderEpoch > new Epoch(10_000)));
+
+        void Do(ControllerCommand command) =>
+            state = state.Handle(command, Clusters.DefaultPolicy).Events.Aggregate(state, (s, e) => s.Apply(e));
+
+        int LeaderOf(string topic) => state.Image.Topic(topic)!.Partitions[0].Leader.Value;
+    }
+
+    [Fact]
+    public void The_leader_of_the_old_journal_stops_when_it_reaches_the_recovered_voter()
+    {
+        _quorum.Nodes[0].Recover(5);
+        Assert.True(_quorum.Append(_old, "unnoticed"));
+        _quorum.Reach(_old, 0, 1, 2);
+        _quorum.Tick(_old);
+        Assert.Equal(new CandidateEffect.JournalReplaced(new(0)), _quorum.Effects[^1]);
+        Assert.False(_old.MayAppend);
+    }
+
+    [Fact]
+    public void A_candidate_on_an_old_disk_continues_the_recovered_journal_and_old_disks_are_replaced_when_they_are_added()
+    {
+        _quorum.Nodes[0].Recover(5);
+        Assert.True(_quorum.Append(_old, "unnoticed"));
+        var leader = _quorum.CandidateOn(1, 0, 1, 2);
+        Assert.True(_quorum.Win(leader));
+        Assert.Equal(new BrokerId(0), Assert.Single(leader.Voters).Id);
+        _quorum.Append(leader, "new");
+        Assert.Equal(default, _quorum.Add(leader, 1));
+        Assert.Equal(default, _quorum.Add(leader, 2));
+        Assert.True(_quorum.Win(_quorum.CandidateOn(1, 1, 2)));
+        Assert.Equal(["new"], _quorum.Committed(2));
+    }
+}

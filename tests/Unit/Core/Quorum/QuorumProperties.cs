@@ -1,0 +1,42 @@
+using FsCheck;
+using FsCheck.Fluent;
+
+namespace ActorBroker.Tests.Unit.Core.Quorum;
+
+/// <summary>Voters and rival candidates with faults of all kinds; <see cref="QuorumWorld"/> checks the invariants after every
+/// step.</summary>
+public sealed class QuorumProperties
+{
+    [Fact]
+    public void Committed_entries_never_change_and_one_candidate_commits_in_each_epoch() => Check(disksFail: false);
+
+    [Fact]
+    public void Committed_entries_never_change_while_disks_of_a_minority_are_lost_one_after_the_other() => Check(disksFail: true);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Committed_entries_never_change_while_voters_are_added_and_removed(bool disksFail) => Check(disksFail, votersChange: true);
+
+    private static void Check(bool disksFail, bool votersChange = false)
+    {
+        var (events, elections, changes) = (0, 0, 0);
+        Prop.ForAll(
+            (from voters in Gen.Elements(1, 2, 3, 3, 3, 5)
+             from steps in Gen.Choose(0, int.MaxValue).ArrayOf(600)
+             select (voters, steps)).ToArbitrary(),
+            c =>
+            {
+                var world = new QuorumWorld(c.voters, disksFail, votersChange);
+                world.Step(46);
+                foreach (var step in c.steps) world.Step(step);
+                (events, elections) = (events + world.Events, elections + world.Elections);
+                changes += world.Changes;
+                world.Settle();
+            }).Check(Runs.Of(200));
+        // Runs without elections and commits would prove nothing.
+        Assert.True(elections > 400, $"{elections} elections");
+        Assert.True(events > 2000, $"{events} events");
+        Assert.True(!votersChange || changes > 300, $"{changes} changes of the voters");
+    }
+}

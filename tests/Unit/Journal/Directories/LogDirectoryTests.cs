@@ -1,0 +1,469 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Checkpoints;
+using ActorBroker.Journal.Compaction;
+using ActorBroker.Journal.Directories;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Unit.Journal.Compaction;
+using ActorBroker.Tests.Unit.Journal.Support;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Unit.Journal.Directories;
+
+public sealed class LogDirectoryTests
+{
+    private const string Data = "/data";
+    private static readonly DirectoryOwner Owner = new("cluster-1", new BrokerId(3), new TopicId(77));
+    private static readonly TopicPartition Orders = new("orders", 0);
+    private static readonly TopicPartition Dashed = new("a-b.c_d", 12);
+    private static readonly TopicId Id = new(42);
+
+    private readonly FaultyFileSystem _files = new(TimeProvider.System);
+
+    [Fact]
+    public void A_new_directory_gets_a_meta_properties_with_its_owner()
+    {
+        using var directory = Open();
+        Assert.Equal(
+            $"#\nversion=1\ncluster.id=cluster-1\nnode.id=3\ndirectory.id={new TopicId(77)}\n",
+            System.Text.Encoding.ASCII.GetString(_files.ReadAll("/data/meta.properties")));
+        Assert.Equal(new TopicId(77), directory.Identity.DirectoryId);
+        Assert.Empty(directory.Found);
+    }
+
+    [Fact]
+    public void A_directory_in_use_is_refused()
+    {
+        using var directory = Open();
+        Assert.Contains("in use", Assert.Throws<LogStorageException>(() => Open()).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_directory_of_another_broker_or_cluster_is_refused_and_not_changed()
+    {
+        Open().Close(clean: true);
+        var otherBroker = Assert.Throws<LogStorageException>(() => Open(Owner with { Broker = new(4) }));
+        Assert.Contains("belongs to broker 3", otherBroker.Message, StringComparison.Ordinal);
+        Assert.Equal(LogStorageFailure.Directory, otherBroker.Failure);
+        var otherCluster = Assert.Throws<LogStorageException>(() => Open(Owner with { ClusterId = "other" }));
+        Assert.Contains("cluster-1", otherCluster.Message, StringComparison.Ordinal);
+        using var again = Open();
+        Assert.True(again.WasClosedCleanly);
+    }
+
+    [Fact]
+    public void A_damaged_meta_properties_is_refused()
+    {
+        Open().Close(clean: true);
+        _files.WriteAll("/data/meta.properties", "version=1\nnode.id=x"u8);
+        Assert.Contains("damaged", Assert.Throws<LogStorageException>(() => Open()).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2021\nbroker.id=3\nversion=0\ncluster.id=cluster-1\n", "Kafka's files")]
+    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2021\nversion=0\nbroker.id=3\n", "Kafka's files")]
+    [InlineData("meta.properties", "#\n#Fri Jan 01 00:00:00 UTC 2025\nversion=1\nnode.id=3\ncluster.id=cluster-1\n", "Kafka's files")]
+    [InlineData("meta.properties", "#\ncluster.id=cluster-1\nnode.id=3\nversion=1\n", "Kafka's files")]
+    [InlineData("bootstrap.checkpoint", "", "Kafka's files")]
+    [InlineData("__cluster_metadata-0/partition.metadata", "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ", "Kafka's files")]
+    [InlineData("orders-0/00000000000000000000.log", "", "no meta.properties")]
+    public void The_directory_of_another_program_is_refused_and_gets_no_file(string file, string text, string reason)
+    {
+        Put($"{Data}/{file}", text);
+        Assert.Contains(reason, Assert.Throws<LogStorageException>(() => Open()).Message, StringComparison.Ordinal);
+        Assert.Single(_files.List(Data));
+        Assert.Equal(text, System.Text.Encoding.ASCII.GetString(_files.ReadAll($"{Data}/{file}")));
+    }
+
+    [Fact]
+    public void A_new_directory_that_got_a_partition_before_the_id_of_its_cluster_is_opened_again()
+    {
+        using (var directory = Open(Owner with { ClusterId = null })) directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        using var again = Open();
+        Assert.Single(again.Found);
+    }
+
+    [Fact]
+    public void Foreign_folders_and_files_are_neither_partitions_nor_removed()
+    {
+        string[] foreign =
+            ["backup-2026/notes.txt", "to-delete/00000000000000000000.log", "old-1.x-delete/notes.txt", "orders-0/notes.tmp"];
+        using (var directory = Open()) directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        foreach (var file in foreign) Put($"{Data}/{file}", "mine");
+        using var again = Open();
+        Assert.Equal(Orders, Assert.Single(again.Found).Partition);
+        again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        again.RemoveDeleted();
+        Assert.All(foreign, file => Assert.True(_files.FileExists($"{Data}/{file}")));
+    }
+
+    [Fact]
+    public void The_offset_below_which_tombstones_are_removed_survives_a_power_cut()
+    {
+        var config = new LogConfig { SegmentBytes = 100, CleanupCompact = true, MinCleanableDirtyRatio = 0, DeleteRetentionMs = 0 };
+        using (var directory = Open())
+        {
+            var log = directory.OpenLog(Orders, Id, config, TestBatch.Time);
+            foreach (var key in "abc") log.Append(CompactionKit.Batch(($"{key}", null)));
+            log.Commit();
+            Assert.True(log.Compact() && log.Compact());
+            _files.CutPower();
+        }
+        using var again = Open();
+        Assert.Equal(2, again.OpenLog(Orders, Id, config, TestBatch.Time).RemovedBelow.Value);
+    }
+
+    [Fact]
+    public void Partitions_are_found_again_with_their_topic_ids()
+    {
+        var directory = Open();
+        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        directory.OpenLog(Dashed, new TopicId(43), LogConfig.Default, TestBatch.Time);
+        directory.Close(clean: true);
+
+        using var again = Open();
+        Assert.Equal(
+            [new(Dashed, new TopicId(43), "/data/a-b.c_d-12"), new FoundPartition(Orders, Id, "/data/orders-0")],
+            again.Found.OrderBy(found => found.Partition.Topic, StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public void After_a_clean_stop_a_log_has_its_offsets()
+    {
+        var directory = Open();
+        var log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        log.AppendMany(10);
+        log.HighWatermark = new(8);
+        log.AdvanceLogStart(new(4), TestBatch.Time);
+        directory.Close(clean: true);
+        Assert.True(_files.FileExists("/data/.kafka_cleanshutdown"));
+        _files.CutPower();
+
+        using var again = Open();
+        Assert.True(again.WasClosedCleanly);
+        Assert.False(_files.FileExists("/data/.kafka_cleanshutdown"));
+        var reopened = again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        Offset[] offsets = [reopened.LogStartOffset, reopened.HighWatermark, reopened.LogEndOffset, reopened.RecoveryPoint];
+        Assert.Equal([4, 8, 10, 10], offsets.Select(offset => offset.Value));
+    }
+
+    [Fact]
+    public void The_next_compaction_starts_where_the_last_one_ended()
+    {
+        var config = new LogConfig { SegmentBytes = 100, CleanupCompact = true, MinCleanableDirtyRatio = 0 };
+        using (var directory = Open())
+        {
+            var log = directory.OpenLog(Orders, Id, config, TestBatch.Time);
+            log.AppendMany(3);
+            log.Commit();
+            Assert.True(log.Compact());
+            directory.Close(clean: true);
+        }
+        Assert.Equal("0\n1\norders 0 2\n", System.Text.Encoding.ASCII.GetString(_files.ReadAll("/data/cleaner-offset-checkpoint")));
+        using (var directory = Open())
+        {
+            var log = directory.OpenLog(Orders, Id, config, TestBatch.Time);
+            Assert.Equal(2, log.CleanedUpTo.Value);
+            Assert.Null(log.FindDirty(TestBatch.Time));
+            log.TruncateTo(new(1), TestBatch.Time); // New records get the offsets from 1 on, and must be compacted.
+            _files.CutPower();
+        }
+        using var reopened = Open();
+        Assert.Equal(1, reopened.OpenLog(Orders, Id, config, TestBatch.Time).CleanedUpTo.Value);
+    }
+
+    [Fact]
+    public void After_a_power_cut_a_log_has_its_flushed_records()
+    {
+        var directory = Open();
+        var log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        log.AppendMany(10);
+        log.Flush();
+        directory.WriteCheckpoints();
+        log.AppendMany(5);
+        _files.CutPower();
+
+        using var again = Open();
+        Assert.False(again.WasClosedCleanly);
+        Assert.Equal(10, again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).LogEndOffset.Value);
+    }
+
+    [Fact]
+    public void Deleted_records_do_not_return_after_a_power_cut()
+    {
+        var directory = Open();
+        var log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        log.AppendMany(10);
+        log.Flush();
+        directory.WriteCheckpoints();
+        log.AdvanceLogStart(new(7), TestBatch.Time);
+        _files.CutPower();
+
+        using var again = Open();
+        Assert.Equal(7, again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).LogStartOffset.Value);
+    }
+
+    [Fact]
+    public void With_damaged_checkpoints_recovery_finds_all_records()
+    {
+        var directory = Open();
+        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).AppendMany(10);
+        directory.Close(clean: true);
+        foreach (var name in new[] { OffsetCheckpoint.RecoveryPoint, OffsetCheckpoint.Replication, OffsetCheckpoint.LogStart })
+            _files.WriteAll(Path.Combine(Data, name), "0\n7\nrubbish"u8);
+        _files.DeleteFile("/data/.kafka_cleanshutdown");
+
+        using var again = Open();
+        Assert.Equal(10, again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).ReadAll().Count);
+    }
+
+    [Fact]
+    public void The_mark_of_a_clean_stop_is_not_written_before_all_partitions_are_recovered()
+    {
+        var directory = Open();
+        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).AppendMany(10);
+        directory.Dispose();
+        Open().Close(clean: true);
+        Assert.False(_files.FileExists("/data/.kafka_cleanshutdown"));
+        using var again = Open();
+        again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        again.Close(clean: true);
+        Assert.True(_files.FileExists("/data/.kafka_cleanshutdown"));
+    }
+
+    [Fact]
+    public void A_partition_can_be_created_again_before_the_files_of_the_deleted_one_are_removed()
+    {
+        using var directory = Open();
+        var log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        log.AppendMany(3);
+        var range = log.Read(0);
+        log.Close(clean: false);
+        directory.Delete(Orders, "f00d");
+        Assert.True(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+
+        Assert.Equal(0, directory.OpenLog(Orders, new TopicId(43), LogConfig.Default, TestBatch.Time).LogEndOffset.Value);
+        directory.RemoveDeleted();
+        Assert.False(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+        Assert.Equal(3, TestBatch.Split(range.ToArray()).Count);
+        range.Dispose();
+    }
+
+    /// <summary>Found by the long load test: the removal went on after the broker had stopped.</summary>
+    [Fact]
+    public void A_closed_directory_leaves_deleted_partitions_to_its_next_owner()
+    {
+        var directory = Open();
+        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+        directory.Delete(Orders, "f00d");
+        directory.Close(clean: true);
+        directory.RemoveDeleted();
+        Assert.True(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+
+        using var again = Open();
+        again.RemoveDeleted();
+        Assert.False(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+    }
+
+    [Fact]
+    public void Closing_waits_for_the_removal_of_a_folder()
+    {
+        var directory = Open();
+        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+        directory.Delete(Orders, "f00d");
+        var closing = new Thread(directory.Dispose);
+        var (calls, hasWaited) = (0, false);
+        _files.Fault = path =>
+        {
+            if (!path.EndsWith("-delete", StringComparison.Ordinal) || ++calls < 2) return null; // The first call only checks it.
+            _files.Fault = null;
+            closing.Start();
+            SpinWait.SpinUntil(() => !closing.IsAlive || closing.ThreadState.HasFlag(ThreadState.WaitSleepJoin));
+            hasWaited = closing.IsAlive;
+            return null;
+        };
+        directory.RemoveDeleted();
+        closing.Join();
+        Assert.True(hasWaited);
+    }
+
+    [Fact]
+    public void The_records_of_a_deleted_partition_are_removed_from_a_full_disk()
+    {
+        using var directory = Open();
+        var log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        log.AppendMany(3);
+        log.Close(clean: false);
+        directory.WriteCheckpoints();
+        _files.FreeBytes = 0;
+        directory.Delete(Orders, "f00d");
+        Assert.Throws<LogStorageException>(directory.RemoveDeleted); // The checkpoints still name the partition.
+        Assert.DoesNotContain(_files.List("/data/orders-0.f00d-delete"), file => file.Name.EndsWith(".log", StringComparison.Ordinal));
+        _files.FreeBytes = long.MaxValue;
+        directory.RemoveDeleted();
+        Assert.False(_files.DirectoryExists("/data/orders-0.f00d-delete"));
+    }
+
+    [Fact]
+    public void A_full_directory_deletes_its_reserve_and_stays_full_until_twice_the_reserve_fits()
+    {
+        const string Reserve = $"{Data}/{DiskReserve.FileName}";
+        using var directory = Open();
+        directory.CheckRoom();
+        var bytes = _files.ReadAll(Reserve).Length;
+        directory.Reserve.SetFull();
+        _files.FreeBytes = (2 * bytes) - 1;
+        directory.CheckRoom();
+        Assert.Equal((true, false), (directory.Reserve.IsFull, _files.FileExists(Reserve)));
+        _files.FreeBytes = 2 * bytes;
+        directory.CheckRoom();
+        Assert.Equal((false, bytes), (directory.Reserve.IsFull, _files.ReadAll(Reserve).Length));
+    }
+
+    [Fact]
+    public void Deleting_many_partitions_writes_each_checkpoint_once()
+    {
+        using var directory = Open();
+        var partitions = Enumerable.Range(0, 50).Select(i => new TopicPartition("t", i)).ToArray();
+        foreach (var partition in partitions) directory.OpenLog(partition, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+        directory.WriteCheckpoints();
+        var writes = 0;
+        _files.Watch = call =>
+            writes += call.Kind == FileCallKind.Write && call.Path.Contains("-offset-checkpoint", StringComparison.Ordinal) ? 1 : 0;
+        foreach (var partition in partitions) directory.Delete(partition, "f00d");
+        Assert.Equal(0, writes);
+        directory.RemoveDeleted();
+        Assert.Equal(3, writes);
+        Assert.Empty(new OffsetCheckpoint(_files, Path.Combine(Data, OffsetCheckpoint.RecoveryPoint)).Read(out _));
+    }
+
+    [Fact]
+    public void A_partition_that_is_deleted_while_checkpoints_are_written_does_not_return_to_them()
+    {
+        using var directory = Open();
+        directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+        var next = new Thread(directory.WriteCheckpoints);
+        _files.Watch = call =>
+        {
+            if (call.Kind != FileCallKind.Write) return;
+            _files.Watch = null;
+            next.Start();
+            SpinWait.SpinUntil(() => next.ThreadState.HasFlag(ThreadState.WaitSleepJoin)); // Until this thread has written.
+            directory.Delete(Orders, "f00d");
+        };
+        directory.WriteCheckpoints();
+        next.Join();
+        Assert.Empty(new OffsetCheckpoint(_files, Path.Combine(Data, OffsetCheckpoint.RecoveryPoint)).Read(out _));
+    }
+
+    [Fact]
+    public void A_partition_that_is_deleted_while_it_is_compacted_does_not_return_to_the_checkpoints()
+    {
+        using var directory = Open();
+        var log = directory.OpenLog(Orders, Id, new LogConfig { SegmentBytes = 100, CleanupCompact = true }, TestBatch.Time);
+        log.AppendMany(3);
+        log.Commit();
+        using var compaction = new LogCompaction(log, log.FindDirty(TestBatch.Time)!.Value, 1000, TestBatch.Time);
+        log.Close(clean: false);
+        directory.Delete(Orders, "f00d");
+        Assert.Null(compaction.Continue());
+        log.SaveRecoveryPoint(); // As if the compaction had begun a moment before.
+        directory.WriteCheckpoints();
+        Assert.Empty(new OffsetCheckpoint(_files, Path.Combine(Data, OffsetCheckpoint.RecoveryPoint)).Read(out _));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_partition_that_is_created_again_does_not_get_the_offsets_of_the_deleted_one(bool afterCrash)
+    {
+        var directory = Open();
+        var deleted = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        deleted.AppendMany(10);
+        deleted.HighWatermark = new(8);
+        deleted.AdvanceLogStart(new(4), TestBatch.Time);
+        directory.WriteCheckpoints();
+        deleted.Close(clean: false);
+        directory.Delete(Orders, "f00d");
+        for (var records = 0; records <= 6; records += 6)
+        {
+            if (afterCrash || records > 0)
+            {
+                directory.Dispose();
+                directory = Open();
+            }
+            var log = directory.OpenLog(Orders, new TopicId(43), LogConfig.Default, TestBatch.Time);
+            Assert.Equal((0, 0, records), (log.LogStartOffset.Value, log.HighWatermark.Value, log.LogEndOffset.Value));
+            log.AppendMany(6);
+        }
+        directory.Dispose();
+    }
+
+    /// <summary>A replica may be moved away, back and away again. Found by simulation: the second deletion failed.</summary>
+    [Fact]
+    public void A_partition_can_be_deleted_again_before_the_files_of_the_first_deletion_are_removed()
+    {
+        using var directory = Open();
+        for (var i = 0; i < 3; i++)
+        {
+            directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).Close(clean: false);
+            directory.Delete(Orders, "f00d");
+        }
+        Assert.False(_files.DirectoryExists("/data/orders-0"));
+        Assert.Equal(3, _files.List(Data).Count(entry => entry.Name.EndsWith("-delete", StringComparison.Ordinal)));
+        directory.RemoveDeleted();
+        Assert.DoesNotContain(_files.List(Data), entry => entry.IsDirectory);
+    }
+
+    [Fact]
+    public void Folder_names_of_deleted_partitions_have_at_most_255_characters()
+    {
+        using var directory = Open();
+        var partition = new TopicPartition(new string('t', 249), 0);
+        directory.OpenLog(partition, Id, LogConfig.Default, TestBatch.Time).Close(clean: true);
+        directory.Delete(partition, new string('a', 32));
+        Assert.All(_files.List(Data), entry => Assert.InRange(entry.Name.Length, 1, 255));
+    }
+
+    [Fact]
+    public void A_truncation_is_checkpointed_at_once()
+    {
+        using var directory = Open();
+        var log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        log.AppendMany(10);
+        log.Flush();
+        directory.WriteCheckpoints();
+        log.TruncateTo(new(4), TestBatch.Time);
+        var checkpoint = new OffsetCheckpoint(_files, Path.Combine(Data, OffsetCheckpoint.RecoveryPoint));
+        Assert.Equal(4, checkpoint.Read(out _)[Orders].Value);
+    }
+
+    [Fact]
+    public void An_abandoned_log_is_closed_cleanly()
+    {
+        var directory = Open();
+        var log = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        log.AppendMany(10);
+        Assert.Throws<InvalidOperationException>(() => directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time));
+        log.Abandon();
+        var second = directory.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        Assert.True(log.IsClosedCleanly);
+        second.AppendMany(5);
+        second.Abandon();
+        directory.Close(clean: true);
+        _files.CutPower();
+
+        using var again = Open();
+        Assert.True(again.WasClosedCleanly);
+        Assert.Equal(15, again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).LogEndOffset.Value);
+    }
+
+    private LogDirectory Open(DirectoryOwner? owner = null) =>
+        LogDirectory.Open(_files, Data, owner ?? Owner, NullLogger.Instance);
+
+    private void Put(string path, string text)
+    {
+        _files.CreateDirectory(Path.GetDirectoryName(path)!);
+        _files.WriteAll(path, System.Text.Encoding.ASCII.GetBytes(text));
+    }
+}

@@ -1,0 +1,275 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Producers;
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Unit.Journal.Support;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Unit.Journal.Recovery;
+
+public sealed class StorageFailureTests
+{
+    private static readonly LogConfig Small = new() { SegmentBytes = 1500, IndexIntervalBytes = 200 };
+
+    private readonly TestDisk _disk = new();
+
+    [Fact]
+    public void An_append_on_a_full_disk_fails_and_does_not_change_the_log()
+    {
+        using var log = _disk.Open();
+        log.AppendMany(3);
+        _disk.Files.FreeBytes = 50;
+
+        var refused = Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(1)));
+        Assert.Equal(LogStorageFailure.DiskFull, refused.Failure);
+        Assert.Contains("Free space", refused.Message, StringComparison.Ordinal);
+        Assert.Equal(3, log.LogEndOffset.Value);
+        Assert.Equal(3, log.ReadAll().Count);
+        Assert.False(log.IsOffline);
+    }
+
+    [Fact]
+    public void When_the_disk_has_space_again_the_torn_tail_is_truncated_and_appends_succeed()
+    {
+        var log = _disk.Open();
+        log.AppendMany(3);
+        _disk.Files.FreeBytes = 50;
+        Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(5, valueBytes: 500)));
+        _disk.Files.FreeBytes = long.MaxValue;
+
+        Assert.Equal(3, log.Append(TestBatch.Of(1)).BaseOffset.Value);
+        Assert.Equal(log.SizeBytes, _disk.Files.ReadAll(_disk.PathOf(0)).Length);
+        log.Close(clean: true);
+        Assert.Equal(4, _disk.OpenClean().ReadAll().Count);
+    }
+
+    [Fact]
+    public void When_an_index_can_not_be_written_the_batches_are_appended_and_the_index_is_written_later()
+    {
+        const int EntriesInMemory = 512;
+        using var log = _disk.Open(new LogConfig { IndexIntervalBytes = 1, RetentionMs = -1 });
+        log.AppendMany(1 + EntriesInMemory); // The first batch needs no entry.
+        _disk.Files.FailWrite = path => path.EndsWith(".index", StringComparison.Ordinal);
+        for (var i = 0; i < 2; i++)
+        {
+            var batch = TestBatch.Of(1);
+            log.Stage(batch, TestBatch.Header(batch), Epoch.Zero, TestBatch.Time);
+        }
+        log.WriteStaged(TestBatch.Time);
+        log.AppendMany(1);
+        Assert.Equal(EntriesInMemory + 4, log.ReadAll().Count);
+        Assert.Equal(log.SizeBytes, _disk.Files.ReadAll(_disk.PathOf(0)).Length);
+
+        _disk.Files.FailWrite = null;
+        log.AppendMany(1);
+        Assert.Equal(EntriesInMemory + 1, log.Segments.Active.Offsets.Count);
+        Assert.False(log.Segments.Active.IndexesAreDamaged);
+        Assert.Equal(EntriesInMemory + 5, log.ReadAll().Count);
+    }
+
+    [Fact]
+    public void When_a_write_fails_the_log_keeps_the_batches_of_earlier_segments()
+    {
+        using var log = _disk.Open(Small);
+        var length = TestBatch.Of(1).Length;
+        _disk.Files.FailWrite = path => path.EndsWith("18.log", StringComparison.Ordinal);
+        for (var i = 0; i < 40; i++)
+        {
+            var batch = TestBatch.Of(1);
+            log.Stage(batch, TestBatch.Header(batch), Epoch.Zero, TestBatch.Time);
+        }
+        Assert.Equal(18, 1500 / length);
+        var failure = Assert.Throws<LogStorageException>(() => log.WriteStaged(TestBatch.Time));
+        Assert.Equal(LogStorageFailure.InputOutput, failure.Failure);
+        Assert.Equal(18, log.LogEndOffset.Value);
+        Assert.Equal(0, log.StagedCount);
+
+        _disk.Files.FailWrite = null;
+        Assert.Equal(18, log.Append(TestBatch.Of(1)).BaseOffset.Value);
+        Assert.Equal(19, log.ReadAll().Count);
+    }
+
+    [Fact]
+    public void A_failed_append_does_not_change_producers_and_epochs()
+    {
+        using var log = _disk.Open();
+        log.Append(TestBatch.Idempotent(7, 0, 0));
+        _disk.Files.FreeBytes = 10;
+        Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Idempotent(7, 0, 1), epoch: 4));
+        _disk.Files.FreeBytes = long.MaxValue;
+
+        Assert.Equal(0, log.Epochs.Latest.Value);
+        Assert.True(log.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 0, 1))).MayAppend);
+        Assert.True(log.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 0, 0))).IsDuplicate);
+    }
+
+    [Fact]
+    public void Only_the_first_of_several_failed_appends_reads_the_log_for_its_producers()
+    {
+        using var log = _disk.Open();
+        for (var i = 0; i < 3; i++) log.Append(TestBatch.Idempotent(7, 0, i));
+        var reads = 0;
+        _disk.Files.WatchReads(_ => reads++);
+        _disk.Files.FreeBytes = 10;
+        FailToAppend(3);
+        Assert.NotEqual(0, reads);
+        reads = 0;
+        FailToAppend(3);
+        Assert.Equal(0, reads);
+        Assert.True(Check(2).IsDuplicate);
+
+        _disk.Files.FreeBytes = long.MaxValue;
+        log.Append(TestBatch.Idempotent(7, 0, 3));
+        _disk.Files.FreeBytes = 10;
+        FailToAppend(4);
+        Assert.True(Check(3).IsDuplicate);
+        log.TruncateTo(new(2), TestBatch.Time);
+        FailToAppend(2);
+        Assert.True(Check(2).MayAppend);
+
+        void FailToAppend(int sequence) =>
+            Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Idempotent(7, 0, sequence)));
+        SequenceCheck Check(int sequence) => log.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 0, sequence)));
+    }
+
+    [Fact]
+    public void A_new_epoch_and_a_truncation_on_a_full_disk_are_saved_before_the_next_record()
+    {
+        var log = _disk.Open();
+        log.AppendMany(3);
+        log.Append(TestBatch.Of(1), epoch: 2);
+        log.Flush();
+        _disk.Files.FreeBytes = 0;
+
+        log.TruncateTo(new Offset(3), TestBatch.Time);
+        log.BeginEpoch(new Epoch(5));
+        log.Flush();
+        Assert.Equal("0@0, 5@3", EpochsOf(log));
+        Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(1), epoch: 5));
+        Assert.False(log.IsOffline);
+
+        _disk.Files.FreeBytes = long.MaxValue;
+        log.BeginEpoch(new Epoch(6));
+        log.Append(TestBatch.Of(1), epoch: 6);
+        log.Flush();
+        _disk.Files.CutPower();
+        Assert.Equal("0@0, 6@3", EpochsOf(_disk.Open(checkpoint: CheckpointedOffsets.None with { RecoveryPoint = new Offset(4) })));
+    }
+
+    [Fact]
+    public void A_recovery_point_that_a_truncation_lowers_on_a_full_disk_is_saved_before_the_next_record()
+    {
+        var (isFull, saved) = (false, new List<long>());
+        using var log = _disk.Open(saveCheckpoints: log =>
+        {
+            if (isFull) throw new LogStorageException(LogStorageFailure.DiskFull, log.Directory, "no space left");
+            saved.Add(log.RecoveryPoint.Value);
+        });
+        log.AppendMany(3);
+        log.Flush();
+        log.AppendMany(2);
+        log.TruncateTo(new Offset(4), TestBatch.Time); // Above the recovery point.
+        isFull = true;
+        log.TruncateTo(new Offset(2), TestBatch.Time);
+        Assert.False(log.IsOffline);
+        Assert.Equal(LogStorageFailure.DiskFull, Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(1))).Failure);
+        isFull = false;
+        log.AppendMany(2);
+        Assert.Equal([2], saved);
+    }
+
+    [Fact]
+    public void After_a_failed_flush_the_log_is_offline_until_it_is_opened_again()
+    {
+        var log = _disk.Open();
+        log.AppendMany(3);
+        log.Flush();
+        log.AppendMany(2);
+        _disk.Files.FailFlush = _ => true;
+        Assert.Equal(LogStorageFailure.Offline, Assert.Throws<LogStorageException>(() => log.Flush()).Failure);
+        _disk.Files.FailFlush = null;
+
+        Assert.True(log.IsOffline);
+        Assert.Equal(3, log.RecoveryPoint.Value);
+        Assert.Equal(LogStorageFailure.Offline, Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(1))).Failure);
+        Assert.Equal(5, log.ReadAll().Count);
+        log.Close(clean: true);
+        Assert.False(log.IsClosedCleanly);
+        Assert.Equal(5, _disk.Open(checkpoint: CheckpointedOffsets.None with { RecoveryPoint = log.RecoveryPoint }).ReadAll().Count);
+    }
+
+    [Fact]
+    public void When_several_logs_are_flushed_together_only_the_failed_one_is_offline()
+    {
+        var logs = Enumerable.Range(0, 3).Select(partition => PartitionLog.Open(
+            new LogPlace(_disk.Files, $"/data/t-{partition}", new("t", partition), TestDisk.Id), LogConfig.Default,
+            CheckpointedOffsets.None, TestBatch.Time, NullLogger.Instance)).ToArray();
+        foreach (var log in logs) log.AppendMany(2);
+        _disk.Files.FailFlush = path => path.StartsWith("/data/t-1/", StringComparison.Ordinal);
+        var flushes = logs.Select(log => log.BeginFlush()).ToArray();
+        logs[0].AppendMany(1);
+        Assert.Throws<LogStorageException>(() => PendingFlush.RunAll(flushes));
+        for (var i = 0; i < 3; i++) logs[i].CompleteFlush(flushes[i], TestBatch.Time);
+
+        Assert.Equal([2, 0, 2], logs.Select(log => log.RecoveryPoint.Value));
+        Assert.Equal([false, true, false], logs.Select(log => log.IsOffline));
+        Assert.Equal(1, logs[0].UnflushedRecords);
+    }
+
+    /// <summary>The exception would leave the loop that flushes all logs of the data directory, and no flush would follow.</summary>
+    [Fact]
+    public void An_unexpected_exception_at_the_start_of_a_flush_does_not_end_the_flush()
+    {
+        using var log = _disk.Open();
+        log.AppendMany(2);
+        _disk.Files.BeforeStartFlush = static _ => throw new InvalidOperationException("on purpose");
+        var flush = log.BeginFlush();
+        PendingFlush.RunAll([flush]);
+        Assert.True(flush.IsDone);
+    }
+
+    [Fact]
+    public void Flush_messages_demands_a_flush_before_the_acknowledgement_and_flush_ms_one_after_that_time()
+    {
+        using var log = _disk.Open(new LogConfig { FlushMessages = 3, FlushMs = 1000 });
+        log.Flush(TestBatch.Time);
+        log.AppendMany(2);
+        Assert.False(log.MustFlushBeforeAcknowledging);
+        Assert.False(log.IsFlushDue(TestBatch.Time + 999));
+        Assert.True(log.IsFlushDue(TestBatch.Time + 1000));
+        log.AppendMany(1);
+        Assert.True(log.MustFlushBeforeAcknowledging);
+        Assert.True(log.IsFlushDue(TestBatch.Time));
+        log.Flush(TestBatch.Time);
+        Assert.False(log.MustFlushBeforeAcknowledging);
+        Assert.False(log.IsFlushDue(TestBatch.Time + 5000));
+    }
+
+    private static string EpochsOf(PartitionLog log) =>
+        string.Join(", ", log.Epochs.Entries.Select(entry => $"{entry.Epoch}@{entry.StartOffset}"));
+
+    /// <summary>Found by simulation: the leader could no longer compare its followers' logs, and the ISR stayed at one replica.</summary>
+    [Fact]
+    public void A_failed_append_to_a_log_without_records_keeps_the_leader_epoch()
+    {
+        using var log = _disk.Open();
+        log.AppendMany(3);
+        log.HighWatermark = log.LogEndOffset;
+        log.AdvanceLogStart(new Offset(3), TestBatch.Time);
+        _disk.Files.FreeBytes = 0;
+        Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(1)));
+        Assert.Equal(new(Epoch.Zero, new Offset(3)), log.EndOffsetForEpoch(Epoch.Zero));
+    }
+
+    [Fact]
+    public void Retention_removes_the_closed_segments_of_a_full_disk()
+    {
+        using var log = _disk.Open(Small with { RetentionMs = 1, FileDeleteDelayMs = 0 });
+        log.AppendMany(100);
+        log.HighWatermark = log.LogEndOffset;
+        _disk.Files.FreeBytes = 0;
+        Assert.Throws<LogStorageException>(() => log.ApplyRetention(TestBatch.Time + 1_000_000)); // The active segment needs a successor.
+        Assert.Equal(1, log.SegmentCount);
+        Assert.Single(_disk.Files.List(log.Directory), file => file.Name.Contains(".log", StringComparison.Ordinal));
+    }
+}

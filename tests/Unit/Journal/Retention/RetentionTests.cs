@@ -1,0 +1,168 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Retention;
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Unit.Journal.Support;
+using static ActorBroker.Tests.Unit.Journal.Support.Seeds;
+
+namespace ActorBroker.Tests.Unit.Journal.Retention;
+
+public sealed class RetentionTests
+{
+    private static readonly int Batch = TestBatch.Of(1).Length;
+
+    private readonly TestDisk _disk = new();
+
+    [Fact]
+    public void Segments_older_than_retention_ms_are_deleted()
+    {
+        using var log = Filled(new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = 1000 });
+        // Record i has the time Time + i.
+        log.ApplyRetention(TestBatch.Time + 1009);
+        Assert.Equal(0, log.LogStartOffset.Value);
+        log.ApplyRetention(TestBatch.Time + 1010);
+        Assert.Equal(10, log.LogStartOffset.Value);
+        Assert.Equal(9, log.SegmentCount);
+    }
+
+    [Fact]
+    public void When_all_records_are_too_old_the_log_is_empty_and_keeps_its_end_offset()
+    {
+        using var log = Filled(new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = 1000 });
+        log.ApplyRetention(TestBatch.Time + 100_000);
+        Assert.Equal(100, log.LogStartOffset.Value);
+        Assert.Equal(100, log.LogEndOffset.Value);
+        Assert.Equal(["00000000000000000100.log"], _disk.Names());
+        Assert.Equal(100, log.Append(TestBatch.Of(1)).BaseOffset.Value);
+        log.ApplyRetention(TestBatch.Time);
+        Assert.Equal(100, log.LogStartOffset.Value);
+    }
+
+    [Fact]
+    public void The_oldest_segments_are_deleted_while_the_rest_has_at_least_retention_bytes()
+    {
+        using var log = Filled(new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = -1, RetentionBytes = 35 * Batch });
+        log.ApplyRetention(TestBatch.Time);
+        Assert.Equal(60, log.LogStartOffset.Value);
+        Assert.Equal(40 * Batch, log.SizeBytes);
+    }
+
+    [Fact]
+    public void Records_above_the_high_watermark_are_kept()
+    {
+        using var log = Filled(new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = 1000 });
+        log.HighWatermark = new(25);
+        log.ApplyRetention(TestBatch.Time + 100_000);
+        Assert.Equal(20, log.LogStartOffset.Value);
+    }
+
+    [Fact]
+    public void Retention_deletes_no_segments_of_a_compacted_topic()
+    {
+        using var log =
+            Filled(new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = 1, CleanupDelete = false, CleanupCompact = true });
+        log.ApplyRetention(TestBatch.Time + 100_000);
+        Assert.Equal(0, log.LogStartOffset.Value);
+    }
+
+    [Fact]
+    public void DeleteRecords_advances_the_log_start_and_deletes_segments_below_it()
+    {
+        using var log = Filled(new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = -1 });
+        Assert.True(log.AdvanceLogStart(new(37), TestBatch.Time));
+        Assert.Equal(37, log.LogStartOffset.Value);
+        Assert.Equal(7, log.SegmentCount);
+        Assert.False(log.TryRead(new(36), new(100), 1000, true, out _));
+        Assert.False(log.AdvanceLogStart(new(101), TestBatch.Time));
+        Assert.True(log.AdvanceLogStart(new(20), TestBatch.Time));
+        Assert.Equal(37, log.LogStartOffset.Value);
+    }
+
+    /// <summary>The checkpoint files have all partitions of the directory, and each write flushes them.</summary>
+    [Fact]
+    public void Only_a_log_start_within_a_segment_is_checkpointed_and_both_survive_a_power_cut()
+    {
+        var saved = new List<long>();
+        var config = new LogConfig { SegmentBytes = 10 * Batch, RetentionMs = -1 };
+        var log = _disk.Open(config, saveCheckpoints: log => saved.Add(log.LogStartOffset.Value));
+        log.AppendMany(100);
+        log.AdvanceLogStart(new(37), TestBatch.Time);
+        log.AdvanceLogStart(new(50), TestBatch.Time);
+        Assert.Equal([37], saved);
+        _disk.Files.CutPower();
+        Assert.Equal(50, _disk.Open(config, new(false, new(50), new(37), new(50))).LogStartOffset.Value);
+    }
+
+    [Fact]
+    public void Files_of_deleted_segments_are_renamed_and_removed_after_the_delay()
+    {
+        using var log = Filled(new LogConfig { SegmentBytes = 50 * Batch, RetentionMs = -1, FileDeleteDelayMs = 60_000 });
+        var later = TestBatch.Time + 1060;
+        log.AdvanceLogStart(new(50), later);
+        Assert.Equal(["00000000000000000000.log.deleted"], _disk.Names(".log.deleted"));
+        log.ApplyRetention(later + 59_999);
+        Assert.NotEmpty(_disk.Names(".deleted"));
+        log.ApplyRetention(later + 60_000);
+        Assert.Empty(_disk.Names(".deleted"));
+    }
+
+    [Fact]
+    public void A_deleted_segment_can_be_read_until_the_range_is_disposed()
+    {
+        using var log = Filled(new LogConfig { SegmentBytes = 50 * Batch, RetentionMs = 1000, FileDeleteDelayMs = 0 });
+        var range = log.Read(7);
+        log.ApplyRetention(TestBatch.Time + 1060);
+        log.ApplyRetention(TestBatch.Time + 1061);
+        Assert.NotEmpty(_disk.Names(".log.deleted"));
+        Assert.Equal(43, TestBatch.Split(range.ToArray()).Count);
+
+        range.Dispose();
+        log.ApplyRetention(TestBatch.Time + 1062);
+        Assert.Empty(_disk.Names(".deleted"));
+    }
+
+    [Fact]
+    public void Retention_equals_that_of_a_simple_model() => ForAnySeed(seed =>
+    {
+        var random = new Random(seed);
+        var segments = new List<Facts>();
+        var offset = 0L;
+        for (var i = random.Next(1, 8); i > 0; i--)
+        {
+            segments.Add(new(new(offset), random.Next(100), random.Next(100)));
+            offset += random.Next(1, 10);
+        }
+        var end = new Offset(offset);
+        var start = new Offset(random.NextInt64(offset));
+        var watermark = new Offset(random.NextInt64(offset + 1));
+        var config = new LogConfig { RetentionMs = random.Next(-1, 100), RetentionBytes = random.Next(-1, 400) };
+        const long Now = 120;
+
+        var (count, _) = RetentionPolicy.Expired(segments, start, end, watermark, config, Now);
+
+        bool MayGo(int i) => End(i) <= watermark && (i < segments.Count - 1 || segments[i].SizeBytes > 0);
+        bool IsOld(int i) => config.RetentionMs >= 0 && Now - segments[i].AgeTimestampMs > config.RetentionMs;
+        bool IsSuperfluous(int i) =>
+            config.RetentionBytes >= 0 && segments.Skip(i + 1).Sum(later => later.SizeBytes) >= config.RetentionBytes;
+        bool IsBelow(int i) => i < segments.Count - 1 && End(i) <= start;
+        int Prefix(Func<int, bool> condition) =>
+            Enumerable.Range(0, segments.Count).TakeWhile(i => MayGo(i) && condition(i)).Count();
+        Offset End(int i) => i + 1 < segments.Count ? segments[i + 1].BaseOffset : end;
+        Assert.Equal(new[] { Prefix(IsOld), Prefix(IsSuperfluous), Prefix(IsBelow) }.Max(), count);
+    });
+
+    private sealed record Facts(Offset BaseOffset, long SizeBytes, long AgeTimestampMs) : ISegmentFacts
+    {
+        public long FirstTimestampMs => AgeTimestampMs;
+
+        public long LastWriteMs => AgeTimestampMs;
+    }
+
+    private PartitionLog Filled(LogConfig config)
+    {
+        var log = _disk.Open(config);
+        for (var i = 0; i < 100; i++) log.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
+        log.HighWatermark = log.LogEndOffset;
+        return log;
+    }
+}

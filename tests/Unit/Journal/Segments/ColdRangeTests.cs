@@ -1,0 +1,61 @@
+using System.Runtime.InteropServices;
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Unit.Journal.Support;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Win32.SafeHandles;
+
+namespace ActorBroker.Tests.Unit.Journal.Segments;
+
+/// <summary>Ranges that are in the page cache or not.</summary>
+public sealed partial class ColdRangeTests : IDisposable
+{
+    private const int DontNeed = 4;
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("journal-").FullName;
+    private readonly PartitionLog _log;
+
+    public ColdRangeTests()
+    {
+        var place = new LogPlace(PhysicalFileSystem.Instance, Path.Combine(_folder, "orders-0"), TestDisk.Orders, TestDisk.Id);
+        _log = PartitionLog.Open(place, new(), CheckpointedOffsets.None, TestBatch.Time, NullLogger.Instance);
+        var batch = TestBatch.Of(1, valueBytes: 1 << 20);
+        _log.Append(batch, TestBatch.Header(batch), Epoch.Zero, TestBatch.Time);
+        _log.Flush();
+    }
+
+    public void Dispose()
+    {
+        _log.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private LogRange Read()
+    {
+        Assert.True(_log.TryRead(Offset.Zero, _log.LogEndOffset, int.MaxValue, minOneBatch: true, out var range));
+        return range;
+    }
+
+    [Fact]
+    public void A_new_batch_is_in_the_page_cache()
+    {
+        using var range = Read();
+        Assert.True(range.IsInMemory);
+    }
+
+    [Fact]
+    public void Load_reads_a_range_into_the_page_cache()
+    {
+        using var range = Read();
+        var before = range.ToArray();
+        if (OperatingSystem.IsLinux()) _ = Advise(range.Handle!, 0, 0, DontNeed); // Only a hint: tmpfs ignores it.
+        range.Load();
+        Assert.True(range.IsInMemory);
+        Assert.Equal(before, range.ToArray());
+    }
+
+    [LibraryImport("libc", EntryPoint = "posix_fadvise")]
+    private static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
+}

@@ -1,0 +1,59 @@
+using System.Collections.Frozen;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security;
+using ActorBroker.Core.Security.Acls;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security.Acls;
+
+namespace ActorBroker.Tests.Unit.Security;
+
+public class RightsTableTests
+{
+    [Fact]
+    public void The_documentation_has_the_rights_of_each_api()
+    {
+        var rows = ApiRights.All.SelectMany(rule => rule.Needs.Distinct().Select(need =>
+            $"| {rule.Key} | {need.Operation} | {need.Type} | {EffectOf(need)} |")).ToList();
+        var documented = File.ReadLines(Repository.PathOf("ops", "security.md"))
+            .SkipWhile(line => !line.StartsWith("| API ", StringComparison.Ordinal)).Skip(2)
+            .TakeWhile(line => line.StartsWith('|')).ToList();
+        Assert.Equal(string.Join('\n', rows), string.Join('\n', documented));
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void A_missing_topic_needs_the_right_to_create_it_only_if_the_broker_would(bool createsTopics, int served)
+    {
+        var acls = AclSet.Empty.Add(new(
+            AclResourceType.Topic, "later", AclPatternType.Literal, "User:ANONYMOUS", "*", AclOperation.Read, AclPermission.Allow));
+        var rights = new ClientRights(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
+        var allowed = ApiRights.Of<MetadataRequest, MetadataResponse>().Check(
+            new() { Topics = [new("later")], AllowAutoTopicCreation = true }, new(rights, MetadataImage.Empty, createsTopics));
+        Assert.Equal(served, allowed.Request.Topics!.Length);
+    }
+
+    /// <summary>The exchange would send all records of the topic to a topic that the client may read.</summary>
+    [Theory]
+    [InlineData("retention.ms", AclOperation.Write, 1)]
+    [InlineData("exchange.bindings", AclOperation.Write, 0)]
+    [InlineData("exchange.type", AclOperation.Write, 0)]
+    [InlineData("exchange.bindings", AclOperation.Read, 1)]
+    public void To_bind_a_topic_its_records_must_be_readable(string config, AclOperation allowed, int changed)
+    {
+        var acls = new[] { ("payroll", AclOperation.AlterConfigs), ("payroll", allowed), ("own", AclOperation.Write) }.Aggregate(
+            AclSet.Empty, (all, acl) => all.Add(new(
+                AclResourceType.Topic, acl.Item1, AclPatternType.Literal, "User:ANONYMOUS", "*", acl.Item2, AclPermission.Allow)));
+        var rights = new ClientRights(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
+        var result = ApiRights.Of<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>().Check(
+            new([new(ConfigResourceType.Topic, "payroll", [new(config, ConfigOperation.Set, "own")])]), new(rights, MetadataImage.Empty, false));
+        Assert.Equal(changed, result.Request.Resources.Length);
+    }
+
+    private static string EffectOf(Need need) => need.Refused switch
+    {
+        Refused.Request => $"request refused: {(int)need.Error}",
+        Refused.Part => $"part refused: {(int)need.Error}",
+        _ => "omitted",
+    };
+}

@@ -1,0 +1,63 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Commands;
+
+namespace ActorBroker.Tests.Unit.Server.Commands;
+
+/// <summary>The problems that <c>cluster status</c> reports, and the solutions that it names.</summary>
+public sealed class ClusterHealthTests
+{
+    private static readonly BrokerId One = new(1), Two = new(2), Three = new(3);
+
+    [Fact]
+    public void A_cluster_with_all_replicas_in_sync_has_no_problems() =>
+        Assert.Empty(Health(controller: One, silent: [], leader: One, isr: [One, Two, Three]).Problems);
+
+    [Fact]
+    public void Without_a_controller_the_brokers_to_start_are_named()
+    {
+        var health = Health(controller: BrokerId.None, silent: [Two, Three], leader: BrokerId.None, isr: [One, Two, Three]);
+        Assert.Equal([2, 3], health.UnreachableBrokers);
+        Assert.Contains("start the brokers that do not answer (2, 3)", Assert.Single(health.Problems), StringComparison.Ordinal);
+        Assert.Contains("Brokers: 3, unreachable: 2,3", health.Lines());
+    }
+
+    [Fact]
+    public void If_the_only_eligible_leader_is_down_its_broker_and_the_unclean_election_are_named()
+    {
+        var health = Health(controller: One, silent: [Three], leader: BrokerId.None, isr: [], elr: [Three]);
+        Assert.Contains(health.Problems, p => p.Contains("orders-0 has no leader: bring back broker 3", StringComparison.Ordinal)
+            && p.EndsWith("elect-leaders --election-type unclean --topic orders --partition 0", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_partition_with_fewer_replicas_than_the_minimum_is_healthy_when_all_are_in_sync() =>
+        Assert.Empty(Health(controller: One, silent: [], leader: One, isr: [One, Two, Three], minimum: 4).Problems);
+
+    private static ClusterHealth Health(
+        BrokerId controller, BrokerId[] silent, BrokerId leader, BrokerId[] isr, BrokerId[]? elr = null, int minimum = 1)
+    {
+        BrokerId[] replicas = [One, Two, Three];
+        var cluster = new DescribeClusterResponse
+        {
+            ClusterId = "c",
+            ControllerId = controller,
+            Brokers = [.. replicas.Select(b => new DescribeClusterResponse.Broker(b, "h", 9092, null))],
+        };
+        var topic = new MetadataResponse.Topic
+        {
+            Name = "orders",
+            Partitions = [new() { LeaderId = leader, ReplicaNodes = replicas, IsrNodes = isr }],
+        };
+        var details = new DescribeTopicPartitionsResponse.Partition
+        {
+            LeaderId = leader,
+            ReplicaNodes = replicas,
+            IsrNodes = isr,
+            EligibleLeaderReplicas = elr,
+            OfflineReplicas = silent,
+        };
+        return ClusterHealth.Of(
+            cluster, silent, [topic], [], new() { ["orders"] = minimum }, new() { [new("orders", 0)] = details });
+    }
+}
