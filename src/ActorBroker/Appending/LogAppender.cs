@@ -19,8 +19,8 @@ namespace ActorBroker.Appending;
 /// <param name="waiting">Limits the delayed records on this broker.</param>
 internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, WaitingRecords waiting, TimeProvider time, ILogger log)
 {
-    private static readonly Need Write = TopicRules.Produce.Needs[0];
-    private static readonly Need WriteTransaction = TopicRules.Produce.Needs[1];
+    public static readonly Need Write = new(Right.WriteTopic, Refused.Part);
+    public static readonly Need WriteTransaction = new(Right.WriteTransactionalId, Refused.Part);
 
     public WaitingRecords Waiting => waiting;
 

@@ -5,6 +5,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
+using ActorBroker.Kafka;
 using ActorBroker.Logs;
 using ActorBroker.Membership;
 using ActorBroker.Metadata;
@@ -58,12 +59,12 @@ internal sealed class BrokerHost : IAsyncDisposable
         _guardian = parts.System.Start(BrokerGuardian.Props(parts, controller, gateways), "broker");
         _guardianEnded = _guardian.WatchAsync();
         _guardian.Tell(new AlterPartitionManager.Use(Controller));
-        var handlers = KafkaHandlers.Of(parts, Controller, gateways);
-        _listeners = parts.Options.IsOnlyController ? new NoListeners() : parts.Environment.Listeners(parts, handlers);
+        Handlers = KafkaHandlers.Of(parts, Controller, gateways);
+        _listeners = parts.Options.IsOnlyController ? new NoListeners() : parts.Environment.Listeners(parts, Handlers);
         _joining = new BrokerJoining(parts, _controller, _listeners.Endpoints);
         Groups = gateways.Groups;
         ShareOffsets = new ShareOffsets(parts.Shares, Groups, parts.Metadata);
-        Metrics = new BrokerMetrics(parts, _listeners, handlers.Requests); // Last, because .NET keeps a meter until it is disposed.
+        Metrics = new BrokerMetrics(parts, _listeners, Handlers.Requests); // Last, because .NET keeps a meter until it is disposed.
     }
 
     public BrokerOptions Options => _parts.Options;
@@ -73,6 +74,8 @@ internal sealed class BrokerHost : IAsyncDisposable
     public ActorSystem System => _parts.System.ActorSystem;
 
     public IController Controller => _controller;
+
+    public ApiHandlers Handlers { get; }
 
     public MetadataCache Metadata => _parts.Metadata;
 

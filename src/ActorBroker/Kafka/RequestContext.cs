@@ -103,13 +103,13 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
         HostChanged?.Invoke(host);
     }
 
-    /// <summary>Decodes the request, without the entries that it repeats.</summary>
+    /// <summary>Decodes the request.</summary>
     /// <exception cref="WireException">The request is malformed.</exception>
     public TRequest Read<TRequest>()
         where TRequest : class, IWireValue<TRequest>
     {
         var wire = Body;
-        return RequestRepeats.Without(TRequest.Read(ref wire, Version));
+        return TRequest.Read(ref wire, Version);
     }
 
     public void Respond<TResponse>(TResponse response)

@@ -3,71 +3,15 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Kafka;
 
-/// <summary>Removes repeated entries from requests before the rights are checked and a handler runs.</summary>
-/// <remarks>
-/// A name takes a few bytes, and its answer may take megabytes or a read from disk. Without repeats, a response has each topic, group or
-/// partition at most once, so it is never larger than the response about all of them. Clients find the entries of these responses by their
-/// names. An API is missing here if its handler refuses repeats as Kafka does, or if an entry costs little more than its bytes.
-/// </remarks>
+/// <summary>Helps handlers to remove the entries that a request repeats. Clients find the entries of a response by their names.</summary>
 internal static class RequestRepeats
 {
     /// <summary>Most fetches have no more partitions, and are not searched. So few repeats cost little.</summary>
     private const int FewPartitions = 16;
 
-    public static TRequest Without<TRequest>(TRequest request)
-        where TRequest : class => (TRequest)Distinct(request);
-
-    private static object Distinct(object request) => request switch
+    public static FetchRequest Without(FetchRequest request) => !MayRepeat(request) ? request : request with
     {
-        FetchRequest r => !MayRepeat(r) ? r : r with
-        {
-            Topics = Once(r.Topics, t => (t.Name, t.TopicId), t => t.Partitions, p => p.Index, (t, p) => t with { Partitions = p }),
-        },
-        // Kafka ignores the name beside an id, and Java's admin client sends an empty name there.
-        MetadataRequest { Topics: { } topics } r =>
-            r with { Topics = [.. topics.Select(t => t.TopicId.IsNone ? t : t with { Name = null }).Distinct()] },
-        OffsetForLeaderEpochRequest r =>
-            r with { Topics = Once(r.Topics, t => t.Name, t => t.Partitions, p => p.Index, (t, p) => t with { Partitions = p }) },
-        DeleteRecordsRequest r =>
-            r with { Topics = Once(r.Topics, t => t.Name, t => t.Partitions, p => p.Index, (t, p) => t with { Partitions = p }) },
-        ElectLeadersRequest { Topics: { } topics } r =>
-            r with { Topics = Once(topics, t => t.Name, t => t.Partitions, p => p, (t, p) => t with { Partitions = p }) },
-        DescribeProducersRequest r => r with { Topics = Once(r.Topics) },
-        WriteTxnMarkersRequest r =>
-            r with { Markers = Array.ConvertAll(r.Markers, marker => marker with { Topics = Once(marker.Topics) }) },
-        DescribeTransactionsRequest r => r with { TransactionalIds = [.. r.TransactionalIds.Distinct()] },
-        FindCoordinatorRequest r => r with { CoordinatorKeys = [.. r.CoordinatorKeys.Distinct()] },
-        DescribeGroupsRequest r => r with { Groups = [.. r.Groups.Distinct()] },
-        ConsumerGroupDescribeRequest r => r with { GroupIds = [.. r.GroupIds.Distinct()] },
-        ShareGroupDescribeRequest r => r with { GroupIds = [.. r.GroupIds.Distinct()] },
-        DeleteGroupsRequest r => r with { GroupsNames = [.. r.GroupsNames.Distinct()] },
-        DescribeClientQuotasRequest r => r with { Components = [.. r.Components.Distinct()] },
-        DescribeConfigsRequest r => r with
-        {
-            Resources = Merged(
-                r.Resources, each => (each.ResourceType, each.ResourceName),
-                each => each.ConfigurationKeys is [] ? null : each.ConfigurationKeys,
-                (each, keys) => each with { ConfigurationKeys = keys }),
-        },
-        // An entry for all topics does not replace one that names partitions, because only that one reports missing offsets and topics.
-        OffsetFetchRequest r => r with
-        {
-            Groups = Merged(r.Groups, group => (group.GroupId, group.Topics is null), group => group.Topics, (group, topics) => group with
-            {
-                Topics = topics is null
-                    ? null
-                    : Once(topics, t => (t.Name, t.TopicId), t => t.PartitionIndexes, p => p, (t, p) => t with { PartitionIndexes = p }),
-            }),
-        },
-        DescribeShareGroupOffsetsRequest r => r with
-        {
-            Groups = Merged(r.Groups, group => group.GroupId, group => group.Topics, (group, topics) => group with
-            {
-                Topics =
-                    topics is null ? null : Once(topics, t => t.TopicName, t => t.Partitions, p => p, (t, p) => t with { Partitions = p }),
-            }),
-        },
-        _ => request,
+        Topics = Once(request.Topics, t => (t.Name, t.TopicId), t => t.Partitions, p => p.Index, (t, p) => t with { Partitions = p }),
     };
 
     /// <summary>A consumer without a fetch session names all its partitions in each fetch, so this search allocates nothing.</summary>
@@ -90,11 +34,11 @@ internal static class RequestRepeats
         return at < count;
     }
 
-    private static TransactionTopic[] Once(TransactionTopic[] topics) =>
+    public static TransactionTopic[] Once(TransactionTopic[] topics) =>
         Once(topics, t => t.Name, t => t.Partitions, p => p, (t, p) => t with { Partitions = p });
 
     /// <summary>Keeps the last entry of each partition, as Kafka's maps do. The order stays, because a fetch reads in this order.</summary>
-    private static TTopic[] Once<TTopic, TKey, TPartition>(
+    public static TTopic[] Once<TTopic, TKey, TPartition>(
         TTopic[] topics, Func<TTopic, TKey> keyOf, Func<TTopic, TPartition[]> partitionsOf, Func<TPartition, int> indexOf,
         Func<TTopic, TPartition[], TTopic> with)
     {
@@ -115,7 +59,7 @@ internal static class RequestRepeats
     }
 
     /// <summary>Makes one entry of those with the same key. It has the parts of all of them; null stands for every part.</summary>
-    private static TEntry[] Merged<TEntry, TKey, TPart>(
+    public static TEntry[] Merged<TEntry, TKey, TPart>(
         TEntry[] entries, Func<TEntry, TKey> keyOf, Func<TEntry, TPart[]?> partsOf, Func<TEntry, TPart[]?, TEntry> with) =>
     [
         .. entries.GroupBy(keyOf).Select(same => with(

@@ -3,6 +3,7 @@ using ActorBroker.Core;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Threads;
 using Akka.Actor;
 
@@ -51,9 +52,13 @@ internal sealed class TransactionGateway(BrokerId self, MetadataCache metadata, 
     }
 }
 
-/// <summary>Errors that older clients do not know, as errors that they do.</summary>
+/// <summary>Makes the errors in the responses about transactions.</summary>
 internal static class TransactionErrors
 {
+    public static TransactionTopicResult Of(string topic, IEnumerable<int> partitions, Func<TopicPartition, ErrorCode> errorOf) =>
+        new(topic, [.. partitions.Select(partition => new TransactionPartitionResult(partition, errorOf(new(topic, partition))))]);
+
+    /// <summary>Replaces an error that an older client does not know by one that it knows.</summary>
     /// <param name="knowsFenced">ProducerFenced exists since Kafka 2.7.</param>
     /// <param name="knowsAbortable">TransactionAbortable exists since Kafka 3.8.</param>
     public static ErrorCode For(ErrorCode error, bool knowsFenced, bool knowsAbortable) => error switch

@@ -201,7 +201,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
         var environment = GroupsEnvironment.From(options, _metadata, TestAppender.Of(), TimeProvider.System, NullLogger.Instance);
         _groups = Sys.ActorOf(GroupCoordinators.Props(Self, environment, _localReplicas, _coordinators));
         var groups = new GroupGateway(Self, _metadata, _coordinators);
-        _handlers = GroupHandlers.All(
+        _handlers = GroupApis.All(
             groups, _metadata, new InternalTopicCreation(_metadata, new FakeController(this), new TopicIds(() => 12345), options),
             new ShareOffsets(new LocalShares(_lease), groups, _metadata), () => new Guid(Interlocked.Increment(ref _lastId), 0, 0, new byte[8])).ToDictionary(handler => handler.Key);
     }

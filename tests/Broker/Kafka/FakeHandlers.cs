@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using ActorBroker.Appending.Handlers;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Tests.Broker.Kafka;
 
@@ -19,6 +21,10 @@ internal sealed class FakeProduceHandler : IProduceHandler
     public int Started => Volatile.Read(ref _started);
 
     private int _started;
+
+    public ApiKey Key => ApiKey.Produce;
+
+    public ImmutableArray<Need> Needs => [];
 
     public void Start(PendingProduce request, WireReader body, ClientRights? rights)
     {
@@ -49,6 +55,8 @@ internal sealed class FakeHandler : ApiHandler<ApiVersionsRequest, ApiVersionsRe
     public Task Until { get; set; } = Task.CompletedTask;
 
     public int AnswerEntries { get; set; } = 1;
+
+    protected override Rule Rights => Rule.Anyone;
 
     protected override async ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest request, RequestContext context)
     {

@@ -130,6 +130,8 @@ public sealed class TlsListenerTests : IDisposable
     {
         public TaskCompletionSource<KafkaPrincipal> Principal { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        protected override Rule Rights => Rule.Anyone;
+
         protected override ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest request, RequestContext context)
         {
             Principal.SetResult(context.Principal);

@@ -35,16 +35,14 @@ public sealed class ApiRightsTests : IAsyncLifetime
     }
 
     [Fact]
-    public void The_table_has_all_apis()
-    {
-        foreach (var api in ApiVersionTable.All.ToArray()) Assert.Single(ApiRights.All, rule => rule.Key == api.Key);
-    }
+    public void Each_advertised_api_has_a_handler() =>
+        Assert.Equal(ApiVersionTable.All.ToArray().Select(api => api.Key), _broker.Host.Handlers.All.Select(handler => handler.Key));
 
     [Fact]
     public async Task Without_a_right_each_api_has_its_error_and_changes_nothing()
     {
         var wrong = new List<string>();
-        foreach (var rule in ApiRights.All)
+        foreach (var rule in _broker.Host.Handlers.All)
         {
             foreach (var need in rule.Needs.Where(need => need.Refused != Refused.Hidden))
             {
@@ -68,7 +66,7 @@ public sealed class ApiRightsTests : IAsyncLifetime
     public async Task With_all_rights_no_api_has_such_an_error()
     {
         ErrorCode[] errors = [.. Enum.GetValues<AclResourceType>().Select(Need.ErrorOf)];
-        foreach (var rule in ApiRights.All)
+        foreach (var rule in _broker.Host.Handlers.All)
             foreach (var need in rule.Needs.Where(need => need.Refused != Refused.Hidden && need.Type != AclResourceType.TransactionalId))
                 Assert.DoesNotContain(await SampleRequests.SendAsync(_client, rule.Key, need.Type), errors);
     }

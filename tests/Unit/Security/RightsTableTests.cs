@@ -1,7 +1,9 @@
 using System.Collections.Frozen;
+using ActorBroker.Configs.Handlers;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Acls;
+using ActorBroker.Metadata.Handlers;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security.Acls;
 
@@ -28,7 +30,7 @@ public class RightsTableTests
         var acls = AclSet.Empty.Add(new(
             AclResourceType.Topic, "later", AclPatternType.Literal, "User:ANONYMOUS", "*", AclOperation.Read, AclPermission.Allow));
         var rights = new ClientRights(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
-        var allowed = ApiRights.Of<MetadataRequest, MetadataResponse>().Check(
+        var allowed = ApiRights.Of<MetadataHandler>().Check(
             new() { Topics = [new("later")], AllowAutoTopicCreation = true }, new(rights, MetadataImage.Empty, createsTopics));
         Assert.Equal(served, allowed.Request.Topics!.Length);
     }
@@ -45,7 +47,7 @@ public class RightsTableTests
             AclSet.Empty, (all, acl) => all.Add(new(
                 AclResourceType.Topic, acl.Item1, AclPatternType.Literal, "User:ANONYMOUS", "*", acl.Item2, AclPermission.Allow)));
         var rights = new ClientRights(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
-        var result = ApiRights.Of<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>().Check(
+        var result = ApiRights.Of<IncrementalAlterConfigsHandler>().Check(
             new([new(ConfigResourceType.Topic, "payroll", [new(config, ConfigOperation.Set, "own")])]), new(rights, MetadataImage.Empty, false));
         Assert.Equal(changed, result.Request.Resources.Length);
     }

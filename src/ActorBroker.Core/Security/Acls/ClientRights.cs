@@ -6,7 +6,23 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Security.Acls;
 
 /// <summary>An operation on a resource of some type.</summary>
-public readonly record struct Right(AclOperation Operation, AclResourceType Type);
+public readonly record struct Right(AclOperation Operation, AclResourceType Type)
+{
+    public static Right ReadTopic => new(AclOperation.Read, AclResourceType.Topic);
+    public static Right WriteTopic => new(AclOperation.Write, AclResourceType.Topic);
+    public static Right CreateTopic => new(AclOperation.Create, AclResourceType.Topic);
+    public static Right DeleteTopic => new(AclOperation.Delete, AclResourceType.Topic);
+    public static Right AlterTopic => new(AclOperation.Alter, AclResourceType.Topic);
+    public static Right DescribeTopic => new(AclOperation.Describe, AclResourceType.Topic);
+    public static Right DescribeTopicConfigs => new(AclOperation.DescribeConfigs, AclResourceType.Topic);
+    public static Right ReadGroup => new(AclOperation.Read, AclResourceType.Group);
+    public static Right DeleteGroup => new(AclOperation.Delete, AclResourceType.Group);
+    public static Right DescribeGroup => new(AclOperation.Describe, AclResourceType.Group);
+    public static Right WriteTransactionalId => new(AclOperation.Write, AclResourceType.TransactionalId);
+    public static Right DescribeTransactionalId => new(AclOperation.Describe, AclResourceType.TransactionalId);
+    public static Right IdempotentWrite => new(AclOperation.IdempotentWrite, AclResourceType.Cluster);
+    public static Right ClusterAction => new(AclOperation.ClusterAction, AclResourceType.Cluster);
+}
 
 /// <summary>The rights of one client. Remembers what is allowed until the ACLs change, so that the repeated check of a topic neither allocates
 /// nor locks. Not thread-safe: a connection handles one request at a time.</summary>

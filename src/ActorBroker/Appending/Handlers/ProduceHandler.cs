@@ -1,14 +1,16 @@
+using System.Collections.Immutable;
 using System.Text;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
+using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Appending.Handlers;
 
 /// <summary>Starts Produce requests, the only ones that are pipelined on a connection.</summary>
-internal interface IProduceHandler
+internal interface IProduceHandler : IApiRights
 {
     /// <summary>
     /// Sends the batches to the replicas and returns without waiting for them. Calls <see cref="PendingProduce.Expect"/> first.
@@ -19,7 +21,7 @@ internal interface IProduceHandler
     void Start(PendingProduce request, WireReader body, ClientRights? rights);
 }
 
-/// <summary>Produce: key 0, versions 3-13. Passes each batch to the appender on the connection's thread, without a copy.</summary>
+/// <summary>Passes each batch to the appender on the connection's thread, without a copy.</summary>
 /// <param name="failure">See <see cref="Hosting.BrokerEnvironment.ProduceFailure"/>.</param>
 internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appender, Func<string, ErrorCode>? failure = null)
     : IProduceHandler
@@ -37,6 +39,11 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
     private const long ScanBytes = 32 << 20;
 
     private const long ScanRatio = 64;
+
+    public ApiKey Key => ApiKey.Produce;
+
+    /// <summary>The appender checks these rights for each batch, the second one only for a transactional batch.</summary>
+    public ImmutableArray<Need> Needs => [LogAppender.Write, LogAppender.WriteTransaction];
 
     public void Start(PendingProduce request, WireReader body, ClientRights? rights)
     {

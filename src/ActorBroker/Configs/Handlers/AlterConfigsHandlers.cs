@@ -8,9 +8,19 @@ using ActorBroker.Security;
 
 namespace ActorBroker.Configs.Handlers;
 
-/// <summary>AlterConfigs: key 33, versions 0-2. Configs that the request does not name return to their defaults.</summary>
+/// <summary>Configs that the request does not name return to their defaults.</summary>
 internal sealed class AlterConfigsHandler(IController controller) : ApiHandler<AlterConfigsRequest, AlterConfigsResponse>
 {
+    protected override Rule Rights => new Rule(none: new([])).Configs(
+        AclOperation.AlterConfigs, request => request.Resources, resource => new(resource.ResourceType, resource.ResourceName),
+        (request, resources) => request with { Resources = resources },
+        (response, refused, need) => response with
+        {
+            Responses = [.. response.Responses, .. refused.Select(resource =>
+                new AlterConfigsResponse.Result(need.Error, need.Message, resource.ResourceType, resource.ResourceName))],
+        },
+        changes: resource => resource.Configs.Select(config => (config.Name, config.Value)));
+
     protected override async ValueTask<AlterConfigsResponse> HandleAsync(AlterConfigsRequest request, RequestContext context)
     {
         var changes = request.Resources.Select(resource => new ConfigChange(
@@ -26,11 +36,21 @@ internal sealed class AlterConfigsHandler(IController controller) : ApiHandler<A
     }
 }
 
-/// <summary>IncrementalAlterConfigs: key 44, versions 0-1. Changes only the named configs. This broker changes the levels of its loggers
-/// itself, and the controller all other configs.</summary>
+/// <summary>Changes only the named configs. This broker changes the levels of its loggers itself, and the controller all other
+/// configs.</summary>
 internal sealed class IncrementalAlterConfigsHandler(IController controller, BrokerLoggers loggers)
     : ApiHandler<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>
 {
+    protected override Rule Rights => new Rule(none: new([])).Configs(
+        AclOperation.AlterConfigs, request => request.Resources, resource => new(resource.ResourceType, resource.ResourceName),
+        (request, resources) => request with { Resources = resources },
+        (response, refused, need) => response with
+        {
+            Responses = [.. response.Responses, .. refused.Select(resource =>
+                new IncrementalAlterConfigsResponse.Result(need.Error, need.Message, resource.ResourceType, resource.ResourceName))],
+        },
+        changes: resource => resource.Configs.Select(config => (config.Name, config.Value)));
+
     protected override async ValueTask<IncrementalAlterConfigsResponse> HandleAsync(
         IncrementalAlterConfigsRequest request, RequestContext context)
     {

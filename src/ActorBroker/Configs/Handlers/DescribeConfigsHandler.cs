@@ -9,7 +9,6 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Configs.Handlers;
 
-/// <summary>DescribeConfigs: key 32, versions 1-4.</summary>
 internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptions options, BrokerLoggers loggers)
     : ApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
@@ -17,6 +16,21 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
     private const int MaxGroups = 1000;
 
     private static readonly Verdict TooManyGroups = new(ErrorCode.PolicyViolation, $"One request describes at most {MaxGroups} groups.");
+
+    protected override Rule Rights => new Rule(none: new([])).Configs(
+        AclOperation.DescribeConfigs, request => request.Resources, resource => new(resource.ResourceType, resource.ResourceName),
+        (request, resources) => request with { Resources = resources },
+        (response, refused, need) => response with
+        {
+            Results = [.. response.Results, .. refused.Select(resource => ResultOf(resource, new(need.Error, need.Message)))],
+        });
+
+    protected override DescribeConfigsRequest WithoutRepeats(DescribeConfigsRequest request) => request with
+    {
+        Resources = RequestRepeats.Merged(
+            request.Resources, each => (each.ResourceType, each.ResourceName),
+            each => each.ConfigurationKeys is [] ? null : each.ConfigurationKeys, (each, keys) => each with { ConfigurationKeys = keys }),
+    };
 
     protected override ValueTask<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest request, RequestContext context)
     {
@@ -32,15 +46,9 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
         var resource = new ConfigResource(requested.ResourceType, requested.ResourceName);
         var verdict = isTooMany ? TooManyGroups : Check(resource, image);
         var keys = requested.ConfigurationKeys is { Length: > 0 } names ? names.ToHashSet(StringComparer.Ordinal) : null;
-        return new DescribeConfigsResponse.Result
+        return !verdict.IsOk ? ResultOf(requested, verdict) : ResultOf(requested, verdict) with
         {
-            ErrorCode = verdict.Error,
-            ErrorMessage = verdict.Message,
-            ResourceType = requested.ResourceType,
-            ResourceName = requested.ResourceName,
-            Configs = verdict.IsOk
-                ? [.. Configs(resource, request, image).Where(config => keys is null || keys.Contains(config.Name))]
-                : [],
+            Configs = [.. Configs(resource, request, image).Where(config => keys is null || keys.Contains(config.Name))],
         };
     }
 
@@ -96,5 +104,13 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
             : [],
         ConfigType = entry.Key.Type,
         Documentation = request.IncludeDocumentation ? entry.Doc : null,
+    };
+
+    private static DescribeConfigsResponse.Result ResultOf(DescribeConfigsRequest.Resource resource, Verdict verdict) => new()
+    {
+        ErrorCode = verdict.Error,
+        ErrorMessage = verdict.Message,
+        ResourceType = resource.ResourceType,
+        ResourceName = resource.ResourceName,
     };
 }

@@ -8,8 +8,8 @@ using ActorBroker.Security;
 
 namespace ActorBroker.Controller.Handlers;
 
-/// <summary>DescribeQuorum: key 55, versions 0-2. The observers are the serving brokers that are no voters. They get each committed change
-/// as metadata and store no journal, so they are shown at the high watermark, without a directory.</summary>
+/// <summary>The observers are the serving brokers that are no voters. They get each committed change as metadata and store no journal, so
+/// they are shown at the high watermark, without a directory.</summary>
 internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController controller, TimeProvider time)
     : ApiHandler<DescribeQuorumRequest, DescribeQuorumResponse>
 {
@@ -17,6 +17,8 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
+
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, need.Message, [], []));
 
     protected override async ValueTask<DescribeQuorumResponse> HandleAsync(DescribeQuorumRequest request, RequestContext context)
     {
@@ -71,10 +73,11 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
     }
 }
 
-/// <summary>AddRaftVoter: key 80, version 0. The directory id of the request is not needed: the broker tells the controller its
-/// own.</summary>
+/// <summary>The directory id of the request is not needed: the broker tells the controller its own.</summary>
 internal sealed class AddRaftVoterHandler(VoterRequests requests) : ApiHandler<AddRaftVoterRequest, RaftVoterResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
+
     protected override ValueTask<RaftVoterResponse> HandleAsync(AddRaftVoterRequest request, RequestContext context) =>
         requests.ChangeAsync<ControllerCommand.AddVoter.Answer>(
             context, request.ClusterId, request.TimeoutMs, $"addition of voter {request.VoterId}",
@@ -83,9 +86,10 @@ internal sealed class AddRaftVoterHandler(VoterRequests requests) : ApiHandler<A
             static answer => answer.Outcome);
 }
 
-/// <summary>RemoveRaftVoter: key 81, version 0.</summary>
 internal sealed class RemoveRaftVoterHandler(VoterRequests requests) : ApiHandler<RemoveRaftVoterRequest, RaftVoterResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
+
     protected override ValueTask<RaftVoterResponse> HandleAsync(RemoveRaftVoterRequest request, RequestContext context) =>
         requests.ChangeAsync<ControllerCommand.RemoveVoter.Answer>(
             context, request.ClusterId, timeoutMs: 0, $"removal of voter {request.VoterId}",

@@ -8,10 +8,13 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Controller.Handlers;
 
-/// <summary>AlterPartitionReassignments: key 45, versions 0-1. Moves replicas to other brokers, or cancels such moves.</summary>
+/// <summary>Moves replicas to other brokers, or cancels such moves.</summary>
 internal sealed class AlterPartitionReassignmentsHandler(IController controller)
     : ApiHandler<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>
 {
+    protected override Rule Rights => new Rule()
+        .Cluster(AclOperation.Alter, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message });
+
     protected override async ValueTask<AlterPartitionReassignmentsResponse> HandleAsync(
         AlterPartitionReassignmentsRequest request, RequestContext context)
     {
@@ -40,10 +43,12 @@ internal sealed class AlterPartitionReassignmentsHandler(IController controller)
     ];
 }
 
-/// <summary>ListPartitionReassignments: key 46, version 0. Lists the moves that this broker's metadata shows.</summary>
+/// <summary>Lists the moves that this broker's metadata shows.</summary>
 internal sealed class ListPartitionReassignmentsHandler(MetadataCache metadata)
     : ApiHandler<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new([], need.Error, need.Message));
+
     protected override ValueTask<ListPartitionReassignmentsResponse> HandleAsync(
         ListPartitionReassignmentsRequest request, RequestContext context)
     {
@@ -62,9 +67,20 @@ internal sealed class ListPartitionReassignmentsHandler(MetadataCache metadata)
         partition.Index, [.. partition.Replicas], [.. partition.Adding], [.. partition.Removing]);
 }
 
-/// <summary>ElectLeaders: key 43, versions 0-2. Elects preferred leaders, or leaders that are not in sync.</summary>
+/// <summary>Elects preferred leaders, or leaders that are not in sync.</summary>
 internal sealed class ElectLeadersHandler(IController controller) : ApiHandler<ElectLeadersRequest, ElectLeadersResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
+        [.. (request.Topics ?? []).Select(topic => new ElectLeadersResponse.Topic(
+            topic.Name, Array.ConvertAll(topic.Partitions, p => new ElectLeadersResponse.Partition(p, need.Error, need.Message))))],
+        need.Error));
+
+    protected override ElectLeadersRequest WithoutRepeats(ElectLeadersRequest request) =>
+        request.Topics is not { } topics ? request : request with
+        {
+            Topics = RequestRepeats.Once(topics, t => t.Name, t => t.Partitions, p => p, (t, p) => t with { Partitions = p }),
+        };
+
     protected override async ValueTask<ElectLeadersResponse> HandleAsync(ElectLeadersRequest request, RequestContext context)
     {
         if (request.ElectionType is not (ElectLeadersRequest.Preferred or ElectLeadersRequest.Unclean))
@@ -95,6 +111,8 @@ internal sealed class ElectLeadersHandler(IController controller) : ApiHandler<E
 internal sealed class DecommissionBrokerHandler(MetadataCache metadata, IController controller)
     : ApiHandler<DecommissionBrokerRequest, DecommissionBrokerResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
+
     protected override async ValueTask<DecommissionBrokerResponse> HandleAsync(
         DecommissionBrokerRequest request, RequestContext context)
     {
@@ -113,10 +131,11 @@ internal sealed class DecommissionBrokerHandler(MetadataCache metadata, IControl
     }
 }
 
-/// <summary>UnregisterBroker: key 64, version 0. Unlike Kafka, the controller refuses a broker that runs, has replicas or is a
-/// voter.</summary>
+/// <summary>Unlike Kafka, the controller refuses a broker that runs, has replicas or is a voter.</summary>
 internal sealed class UnregisterBrokerHandler(IController controller) : ApiHandler<UnregisterBrokerRequest, UnregisterBrokerResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
+
     protected override async ValueTask<UnregisterBrokerResponse> HandleAsync(UnregisterBrokerRequest request, RequestContext context)
     {
         var answer = await controller.AskAsync(

@@ -1,20 +1,38 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security.Acls;
 using ActorBroker.Security.Quotas;
 
 namespace ActorBroker.Controller.Handlers;
 
-/// <summary>CreateTopics: key 19, versions 2-7. Each topic is created or refused by itself.</summary>
+/// <summary>Each topic is created or refused by itself.</summary>
 internal sealed class CreateTopicsHandler(MetadataCache metadata, IController controller, TopicIds ids, BrokerOptions options)
     : ApiHandler<CreateTopicsRequest, CreateTopicsResponse>
 {
     private const short StrictFrom = 6;
+
+    protected override Rule Rights => new Rule(none: new([]))
+        .Parts(Right.CreateTopic, request => request.Topics, (topic, _) => topic.Name, With, AddRefused, orCluster: true)
+        .Parts(Right.ReadTopic, request => request.Topics, (topic, _) => Access.ExchangeOf(topic.Name, ConfigsOf(topic)), With, AddRefused)
+        .Parts(Right.WriteTopic, request => request.Topics, (topic, access) => access.MayBind(ConfigsOf(topic)), With, AddRefused)
+        .Hides(Right.DescribeTopicConfigs, (_, response, access) => response with
+        {
+            Topics = Array.ConvertAll(response.Topics, topic =>
+                topic.ErrorCode != ErrorCode.None || access.May(Right.DescribeTopicConfigs, topic.Name) ? topic : topic with
+                {
+                    NumPartitions = -1,
+                    ReplicationFactor = -1,
+                    Configs = null,
+                    TopicConfigErrorCode = ErrorCode.TopicAuthorizationFailed,
+                }),
+        });
 
     protected override async ValueTask<CreateTopicsResponse> HandleAsync(CreateTopicsRequest request, RequestContext context)
     {
@@ -77,13 +95,28 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
 
     private static CreateTopicsResponse.Topic Refused(string name, Verdict verdict) =>
         new() { Name = name, ErrorCode = verdict.Error, ErrorMessage = verdict.Message };
+
+    private static CreateTopicsRequest With(CreateTopicsRequest request, CreateTopicsRequest.Topic[] topics) =>
+        request with { Topics = topics };
+
+    private static CreateTopicsResponse AddRefused(CreateTopicsResponse response, CreateTopicsRequest.Topic[] refused, Need need) =>
+        response with { Topics = [.. response.Topics, .. refused.Select(topic => Refused(topic.Name, new(need.Error, need.Message)))] };
+
+    private static IEnumerable<(string, string?)> ConfigsOf(CreateTopicsRequest.Topic topic) =>
+        topic.Configs.Select(config => (config.Name, config.Value));
 }
 
-/// <summary>CreatePartitions: key 37, versions 0-3.</summary>
 internal sealed class CreatePartitionsHandler(MetadataCache metadata, IController controller)
     : ApiHandler<CreatePartitionsRequest, CreatePartitionsResponse>
 {
     private const short StrictFrom = 3;
+
+    protected override Rule Rights => new Rule(none: new([])).Parts(
+        Right.AlterTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+        (response, refused, need) => response with
+        {
+            Results = [.. response.Results, .. refused.Select(t => new CreatePartitionsResponse.Result(t.Name, need.Error, need.Message))],
+        });
 
     protected override async ValueTask<CreatePartitionsResponse> HandleAsync(
         CreatePartitionsRequest request, RequestContext context)
@@ -109,12 +142,20 @@ internal sealed class CreatePartitionsHandler(MetadataCache metadata, IControlle
         topic.Assignments is { } assignments ? [.. assignments.Select(a => a.BrokerIds.ToImmutableArray())] : default);
 }
 
-/// <summary>DeleteTopics: key 20, versions 1-6, by name or id. After the response the topic no longer exists for clients. Its files are
-/// deleted later.</summary>
+/// <summary>Deletes topics by name or id. After the response the topic no longer exists for clients. Its files are deleted later.</summary>
 internal sealed class DeleteTopicsHandler(MetadataCache metadata, IController controller)
     : ApiHandler<DeleteTopicsRequest, DeleteTopicsResponse>
 {
     private const short StrictFrom = 5;
+
+    protected override Rule Rights => new Rule(none: new([])).Parts(
+        Right.DeleteTopic, request => request.Topics, (topic, access) => access.NameOf(topic.Name, topic.TopicId),
+        (request, topics) => request with { Topics = topics },
+        (response, refused, need) => response with
+        {
+            Responses = [.. response.Responses, .. refused.Select(topic =>
+                new DeleteTopicsResponse.Topic(topic.Name, topic.TopicId, need.Error, need.Message))],
+        });
 
     protected override async ValueTask<DeleteTopicsResponse> HandleAsync(DeleteTopicsRequest request, RequestContext context)
     {

@@ -3,19 +3,24 @@ using ActorBroker.Core;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Groups.Records;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Groups.Handlers;
 
-/// <summary>ConsumerGroupHeartbeat: key 68, versions 0-1 (KIP-848).</summary>
 /// <param name="newId">Creates ids for new members that have none (v0).</param>
 internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Guid> newId)
     : ApiHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>
 {
     /// <summary>From this version on, a client chooses its member id (KIP-1082).</summary>
     private const short FirstVersionWithOwnMemberId = 1;
+
+    protected override Rule Rights => new Rule()
+        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
+        .Request(Right.DescribeTopic, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message },
+            (request, access) => access.MaySubscribe(request.SubscribedTopicNames));
 
     protected override async ValueTask<ConsumerGroupHeartbeatResponse> HandleAsync(
         ConsumerGroupHeartbeatRequest request, RequestContext context)
@@ -67,10 +72,22 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Gu
     }
 }
 
-/// <summary>ConsumerGroupDescribe: key 69, versions 0-1 (KIP-848).</summary>
 internal sealed class ConsumerGroupDescribeHandler(GroupGateway groups)
     : ApiHandler<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>
 {
+    protected override Rule Rights => new Rule(none: new([]))
+        .Parts(
+            Right.DescribeGroup, request => request.GroupIds, (group, _) => group, (request, groups) => request with { GroupIds = groups },
+            (response, refused, need) => response with { Groups = GroupDescriptions.AddRefused(response.Groups, refused, need) })
+        .Hides(Right.DescribeTopic, (_, response, access) => response with
+        {
+            Groups = GroupDescriptions.Shown(response.Groups, access, member =>
+                member.SubscribedTopicNames.Concat(member.Assignment.Concat(member.TargetAssignment).Select(topic => topic.TopicName))),
+        });
+
+    protected override ConsumerGroupDescribeRequest WithoutRepeats(ConsumerGroupDescribeRequest request) =>
+        request with { GroupIds = [.. request.GroupIds.Distinct()] };
+
     protected override async ValueTask<ConsumerGroupDescribeResponse> HandleAsync(
         ConsumerGroupDescribeRequest request, RequestContext context)
     {

@@ -1,19 +1,32 @@
 using ActorBroker.Controller;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Partitioning;
+using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Groups.Handlers;
 
-/// <summary>FindCoordinator: key 10, versions 0-6. The coordinator is the leader of the group's partition of <c>__consumer_offsets</c>, or of the
-/// transactional id's partition of <c>__transaction_state</c>. The first request creates the topic. Known gap: not the
-/// coordinators of share partitions, which only brokers use.</summary>
+/// <summary>The coordinator is the leader of the group's partition of <c>__consumer_offsets</c>, or of the transactional id's partition of
+/// <c>__transaction_state</c>. The first request creates the topic. Known gap: not the coordinators of share partitions, which only brokers
+/// use.</summary>
 internal sealed class FindCoordinatorHandler(MetadataCache metadata, InternalTopicCreation internalTopics)
     : ApiHandler<FindCoordinatorRequest, FindCoordinatorResponse>
 {
+    protected override Rule Rights => new Rule(none: new(0, []))
+        .Parts(
+            Right.DescribeGroup, request => request.KeyType == CoordinatorType.Group ? request.CoordinatorKeys : null,
+            (key, _) => key, (request, keys) => request with { CoordinatorKeys = keys }, AddRefused)
+        .Parts(
+            Right.DescribeTransactionalId, request => request.KeyType == CoordinatorType.Transaction ? request.CoordinatorKeys : null,
+            (key, _) => key, (request, keys) => request with { CoordinatorKeys = keys }, AddRefused);
+
+    protected override FindCoordinatorRequest WithoutRepeats(FindCoordinatorRequest request) =>
+        request with { CoordinatorKeys = [.. request.CoordinatorKeys.Distinct()] };
+
     protected override async ValueTask<FindCoordinatorResponse> HandleAsync(
         FindCoordinatorRequest request, RequestContext context)
     {
@@ -48,4 +61,10 @@ internal sealed class FindCoordinatorHandler(MetadataCache metadata, InternalTop
         var (host, port) = BrokerAddresses.Of(broker, client);
         return new(key, broker.Id, host, port, ErrorCode.None, null);
     }
+
+    private static FindCoordinatorResponse AddRefused(FindCoordinatorResponse response, string[] refused, Need need) => response with
+    {
+        Coordinators =
+            [.. response.Coordinators, .. refused.Select(key => FindCoordinatorResponse.Coordinator.None(key, need.Error, need.Message))],
+    };
 }

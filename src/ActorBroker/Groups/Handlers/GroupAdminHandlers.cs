@@ -1,4 +1,5 @@
 using ActorBroker.Core.Groups;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -7,11 +8,27 @@ using ActorBroker.Shares.Handlers;
 
 namespace ActorBroker.Groups.Handlers;
 
-/// <summary>DescribeGroups: key 15, versions 0-6.</summary>
 internal sealed class DescribeGroupsHandler(GroupGateway groups) : ApiHandler<DescribeGroupsRequest, DescribeGroupsResponse>
 {
     /// <summary>From this version on, an unknown group is an error (KIP-1043). Before, it is described as dead.</summary>
     private const short FirstVersionWithUnknownGroup = 6;
+
+    protected override Rule Rights => new Rule(none: new([]))
+        .Parts(
+            Right.DescribeGroup, request => request.Groups, (group, _) => group, (request, groups) => request with { Groups = groups },
+            (response, refused, need) => response with
+            {
+                Groups = [.. response.Groups, .. refused.Select(group =>
+                    new DescribeGroupsResponse.Group { GroupId = group, ErrorCode = need.Error, ErrorMessage = need.Message })],
+            })
+        .Completes((_, response, access) => response with
+        {
+            Groups = Array.ConvertAll(response.Groups, group =>
+                group with { AuthorizedOperations = access.Among(group.AuthorizedOperations, AclResourceType.Group, group.GroupId) }),
+        });
+
+    protected override DescribeGroupsRequest WithoutRepeats(DescribeGroupsRequest request) =>
+        request with { Groups = [.. request.Groups.Distinct()] };
 
     protected override async ValueTask<DescribeGroupsResponse> HandleAsync(DescribeGroupsRequest request, RequestContext context)
     {
@@ -67,6 +84,8 @@ internal sealed class DescribeGroupsHandler(GroupGateway groups) : ApiHandler<De
 internal sealed class DescribeGroupHistoryHandler(GroupGateway groups)
     : ApiHandler<DescribeGroupHistoryRequest, DescribeGroupHistoryResponse>
 {
+    protected override Rule Rights => new Rule().Request(Right.DescribeGroup, request => request.GroupId, (_, need) => new(need.Error, []));
+
     protected override async ValueTask<DescribeGroupHistoryResponse> HandleAsync(
         DescribeGroupHistoryRequest request, RequestContext context)
     {
@@ -81,9 +100,14 @@ internal sealed class DescribeGroupHistoryHandler(GroupGateway groups)
     }
 }
 
-/// <summary>ListGroups: key 16, versions 0-5. Lists the groups that this broker coordinates; clients ask each broker.</summary>
+/// <summary>Lists the groups that this broker coordinates; clients ask each broker.</summary>
 internal sealed class ListGroupsHandler(GroupGateway groups) : ApiHandler<ListGroupsRequest, ListGroupsResponse>
 {
+    protected override Rule Rights => new Rule().Hides(Right.DescribeGroup, (_, response, access) =>
+        access.MayOnCluster(AclOperation.Describe)
+            ? response
+            : response with { Groups = Array.FindAll(response.Groups, group => access.May(Right.DescribeGroup, group.GroupId)) });
+
     protected override async ValueTask<ListGroupsResponse> HandleAsync(ListGroupsRequest request, RequestContext context)
     {
         var (error, found) = await groups.ListAsync(context.Closed).ConfigureAwait(false);
@@ -99,11 +123,20 @@ internal sealed class ListGroupsHandler(GroupGateway groups) : ApiHandler<ListGr
     private static bool Matches(HashSet<string> filter, string value) => filter.Count == 0 || filter.Contains(value);
 }
 
-/// <summary>DeleteGroups: key 42, versions 0-2.</summary>
 internal sealed class DeleteGroupsHandler(GroupGateway groups, ShareOffsets shareOffsets) : ApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
     /// <summary>Each deletion starts an actor, also for a name that no group has.</summary>
     private const int MaxAtOnce = 100;
+
+    protected override Rule Rights => new Rule(none: new([])).Parts(
+        Right.DeleteGroup, request => request.GroupsNames, (group, _) => group, (_, groups) => new(groups),
+        (response, refused, need) => response with
+        {
+            Results = [.. response.Results, .. refused.Select(group => new DeleteGroupsResponse.Result(group, need.Error))],
+        });
+
+    protected override DeleteGroupsRequest WithoutRepeats(DeleteGroupsRequest request) =>
+        request with { GroupsNames = [.. request.GroupsNames.Distinct()] };
 
     protected override async ValueTask<DeleteGroupsResponse> HandleAsync(DeleteGroupsRequest request, RequestContext context)
     {

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Consumers;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Groups.Handlers;
 
@@ -20,13 +22,8 @@ internal static class GroupDescriptions
         for (var i = 0; i < answers.Length; i++)
         {
             var (error, group) = await groups.ReadAsync(ids[i], found => found is null ? null : describe(found), closed).ConfigureAwait(false);
-            answers[i] = group is null
-                ? new()
-                {
-                    GroupId = ids[i],
-                    ErrorCode = error is ErrorCode.None ? ErrorCode.GroupIdNotFound : error,
-                    ErrorMessage = error is ErrorCode.None ? $"There is no {kind} {ids[i]}." : null,
-                }
+            answers[i] = group is null && error is not ErrorCode.None ? Failed<TMember>(ids[i], error, null)
+                : group is null ? Failed<TMember>(ids[i], ErrorCode.GroupIdNotFound, $"There is no {kind} {ids[i]}.")
                 : new()
                 {
                     GroupId = group.Group,
@@ -40,6 +37,23 @@ internal static class GroupDescriptions
         }
         return answers;
     }
+
+    public static DescribedGroup<TMember>[] AddRefused<TMember>(DescribedGroup<TMember>[] groups, string[] refused, Need need)
+        where TMember : IWireValue<TMember> =>
+        [.. groups, .. refused.Select(group => Failed<TMember>(group, need.Error, need.Message))];
+
+    /// <summary>Hides each group that has a topic which the client may not describe.</summary>
+    /// <param name="topics">Returns the topics that a member subscribes to or has.</param>
+    public static DescribedGroup<TMember>[] Shown<TMember>(
+        DescribedGroup<TMember>[] groups, Access access, Func<TMember, IEnumerable<string>> topics)
+        where TMember : IWireValue<TMember> =>
+        Array.ConvertAll(groups, group => group.Members.SelectMany(topics).All(topic => access.May(Right.DescribeTopic, topic))
+            ? group with { AuthorizedOperations = access.Among(group.AuthorizedOperations, AclResourceType.Group, group.GroupId) }
+            : Failed<TMember>(
+                group.GroupId, ErrorCode.TopicAuthorizationFailed, "The client lacks the right Describe for a topic of this group."));
+
+    private static DescribedGroup<TMember> Failed<TMember>(string group, ErrorCode error, string? message)
+        where TMember : IWireValue<TMember> => new() { GroupId = group, ErrorCode = error, ErrorMessage = message };
 
     public static ConsumerGroupDescribeResponse.Topic[] TopicsOf(this GroupGateway groups, ImmutableArray<TopicPartition> partitions) =>
     [

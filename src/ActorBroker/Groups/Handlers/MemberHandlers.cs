@@ -1,12 +1,13 @@
 using ActorBroker.Core;
 using ActorBroker.Core.Groups;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Groups.Handlers;
 
-/// <summary>JoinGroup: key 11, versions 0-9. The response may take as long as a rebalance.</summary>
+/// <summary>The response may take as long as a rebalance.</summary>
 /// <param name="newId">Creates ids for new members.</param>
 internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : ApiHandler<JoinGroupRequest, JoinGroupResponse>
 {
@@ -19,16 +20,15 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
     /// <summary>Clients have a few protocols. A group compares each of them with those of all its members.</summary>
     private const int MaxProtocols = 100;
 
+    protected override Rule Rights => new Rule()
+        .Request(Right.ReadGroup, request => request.GroupId, (request, need) => Failed(request, need.Error));
+
     protected override async ValueTask<JoinGroupResponse> HandleAsync(JoinGroupRequest request, RequestContext context)
     {
-        if (request.GroupId.Length == 0)
-            return new() { ErrorCode = ErrorCode.InvalidGroupId, MemberId = request.MemberId };
-        if (request.Protocols.Length > MaxProtocols)
-            return new() { ErrorCode = ErrorCode.InconsistentGroupProtocol, MemberId = request.MemberId };
+        if (request.GroupId.Length == 0) return Failed(request, ErrorCode.InvalidGroupId);
+        if (request.Protocols.Length > MaxProtocols) return Failed(request, ErrorCode.InconsistentGroupProtocol);
         var reply = await groups.CallAsync(request.GroupId, Input(request, context), context.Closed).ConfigureAwait(false);
-        return reply is GroupReply.Joined joined
-            ? ResponseOf(joined)
-            : new() { ErrorCode = reply.Error, MemberId = request.MemberId };
+        return reply is GroupReply.Joined joined ? ResponseOf(joined) : Failed(request, reply.Error);
     }
 
     /// <summary>The name of the client or instance is a part of a new member's id, unless it is too long for one.</summary>
@@ -67,11 +67,17 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
                 new JoinGroupResponse.Member(each.MemberId, each.InstanceId, each.Metadata.ToArray())),
         ],
     };
+
+    private static JoinGroupResponse Failed(JoinGroupRequest request, ErrorCode error) =>
+        new() { ErrorCode = error, MemberId = request.MemberId };
 }
 
-/// <summary>SyncGroup: key 14, versions 0-5. The response waits until the leader has sent the assignment.</summary>
+/// <summary>The response waits until the leader has sent the assignment.</summary>
 internal sealed class SyncGroupHandler(GroupGateway groups) : ApiHandler<SyncGroupRequest, SyncGroupResponse>
 {
+    protected override Rule Rights => new Rule()
+        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error });
+
     protected override async ValueTask<SyncGroupResponse> HandleAsync(SyncGroupRequest request, RequestContext context)
     {
         if (request.GroupId.Length == 0) return new() { ErrorCode = ErrorCode.InvalidGroupId };
@@ -93,9 +99,10 @@ internal sealed class SyncGroupHandler(GroupGateway groups) : ApiHandler<SyncGro
     }
 }
 
-/// <summary>Heartbeat: key 12, versions 0-4.</summary>
 internal sealed class HeartbeatHandler(GroupGateway groups) : ApiHandler<HeartbeatRequest, HeartbeatResponse>
 {
+    protected override Rule Rights => new Rule().Request(Right.ReadGroup, request => request.GroupId, (_, need) => new(need.Error));
+
     protected override async ValueTask<HeartbeatResponse> HandleAsync(HeartbeatRequest request, RequestContext context)
     {
         if (request.GroupId.Length == 0) return new(ErrorCode.InvalidGroupId);
@@ -107,10 +114,12 @@ internal sealed class HeartbeatHandler(GroupGateway groups) : ApiHandler<Heartbe
     }
 }
 
-/// <summary>LeaveGroup: key 13, versions 0-5. Until v2 a request names one member, whose error is that of the response.</summary>
+/// <summary>Until v2 a request names one member, whose error is that of the response.</summary>
 internal sealed class LeaveGroupHandler(GroupGateway groups) : ApiHandler<LeaveGroupRequest, LeaveGroupResponse>
 {
     private const short FirstVersionWithMembers = 3;
+
+    protected override Rule Rights => new Rule().Request(Right.ReadGroup, request => request.GroupId, (_, need) => new(need.Error, []));
 
     protected override async ValueTask<LeaveGroupResponse> HandleAsync(LeaveGroupRequest request, RequestContext context)
     {

@@ -1,19 +1,28 @@
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
+using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Groups.Handlers;
 
-/// <summary>OffsetCommit: key 8, versions 2-10. Commits for partitions that do not exist are refused, the others go to the group.</summary>
+/// <summary>Commits for partitions that do not exist are refused, the others go to the group.</summary>
 internal sealed class OffsetCommitHandler(GroupGateway groups) : ApiHandler<OffsetCommitRequest, OffsetCommitResponse>
 {
     private const short FirstVersionWithTopicIds = 10;
 
     /// <summary>Longer retention times of clients are cut to this one.</summary>
     private static readonly TimeSpan MaxRetention = TimeSpan.FromDays(100 * 365);
+
+    protected override Rule Rights => new Rule(none: new([]))
+        .Request(Right.ReadGroup, request => request.GroupId, (request, need) => new(ErrorsOf(request.Topics, need.Error)))
+        .Parts(
+            Right.ReadTopic, request => request.Topics, (topic, access) => access.NameOf(topic.Name, topic.TopicId),
+            (request, topics) => request with { Topics = topics },
+            (response, refused, need) => response with { Topics = [.. response.Topics, .. ErrorsOf(refused, need.Error)] });
 
     protected override async ValueTask<OffsetCommitResponse> HandleAsync(OffsetCommitRequest request, RequestContext context)
     {
@@ -74,14 +83,40 @@ internal sealed class OffsetCommitHandler(GroupGateway groups) : ApiHandler<Offs
                 : ErrorCode.UnknownTopicOrPartition);
         }
     }
+
+    private static OffsetCommitResponse.Topic[] ErrorsOf(OffsetCommitRequest.Topic[] topics, ErrorCode error) =>
+        Array.ConvertAll(topics, topic => new OffsetCommitResponse.Topic(
+            topic.Name, Array.ConvertAll(topic.Partitions, p => new OffsetCommitResponse.Partition(p.Index, error)), topic.TopicId));
 }
 
-/// <summary>OffsetFetch: key 9, versions 1-10. An offset is unstable until the high watermark has passed its record. Known gap: no
-/// transactions.</summary>
+/// <summary>An offset is unstable until the high watermark has passed its record. Known gap: no transactions.</summary>
 internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<OffsetFetchRequest, OffsetFetchResponse>
 {
     /// <summary>Before <see cref="FirstVersionWithGroupError"/>, only partitions have an error.</summary>
     private const short FirstVersionWithGroupError = 2, FirstVersionWithTopicIds = 10;
+
+    protected override Rule Rights => new Rule(none: new([]))
+        .Parts(
+            Right.DescribeGroup, request => request.Groups, (group, _) => group.GroupId,
+            (request, groups) => request with { Groups = groups },
+            (response, refused, need) => response with
+            {
+                // Responses of some versions have only errors of partitions.
+                Groups = [.. response.Groups, .. refused.Select(group => new OffsetFetchResponse.Group(
+                    group.GroupId, Array.ConvertAll(group.Topics ?? [], topic => Refused(topic, need.Error)), need.Error))],
+            })
+        .Hides(Right.DescribeTopic, (request, response, access) =>
+            response with { Groups = Array.ConvertAll(response.Groups, group => Shown(group, request, access)) });
+
+    protected override OffsetFetchRequest WithoutRepeats(OffsetFetchRequest request) => request with
+    {
+        // An entry for all topics does not replace one that names partitions, because only that one reports missing offsets and topics.
+        Groups = RequestRepeats.Merged(request.Groups, g => (g.GroupId, g.Topics is null), g => g.Topics, (group, topics) => group with
+        {
+            Topics = topics is null ? null : RequestRepeats.Once(
+                topics, t => (t.Name, t.TopicId), t => t.PartitionIndexes, p => p, (t, p) => t with { PartitionIndexes = p }),
+        }),
+    };
 
     protected override async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest request, RequestContext context)
     {
@@ -153,11 +188,33 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
 
     private static OffsetFetchResponse.Topic Refused(OffsetFetchRequest.Topic topic, ErrorCode error) => new(
         topic.Name, [.. topic.PartitionIndexes.Select(each => OffsetFetchResponse.Partition.None(each, error))], topic.TopicId);
+
+    /// <summary>A topic that the client may not describe is omitted if the client asks for all topics, and otherwise refused.</summary>
+    private static OffsetFetchResponse.Group Shown(OffsetFetchResponse.Group group, OffsetFetchRequest request, Access access)
+    {
+        var isAll = Array.Exists(request.Groups, asked => asked.GroupId == group.GroupId && asked.Topics is null);
+        return group with { Topics = [.. group.Topics.Where(t => !isAll || access.May(Right.DescribeTopic, t.Name)).Select(Checked)] };
+
+        OffsetFetchResponse.Topic Checked(OffsetFetchResponse.Topic topic) =>
+            access.NameOf(topic.Name, topic.TopicId) is not { } name || access.Rights.Check(Right.DescribeTopic, name) ? topic : topic with
+            {
+                Partitions = Array.ConvertAll(
+                    topic.Partitions, p => OffsetFetchResponse.Partition.None(p.Index, ErrorCode.TopicAuthorizationFailed)),
+            };
+    }
 }
 
-/// <summary>OffsetDelete: key 47, version 0.</summary>
 internal sealed class OffsetDeleteHandler(GroupGateway groups) : ApiHandler<OffsetDeleteRequest, OffsetDeleteResponse>
 {
+    protected override Rule Rights => new Rule(none: new(ErrorCode.None, []))
+        .Request(Right.DeleteGroup, request => request.GroupId, (_, need) => new(need.Error, []))
+        .Parts(
+            Right.ReadTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+            (response, refused, need) => response with
+            {
+                Topics = [.. response.Topics, .. refused.Select(topic => ResultOf(topic, _ => need.Error))],
+            });
+
     protected override async ValueTask<OffsetDeleteResponse> HandleAsync(OffsetDeleteRequest request, RequestContext context)
     {
         var partitions = request.Topics
@@ -170,13 +227,15 @@ internal sealed class OffsetDeleteHandler(GroupGateway groups) : ApiHandler<Offs
         if (reply is not GroupReply.OffsetsDeleted { Error: ErrorCode.None } deleted) return new(reply.Error, []);
 
         var results = deleted.Results.GetEnumerator();
-        return new(ErrorCode.None, [.. request.Topics.Select(topic => new OffsetDeleteResponse.Topic(topic.Name,
-            [.. topic.Partitions.Select(each => new OffsetDeleteResponse.Partition(each, ResultOf(new(topic.Name, each))))]))]);
+        return new(ErrorCode.None, [.. request.Topics.Select(topic => ResultOf(topic, Next))]);
 
-        ErrorCode ResultOf(TopicPartition partition)
+        ErrorCode Next(TopicPartition partition)
         {
             results.MoveNext();
             return groups.Exists(partition) ? results.Current : ErrorCode.UnknownTopicOrPartition;
         }
     }
+
+    private static OffsetDeleteResponse.Topic ResultOf(OffsetDeleteRequest.Topic topic, Func<TopicPartition, ErrorCode> errorOf) =>
+        new(topic.Name, Array.ConvertAll(topic.Partitions, p => new OffsetDeleteResponse.Partition(p, errorOf(new(topic.Name, p)))));
 }

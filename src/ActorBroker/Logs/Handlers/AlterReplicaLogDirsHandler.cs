@@ -6,12 +6,15 @@ using ActorBroker.Security;
 
 namespace ActorBroker.Logs.Handlers;
 
-/// <summary>AlterReplicaLogDirs: key 34, versions 1-2. Requests moves of replicas between this broker's data directories, and does not wait
-/// for them: DescribeLogDirs shows their progress.</summary>
+/// <summary>Requests moves of replicas between this broker's data directories, and does not wait for them: DescribeLogDirs shows their
+/// progress.</summary>
 /// <remarks>Known gap: a restart of the broker cancels the moves that are not finished.</remarks>
 internal sealed class AlterReplicaLogDirsHandler(DataDirectories directories, MetadataCache metadata)
     : ApiHandler<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>
 {
+    protected override Rule Rights => new Rule()
+        .Cluster(AclOperation.Alter, (request, need) => AlterReplicaLogDirsResponse.To(request, (_, _) => need.Error));
+
     protected override ValueTask<AlterReplicaLogDirsResponse> HandleAsync(AlterReplicaLogDirsRequest request, RequestContext context)
     {
         var (image, seen) = (metadata.Current, new HashSet<TopicPartition>());

@@ -7,13 +7,14 @@ using ActorBroker.Scheduling;
 
 namespace ActorBroker.Logs.Handlers;
 
-/// <summary>DescribeLogDirs: key 35, versions 1-4. Lists the logs of each data directory with their sizes, or the error of a failed
-/// directory.</summary>
+/// <summary>Lists the logs of each data directory with their sizes, or the error of a failed directory.</summary>
 /// <remarks>As in Kafka, a size is that of the segments without their indexes. A log that moves is also listed as a future log in
 /// its new directory. Files are copied, not records, so its lag is estimated from the missing bytes.</remarks>
 internal sealed class DescribeLogDirsHandler(DataDirectories directories, WaitingRecords waiting, MetadataCache metadata)
     : ApiHandler<DescribeLogDirsRequest, DescribeLogDirsResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new([], need.Error));
+
     protected override ValueTask<DescribeLogDirsResponse> HandleAsync(DescribeLogDirsRequest request, RequestContext context)
     {
         var requested = request.Topics?.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p))).ToHashSet();

@@ -5,10 +5,12 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Metadata.Handlers;
 
-/// <summary>DescribeCluster: key 60, versions 0-2.</summary>
 internal sealed class DescribeClusterHandler(MetadataCache metadata, BrokerOptions options)
     : ApiHandler<DescribeClusterRequest, DescribeClusterResponse>
 {
+    protected override Rule Rights => new Rule().Completes((_, response, access) =>
+        response with { ClusterAuthorizedOperations = access.AmongOfCluster(response.ClusterAuthorizedOperations) });
+
     protected override ValueTask<DescribeClusterResponse> HandleAsync(DescribeClusterRequest request, RequestContext context)
     {
         if (request.EndpointType != DescribeClusterRequest.Brokers)

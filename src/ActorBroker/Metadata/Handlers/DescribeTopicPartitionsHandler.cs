@@ -1,15 +1,36 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Metadata.Handlers;
 
-/// <summary>DescribeTopicPartitions: key 75, version 0. Describes topics in the order of their names, in pages.</summary>
+/// <summary>Describes topics in the order of their names, in pages.</summary>
 internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata)
     : ApiHandler<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>
 {
     private const int MaxPartitions = 2000;
+
+    protected override Rule Rights => new Rule(none: new([]))
+        .Parts(
+            Right.DescribeTopic, request => request.Topics, (topic, _) => topic, (request, topics) => request with { Topics = topics },
+            (response, refused, need) => response with
+            {
+                Topics = [.. response.Topics, .. refused.Select(topic => Failed(topic, need.Error))],
+            })
+        // The rule changes the request and not the response, whose cursor would name a hidden topic of the next page.
+        .Narrows(Right.DescribeTopic, (request, access) => request.Topics.Length > 0 ? request
+            : access.Image.Topics.Keys.Where(name => access.May(Right.DescribeTopic, name)).ToArray() is { Length: > 0 } names
+                ? request with { Topics = names }
+                : null)
+        .Completes((_, response, access) => response with
+        {
+            Topics = Array.ConvertAll(response.Topics, topic => topic with
+            {
+                TopicAuthorizedOperations = access.Among(topic.TopicAuthorizedOperations, AclResourceType.Topic, topic.Name!),
+            }),
+        });
 
     protected override ValueTask<DescribeTopicPartitionsResponse> HandleAsync(
         DescribeTopicPartitionsRequest request, RequestContext context)
@@ -22,8 +43,7 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata)
             if (image.Topic(name) is not { } topic)
             {
                 var isLegal = TopicNames.Problem(name) is null;
-                var error = isLegal ? ErrorCode.UnknownTopicOrPartition : ErrorCode.InvalidTopicException;
-                topics.Add(new() { Name = name, ErrorCode = error });
+                topics.Add(Failed(name, isLegal ? ErrorCode.UnknownTopicOrPartition : ErrorCode.InvalidTopicException));
                 continue;
             }
             var first = request.Cursor is { } cursor && cursor.TopicName == name
@@ -81,4 +101,6 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata)
             TopicAuthorizedOperations = AuthorizedOperations.AllOfTopic,
         };
     }
+
+    private static DescribeTopicPartitionsResponse.Topic Failed(string name, ErrorCode error) => new() { Name = name, ErrorCode = error };
 }

@@ -7,8 +7,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Metadata.Handlers;
 
-/// <summary>ApiVersions: key 18, versions 0-4. The connection itself answers other versions, because it can't decode their
-/// requests.</summary>
+/// <summary>The connection itself answers other versions, because it can't decode their requests.</summary>
 /// <param name="metadata">Null: the response has no metadata.version.</param>
 internal sealed class ApiVersionsHandler(MetadataCache? metadata = null) : ApiHandler<ApiVersionsRequest, ApiVersionsResponse>
 {
@@ -16,6 +15,8 @@ internal sealed class ApiVersionsHandler(MetadataCache? metadata = null) : ApiHa
     public static readonly ApiVersionsResponse Advertised = ApiVersionsResponse.Advertised();
 
     private static readonly ApiVersionsResponse InvalidSoftware = new() { ErrorCode = ErrorCode.InvalidRequest };
+
+    protected override Rule Rights => Rule.Anyone;
 
     protected override ValueTask<ApiVersionsResponse> HandleAsync(ApiVersionsRequest request, RequestContext context) => new(
         !request.HasValidSoftware(context.Version) ? InvalidSoftware
@@ -34,10 +35,12 @@ internal sealed class ApiVersionsHandler(MetadataCache? metadata = null) : ApiHa
     };
 }
 
-/// <summary>UpdateFeatures: key 57, versions 0-2. Raises metadata.version. All updates of a request succeed or fail together.</summary>
+/// <summary>Raises metadata.version. All updates of a request succeed or fail together.</summary>
 /// <remarks>Known gaps: no level can be lowered, and the other features keep their levels.</remarks>
 internal sealed class UpdateFeaturesHandler(IController controller) : ApiHandler<UpdateFeaturesRequest, UpdateFeaturesResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message, []));
+
     protected override async ValueTask<UpdateFeaturesResponse> HandleAsync(UpdateFeaturesRequest request, RequestContext context)
     {
         var verdict = Check(request.Updates);

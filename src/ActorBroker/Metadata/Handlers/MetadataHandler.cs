@@ -2,17 +2,19 @@ using System.Collections.Immutable;
 using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
+using ActorBroker.Security.Acls;
 using ActorBroker.Security.Quotas;
 
 namespace ActorBroker.Metadata.Handlers;
 
-/// <summary>Metadata: key 3, versions 0-13. If client and broker allow it, the handler creates missing topics and waits for them, because
-/// some clients do not repeat the request for long.</summary>
+/// <summary>If client and broker allow it, the handler creates missing topics and waits for them, because some clients do not repeat the
+/// request for long.</summary>
 internal sealed class MetadataHandler(MetadataCache metadata, IController controller, TopicIds ids, BrokerOptions options)
     : ApiHandler<MetadataRequest, MetadataResponse>
 {
@@ -21,6 +23,32 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
     /// <summary>A name has a few bytes, and a topic has folders, actors and entries in the journal. The client's next request creates
     /// more.</summary>
     private const int MaxCreatedTopics = 100;
+
+    protected override Rule Rights => new Rule()
+        .Parts(
+            Right.DescribeTopic, request => request.Topics, (topic, access) => access.NameOf(topic.Name, topic.TopicId),
+            (request, topics) => request with { Topics = topics }, AddRefused)
+        // The client needs this right only for the topics that the request would create.
+        .Parts(
+            Right.CreateTopic, request => request.AllowAutoTopicCreation ? request.Topics : null,
+            (topic, access) =>
+                topic.Name is null || !access.CreatesTopics || access.Image.Topic(topic.Name) is not null ? null : topic.Name,
+            (request, topics) => request with { Topics = topics }, AddRefused, orCluster: true)
+        .Hides(Right.DescribeTopic, (_, response, access) => response with
+        {
+            Topics = [.. response.Topics.Where(topic => topic.Name is null || access.May(Right.DescribeTopic, topic.Name))
+                .Select(topic => topic.Name is null ? topic : topic with
+                {
+                    TopicAuthorizedOperations = access.Among(topic.TopicAuthorizedOperations, AclResourceType.Topic, topic.Name),
+                })],
+            ClusterAuthorizedOperations = access.AmongOfCluster(response.ClusterAuthorizedOperations),
+        });
+
+    protected override MetadataRequest WithoutRepeats(MetadataRequest request) =>
+        request.Topics is not { } topics
+            ? request
+            // Kafka ignores the name beside an id, and Java's admin client sends an empty name there.
+            : request with { Topics = [.. topics.Select(t => t.TopicId.IsNone ? t : t with { Name = null }).Distinct()] };
 
     /// <exception cref="OperationCanceledException">This broker is cut off, so others have newer metadata. Some clients (kafkajs) would ask
     /// the same broker again after any answer, but turn to another one if the connection ends.</exception>
@@ -137,4 +165,10 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
             OfflineReplicas = offline,
         };
     }
+
+    private static MetadataResponse AddRefused(MetadataResponse response, MetadataRequest.Topic[] refused, Need need) => response with
+    {
+        Topics = [.. response.Topics, .. refused.Select(topic =>
+            new MetadataResponse.Topic { Name = topic.Name, TopicId = topic.TopicId, ErrorCode = need.Error })],
+    };
 }

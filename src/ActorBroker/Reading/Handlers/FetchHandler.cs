@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
@@ -9,10 +10,8 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Reading.Handlers;
 
-/// <summary>
-/// Fetch: key 1, versions 4-17. Replicas return the positions of the records in their files, from which they are sent directly to the socket,
-/// between the other bytes of the response.
-/// </summary>
+/// <summary>Replicas return the positions of the records in their files, from which they are sent directly to the socket, between the other
+/// bytes of the response.</summary>
 /// <param name="maxBytes"><c>fetch.max.bytes</c>.</param>
 /// <param name="quota">Counts the bytes for throttled replicas.</param>
 /// <param name="pool">Continues fetches when no thread of a replica or connection does; null: .NET's thread pool.</param>
@@ -25,7 +24,7 @@ internal sealed class FetchHandler(
     /// <summary>A larger response is not sent on the thread of the producer that ended the fetch's wait.</summary>
     private const int MaxBytesOnProducersThread = 1 << 20;
 
-    private static readonly Need Follow = TopicRules.Fetch.Needs[1];
+    private static readonly Need Follow = new(Right.ClusterAction, Refused.Request);
 
     /// <summary>No client means to wait longer.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
@@ -34,9 +33,12 @@ internal sealed class FetchHandler(
 
     public ApiKey Key => ApiKey.Fetch;
 
+    /// <summary><see cref="PendingFetch"/> checks the first right. The second right is for followers, which read all topics.</summary>
+    public ImmutableArray<Need> Needs => [new(Right.ReadTopic, Refused.Part), Follow];
+
     public async ValueTask HandleAsync(RequestContext context)
     {
-        var asked = context.Read<FetchRequest>();
+        var asked = RequestRepeats.Without(context.Read<FetchRequest>());
         if (!asked.ReplicaId.IsNone && context.Rights?.Check(Follow.Right, AclMatching.ClusterName) is false)
         {
             context.Respond(new FetchResponse { ErrorCode = Follow.Error });

@@ -155,7 +155,7 @@ internal sealed class PendingFetch
     private bool MayRead(in FetchRequest.Topic topic, LocalReplicas replicas, ClientRights rights)
     {
         var image = replicas.Metadata.Current;
-        return (_isById ? image.Topic(topic.TopicId)?.Name : topic.Name) is not { } name || TopicRules.MayRead(rights, image, name);
+        return (_isById ? image.Topic(topic.TopicId)?.Name : topic.Name) is not { } name || Access.MayRead(rights, image, name);
     }
 
     private PartitionFetch ToPart(

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -5,11 +6,13 @@ using ActorBroker.Replicas;
 
 namespace ActorBroker.Reading.Handlers;
 
-/// <summary>ReadKey: key 1002, version 0. Reads the records of one key by the key index. Its bytes count as those of a fetch.</summary>
+/// <summary>Reads the records of one key by the key index. Its bytes count as those of a fetch.</summary>
 internal sealed class ReadKeyHandler(LocalReplicas replicas) : ApiHandler<ReadKeyRequest, ReadKeyResponse>
 {
     /// <summary>Unlike the records of a fetch, these are copied into memory.</summary>
     private const int MaxBytes = 1 << 20;
+
+    protected override Rule Rights => new Rule().Request(Right.ReadTopic, request => request.Topic, (_, need) => new(need.Error));
 
     protected override async ValueTask<ReadKeyResponse> HandleAsync(ReadKeyRequest request, RequestContext context)
     {

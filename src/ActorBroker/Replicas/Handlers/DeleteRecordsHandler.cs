@@ -1,3 +1,4 @@
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -5,9 +6,22 @@ using ActorBroker.Security;
 
 namespace ActorBroker.Replicas.Handlers;
 
-/// <summary>DeleteRecords: key 21, versions 0-2. Advances the log start offset of partitions, at most to the high watermark.</summary>
+/// <summary>Advances the log start offset of partitions, at most to the high watermark.</summary>
 internal sealed class DeleteRecordsHandler(LocalReplicas replicas) : ApiHandler<DeleteRecordsRequest, DeleteRecordsResponse>
 {
+    protected override Rule Rights => new Rule(none: new([])).Parts(
+        Right.DeleteTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+        (response, refused, need) => response with
+        {
+            Topics = [.. response.Topics, .. refused.Select(topic => new DeleteRecordsResponse.Topic(topic.Name, Array.ConvertAll(
+                topic.Partitions, p => new DeleteRecordsResponse.Partition(p.Index, Offset.None, need.Error))))],
+        });
+
+    protected override DeleteRecordsRequest WithoutRepeats(DeleteRecordsRequest request) => request with
+    {
+        Topics = RequestRepeats.Once(request.Topics, t => t.Name, t => t.Partitions, p => p.Index, (t, p) => t with { Partitions = p }),
+    };
+
     protected override async ValueTask<DeleteRecordsResponse> HandleAsync(DeleteRecordsRequest request, RequestContext context)
     {
         var topics = new DeleteRecordsResponse.Topic[request.Topics.Length];

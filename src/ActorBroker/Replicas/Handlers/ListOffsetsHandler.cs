@@ -1,16 +1,25 @@
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Replicas.Handlers;
 
-/// <summary>ListOffsets: key 2, versions 1-10. Finds the first and last offsets of partitions, and offsets by timestamp.</summary>
+/// <summary>Finds the first and last offsets of partitions, and offsets by timestamp.</summary>
 internal sealed class ListOffsetsHandler(LocalReplicas replicas) : ApiHandler<ListOffsetsRequest, ListOffsetsResponse>
 {
     private const short FirstVersionWithOffsetNotAvailable = 5;
 
     /// <summary>The replica id of a client that reads up to the log end offset of any replica.</summary>
     private const int AnyReplica = -2;
+
+    protected override Rule Rights => new Rule(none: new([])).Parts(
+        Right.DescribeTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+        (response, refused, need) => response with
+        {
+            Topics = [.. response.Topics, .. refused.Select(topic => new ListOffsetsResponse.Topic(
+                topic.Name, Array.ConvertAll(topic.Partitions, p => ListOffsetsResponse.Partition.None(p.Index, need.Error))))],
+        });
 
     protected override async ValueTask<ListOffsetsResponse> HandleAsync(ListOffsetsRequest request, RequestContext context)
     {

@@ -1,15 +1,28 @@
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Kafka;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Replicas.Handlers;
 
-/// <summary>
-/// OffsetForLeaderEpoch: key 23, versions 2-4. Finds the end offset of a leader epoch, so that a consumer detects truncation.
-/// </summary>
+/// <summary>Finds the end offset of a leader epoch, so that a consumer detects truncation.</summary>
 internal sealed class OffsetForLeaderEpochHandler(LocalReplicas replicas)
     : ApiHandler<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>
 {
+    protected override Rule Rights => new Rule(none: new([])).Parts(
+        Right.DescribeTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+        (response, refused, need) => response with
+        {
+            Topics = [.. response.Topics, .. refused.Select(topic => new OffsetForLeaderEpochResponse.Topic(topic.Name, Array.ConvertAll(
+                topic.Partitions, p => new OffsetForLeaderEpochResponse.Partition(need.Error, p.Index, Epoch.None, Offset.None))))],
+        });
+
+    protected override OffsetForLeaderEpochRequest WithoutRepeats(OffsetForLeaderEpochRequest request) => request with
+    {
+        Topics = RequestRepeats.Once(request.Topics, t => t.Name, t => t.Partitions, p => p.Index, (t, p) => t with { Partitions = p }),
+    };
+
     protected override async ValueTask<OffsetForLeaderEpochResponse> HandleAsync(
         OffsetForLeaderEpochRequest request, RequestContext context)
     {

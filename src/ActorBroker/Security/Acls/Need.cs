@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Scheduling;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
@@ -22,9 +23,11 @@ internal enum Refused
 }
 
 /// <summary>A right that requests of an API need.</summary>
-internal sealed record Need(AclOperation Operation, AclResourceType Type, Refused Refused)
+internal sealed record Need(Right Right, Refused Refused)
 {
-    public Right Right => new(Operation, Type);
+    public AclOperation Operation => Right.Operation;
+
+    public AclResourceType Type => Right.Type;
 
     /// <summary>The error of what is refused.</summary>
     public ErrorCode Error => ErrorOf(Type);
@@ -49,11 +52,29 @@ internal sealed record Access(ClientRights Rights, MetadataImage Image, bool Cre
     /// <returns>Null: there is no such topic, and the handler's answer says that.</returns>
     public string? NameOf(string? name, TopicId id) => string.IsNullOrEmpty(name) ? Image.Topic(id)?.Name : name;
 
-    public bool May(AclOperation operation, AclResourceType type, string name) => Rights.Has(new(operation, type), name);
+    /// <returns>Null if the rights for the configs of this resource belong to another type of resources.</returns>
+    public static string? NameOf(ConfigResource resource, AclResourceType type) => resource.Type switch
+    {
+        ConfigResourceType.Topic => type == AclResourceType.Topic ? resource.Name : null,
+        ConfigResourceType.Group => type == AclResourceType.Group ? resource.Name : null,
+        _ => type == AclResourceType.Cluster ? AclMatching.ClusterName : null,
+    };
 
-    /// <inheritdoc cref="TopicRules.MayRead"/>
+    /// <summary>Unlike <see cref="ClientRights.Check(Right, string)"/>, this writes no denial to the audit log.</summary>
+    public bool May(Right right, string name) => Rights.Has(right, name);
+
+    /// <inheritdoc cref="May"/>
+    public bool MayOnCluster(AclOperation operation) => May(new(operation, AclResourceType.Cluster), AclMatching.ClusterName);
+
+    /// <param name="topics">Null: the member keeps its subscription.</param>
+    public bool MaySubscribe(string[]? topics) => Array.TrueForAll(topics ?? [], topic => Rights.Check(Right.DescribeTopic, topic));
+
     /// <param name="topic">Null: there is no such topic, and the handler's answer says that.</param>
-    public bool MayRead(string? topic) => topic is null || TopicRules.MayRead(Rights, Image, topic);
+    public bool MayRead(string? topic) => topic is null || MayRead(Rights, Image, topic);
+
+    /// <summary>To read a scheduled topic, the client must also have the right for the topic whose records wait there.</summary>
+    public static bool MayRead(ClientRights rights, MetadataImage image, string topic) => rights.Check(Right.ReadTopic, topic)
+        && (!ScheduledTopic.TryParse(topic, out var id) || (image.Topic(id) is { } target && rights.Check(Right.ReadTopic, target.Name)));
 
     /// <summary>An exchange sends the records of its topic to others. So a client that changes one must have the right to read the topic.</summary>
     /// <returns>Null: the configs are not those of an exchange.</returns>
@@ -64,21 +85,20 @@ internal sealed record Access(ClientRights Rights, MetadataImage Image, bool Cre
     /// exchange.</summary>
     public bool MayBind(IEnumerable<(string Key, string? Value)> configs) => configs
         .Where(config => config.Key is Exchange.BindingsKey or Exchange.AlternateKey).SelectMany(config => ConfigRule.Elements(config.Value ?? ""))
-        .All(binding => Rights.Check(new(AclOperation.Write, AclResourceType.Topic), binding.Split('?')[0]));
+        .All(binding => Rights.Check(Right.WriteTopic, binding.Split('?')[0]));
 
     /// <summary>The allowed operations among those that the handler found possible.</summary>
     public int Among(int operations, AclResourceType type, string name) =>
         operations == AuthorizedOperations.NotRequested ? operations : Rights.Among(operations, type, name);
+
+    public int AmongOfCluster(int operations) => Among(operations, AclResourceType.Cluster, AclMatching.ClusterName);
 }
 
 /// <summary>The rights that the requests of one API need.</summary>
-internal interface IApiRule
+internal interface IApiRights
 {
     ApiKey Key { get; }
 
     /// <summary>Empty: each client may send the request.</summary>
     ImmutableArray<Need> Needs { get; }
 }
-
-/// <summary>An API whose handler checks the rights itself, because that is faster.</summary>
-internal sealed record HandlerRule(ApiKey Key, params ImmutableArray<Need> Needs) : IApiRule;

@@ -10,9 +10,11 @@ using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Security.Handlers;
 
-/// <summary>DescribeAcls: key 29, versions 1-3.</summary>
 internal sealed class DescribeAclsHandler(MetadataCache metadata) : ApiHandler<DescribeAclsRequest, DescribeAclsResponse>
 {
+    protected override Rule Rights => new Rule()
+        .Cluster(AclOperation.Describe, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message });
+
     protected override ValueTask<DescribeAclsResponse> HandleAsync(DescribeAclsRequest request, RequestContext context)
     {
         if (context.Rights is null)
@@ -30,9 +32,11 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata) : ApiHandler<D
     }
 }
 
-/// <summary>CreateAcls: key 30, versions 1-3.</summary>
 internal sealed class CreateAclsHandler(IController controller) : ApiHandler<CreateAclsRequest, CreateAclsResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
+        Array.ConvertAll(request.Creations, _ => new CreateAclsResponse.Result(need.Error, need.Message))));
+
     protected override async ValueTask<CreateAclsResponse> HandleAsync(CreateAclsRequest request, RequestContext context)
     {
         var answer = context.Rights is null
@@ -44,9 +48,11 @@ internal sealed class CreateAclsHandler(IController controller) : ApiHandler<Cre
     }
 }
 
-/// <summary>DeleteAcls: key 31, versions 1-3.</summary>
 internal sealed class DeleteAclsHandler(IController controller) : ApiHandler<DeleteAclsRequest, DeleteAclsResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
+        Array.ConvertAll(request.Filters, _ => new DeleteAclsResponse.FilterResult(need.Error, need.Message, []))));
+
     protected override async ValueTask<DeleteAclsResponse> HandleAsync(DeleteAclsRequest request, RequestContext context)
     {
         var answer = context.Rights is null

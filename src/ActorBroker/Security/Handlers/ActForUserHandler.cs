@@ -15,6 +15,10 @@ internal sealed class ActForUserHandler(BrokerOptions options) : ApiHandler<ActF
     private readonly string? _betweenBrokers =
         (options.Listeners.FirstOrDefault(each => each.Name == options.InterBroker.Listener) ?? options.Listeners.FirstOrDefault())?.Name;
 
+    protected override Rule Rights => new Rule()
+        .Cluster(AclOperation.ClusterAction, (_, need) => new(need.Error))
+        .Cluster(AclOperation.Alter, (_, need) => new(need.Error));
+
     protected override ValueTask<ActForUserResponse> HandleAsync(ActForUserRequest request, RequestContext context)
     {
         if (context.Client.Listener != _betweenBrokers) return new(new ActForUserResponse(ErrorCode.ClusterAuthorizationFailed));

@@ -12,10 +12,15 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Security.Handlers;
 
-/// <summary>DescribeClientQuotas: key 48, versions 0-1.</summary>
 internal sealed class DescribeClientQuotasHandler(MetadataCache metadata)
     : ApiHandler<DescribeClientQuotasRequest, DescribeClientQuotasResponse>
 {
+    protected override Rule Rights => new Rule()
+        .Cluster(AclOperation.DescribeConfigs, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message });
+
+    protected override DescribeClientQuotasRequest WithoutRepeats(DescribeClientQuotasRequest request) =>
+        request with { Components = [.. request.Components.Distinct()] };
+
     protected override ValueTask<DescribeClientQuotasResponse> HandleAsync(DescribeClientQuotasRequest request, RequestContext context)
     {
         var found = from configs in metadata.Current.Configs
@@ -40,11 +45,13 @@ internal sealed class DescribeClientQuotasHandler(MetadataCache metadata)
         };
 }
 
-/// <summary>AlterClientQuotas: key 49, versions 0-1.</summary>
 internal sealed class AlterClientQuotasHandler(IController controller) : ApiHandler<AlterClientQuotasRequest, AlterClientQuotasResponse>
 {
     private static readonly Verdict Unknown = new(
         ErrorCode.InvalidRequest, "Quotas belong to a user, a client-id, both, or an ip such as 10.0.0.5. Their names are not empty.");
+
+    protected override Rule Rights => new Rule().Cluster(AclOperation.AlterConfigs, (request, need) => new(
+        Array.ConvertAll(request.Entries, entry => new AlterClientQuotasResponse.Entry(need.Error, need.Message, entry.Entity))));
 
     protected override async ValueTask<AlterClientQuotasResponse> HandleAsync(AlterClientQuotasRequest request, RequestContext context)
     {

@@ -13,10 +13,11 @@ using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Security.Handlers;
 
-/// <summary>DescribeUserScramCredentials: key 50, version 0.</summary>
 internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata)
     : ApiHandler<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Describe, (_, need) => new(need.Error, need.Message, []));
+
     protected override ValueTask<DescribeUserScramCredentialsResponse> HandleAsync(
         DescribeUserScramCredentialsRequest request, RequestContext context)
     {
@@ -30,11 +31,15 @@ internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata
     }
 }
 
-/// <summary>AlterUserScramCredentials: key 51, version 0. Users of the configuration file (<c>sasl.users</c>) are refused: their new password would replace that
-/// of the file, with which brokers and administrators log in.</summary>
+/// <summary>Users of the configuration file (<c>sasl.users</c>) are refused: their new password would replace that of the file, with which
+/// brokers and administrators log in.</summary>
 internal sealed class AlterUserScramCredentialsHandler(IController controller, BrokerSettings settings)
     : ApiHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
 {
+    protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (request, need) => new(
+        [.. request.Deletions.Select(deletion => deletion.Name).Concat(request.Upsertions.Select(upsertion => upsertion.Name)).Distinct()
+            .Select(user => new AlterUserScramCredentialsResponse.Result(user, need.Error, need.Message))]));
+
     protected override async ValueTask<AlterUserScramCredentialsResponse> HandleAsync(
         AlterUserScramCredentialsRequest request, RequestContext context)
     {

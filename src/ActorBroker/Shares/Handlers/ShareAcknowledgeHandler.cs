@@ -1,13 +1,25 @@
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Shares.Handlers;
 
-/// <summary>ShareAcknowledge: key 79, versions 1-2 (KIP-932).</summary>
 internal sealed class ShareAcknowledgeHandler(ShareSessions sessions, ShareAcknowledgements acknowledgements)
     : ApiHandler<ShareAcknowledgeRequest, ShareAcknowledgeResponse>
 {
+    protected override Rule Rights => new Rule()
+        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
+        .Parts(
+            Right.ReadTopic, request => request.Topics, (topic, access) => access.NameOf("", topic.TopicId),
+            (request, topics) => request with { Topics = topics },
+            (response, refused, need) => response with
+            {
+                Responses = [.. response.Responses, .. refused.Select(topic => new ShareAcknowledgeResponse.Topic(
+                    topic.TopicId, Array.ConvertAll(topic.Partitions, p => new ShareAcknowledgeResponse.Partition(
+                        p.PartitionIndex, need.Error, null, new(BrokerId.None, Epoch.None)))))],
+            });
+
     protected override async ValueTask<ShareAcknowledgeResponse> HandleAsync(ShareAcknowledgeRequest request, RequestContext context)
     {
         // Only a fetch opens a session.

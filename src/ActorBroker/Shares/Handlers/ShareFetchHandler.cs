@@ -8,7 +8,7 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Shares.Handlers;
 
-/// <summary>ShareFetch: key 78, versions 1-2 (KIP-932). Known gap: it answers as soon as there are any records, whatever MinBytes says.</summary>
+/// <summary>Known gap: the handler answers as soon as there are any records, whatever MinBytes says.</summary>
 /// <param name="maxBytes"><c>fetch.max.bytes</c>.</param>
 internal sealed class ShareFetchHandler(
     ShareSessions sessions, ShareAcknowledgements acknowledgements, LocalShares shares, MetadataCache metadata, int maxBytes, TimeProvider time,
@@ -16,6 +16,22 @@ internal sealed class ShareFetchHandler(
 {
     /// <summary>Limit of MaxWaitMs.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
+
+    protected override Rule Rights => new Rule()
+        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
+        .Parts(
+            Right.ReadTopic, request => request.Topics, (topic, access) => access.MayRead(access.NameOf("", topic.TopicId)),
+            (request, topics) => request with { Topics = topics },
+            (response, refused, need) => response with
+            {
+                Responses = [.. response.Responses, .. refused.Select(topic => new ShareFetchResponse.Topic(
+                    topic.TopicId, Array.ConvertAll(topic.Partitions, p => new ShareFetchResponse.Partition
+                    {
+                        PartitionIndex = p.PartitionIndex,
+                        ErrorCode = need.Error,
+                        AcknowledgeErrorCode = p.AcknowledgementBatches.Length > 0 ? need.Error : ErrorCode.None,
+                    })))],
+            });
 
     protected override async ValueTask<ShareFetchResponse> HandleAsync(ShareFetchRequest request, RequestContext context)
     {
@@ -98,7 +114,7 @@ internal sealed class ShareFetchHandler(
         Acquisition acquired;
         // The client's rights may have changed since the partition entered the session.
         if (context.Rights is { } rights && metadata.Current.Topic(partition.Topic)?.Name is { } name
-            && !rights.Check(new(AclOperation.Read, AclResourceType.Topic), name)) acquired = new(ErrorCode.TopicAuthorizationFailed, default, []);
+            && !rights.Check(Right.ReadTopic, name)) acquired = new(ErrorCode.TopicAuthorizationFailed, default, []);
         else
         {
             shares.Send(request);

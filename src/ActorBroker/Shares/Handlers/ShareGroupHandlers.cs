@@ -4,6 +4,7 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Shares;
 using ActorBroker.Groups;
 using ActorBroker.Groups.Handlers;
@@ -15,11 +16,16 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Shares.Handlers;
 
-/// <summary>ShareGroupHeartbeat: key 76, version 1 (KIP-932). The first member creates the topic for the deliveries.</summary>
+/// <summary>The first member creates the topic for the deliveries.</summary>
 internal sealed class ShareGroupHeartbeatHandler(
     GroupGateway groups, InternalTopicCreation internalTopics, MetadataCache metadata, BrokerSettings settings, ILogger log)
     : ApiHandler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>
 {
+    protected override Rule Rights => new Rule()
+        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
+        .Request(Right.DescribeTopic, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message },
+            (request, access) => access.MaySubscribe(request.SubscribedTopicNames));
+
     protected override async ValueTask<ShareGroupHeartbeatResponse> HandleAsync(ShareGroupHeartbeatRequest request, RequestContext context)
     {
         if (ProblemWith(request) is { } problem) return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = problem };
@@ -61,9 +67,21 @@ internal sealed class ShareGroupHeartbeatHandler(
         : null;
 }
 
-/// <summary>ShareGroupDescribe: key 77, version 1 (KIP-932).</summary>
 internal sealed class ShareGroupDescribeHandler(GroupGateway groups) : ApiHandler<ShareGroupDescribeRequest, ShareGroupDescribeResponse>
 {
+    protected override Rule Rights => new Rule(none: new([]))
+        .Parts(
+            Right.DescribeGroup, request => request.GroupIds, (group, _) => group, (request, groups) => request with { GroupIds = groups },
+            (response, refused, need) => response with { Groups = GroupDescriptions.AddRefused(response.Groups, refused, need) })
+        .Hides(Right.DescribeTopic, (_, response, access) => response with
+        {
+            Groups = GroupDescriptions.Shown(response.Groups, access, member =>
+                member.SubscribedTopicNames.Concat(member.Assignment.Select(topic => topic.TopicName))),
+        });
+
+    protected override ShareGroupDescribeRequest WithoutRepeats(ShareGroupDescribeRequest request) =>
+        request with { GroupIds = [.. request.GroupIds.Distinct()] };
+
     protected override async ValueTask<ShareGroupDescribeResponse> HandleAsync(ShareGroupDescribeRequest request, RequestContext context) =>
         new(await groups.DescribeAsync(
             request.GroupIds, request.IncludeAuthorizedOperations, "share group", static group => group.DescribeShares(), MemberOf, context.Closed)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Groups;
 using ActorBroker.Kafka;
 using ActorBroker.Metadata;
@@ -45,10 +46,33 @@ internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, Meta
     }
 }
 
-/// <summary>DescribeShareGroupOffsets: key 90, version 0 (KIP-932).</summary>
 internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
     : ApiHandler<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>
 {
+    protected override Rule Rights => new Rule(none: new([]))
+        .Parts(
+            Right.DescribeGroup, request => request.Groups, (group, _) => group.GroupId, (_, groups) => new(groups),
+            (response, refused, need) => response with
+            {
+                Groups = [.. response.Groups, .. refused.Select(group =>
+                    new DescribeShareGroupOffsetsResponse.Group(group.GroupId, [], need.Error, need.Message))],
+            })
+        .Hides(Right.DescribeTopic, (_, response, access) => response with
+        {
+            Groups = Array.ConvertAll(response.Groups, group =>
+                group with { Topics = Array.FindAll(group.Topics, topic => access.May(Right.DescribeTopic, topic.TopicName)) }),
+        });
+
+    protected override DescribeShareGroupOffsetsRequest WithoutRepeats(DescribeShareGroupOffsetsRequest request) => request with
+    {
+        Groups = RequestRepeats.Merged(request.Groups, group => group.GroupId, group => group.Topics, (group, topics) => group with
+        {
+            Topics = topics is null
+                ? null
+                : RequestRepeats.Once(topics, t => t.TopicName, t => t.Partitions, p => p, (t, p) => t with { Partitions = p }),
+        }),
+    };
+
     protected override async ValueTask<DescribeShareGroupOffsetsResponse> HandleAsync(
         DescribeShareGroupOffsetsRequest request, RequestContext context)
     {
@@ -84,9 +108,20 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
     }
 }
 
-/// <summary>AlterShareGroupOffsets: key 91, version 0 (KIP-932).</summary>
 internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets) : ApiHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>
 {
+    protected override Rule Rights => new Rule(none: new(ErrorCode.None, null, []))
+        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new(need.Error, need.Message, []))
+        .Parts(
+            Right.ReadTopic, request => request.Topics, (topic, _) => topic.TopicName,
+            (request, topics) => request with { Topics = topics },
+            (response, refused, need) => response with
+            {
+                Responses = [.. response.Responses, .. refused.Select(topic => new AlterShareGroupOffsetsResponse.Topic(
+                    topic.TopicName, TopicId.None, Array.ConvertAll(
+                        topic.Partitions, p => new AlterShareGroupOffsetsResponse.Partition(p.PartitionIndex, need.Error, need.Message))))],
+            });
+
     protected override async ValueTask<AlterShareGroupOffsetsResponse> HandleAsync(AlterShareGroupOffsetsRequest request, RequestContext context)
     {
         var image = offsets.Image;
@@ -112,10 +147,20 @@ internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets) : ApiH
         : ErrorCode.None;
 }
 
-/// <summary>DeleteShareGroupOffsets: key 92, version 0 (KIP-932).</summary>
 internal sealed class DeleteShareGroupOffsetsHandler(ShareOffsets offsets)
     : ApiHandler<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>
 {
+    protected override Rule Rights => new Rule(none: new(ErrorCode.None, null, []))
+        .Request(Right.DeleteGroup, request => request.GroupId, (_, need) => new(need.Error, need.Message, []))
+        .Parts(
+            Right.ReadTopic, request => request.Topics, (topic, _) => topic.TopicName,
+            (request, topics) => request with { Topics = topics },
+            (response, refused, need) => response with
+            {
+                Responses = [.. response.Responses, .. refused.Select(topic =>
+                    new DeleteShareGroupOffsetsResponse.Topic(topic.TopicName, TopicId.None, need.Error, need.Message))],
+            });
+
     protected override async ValueTask<DeleteShareGroupOffsetsResponse> HandleAsync(DeleteShareGroupOffsetsRequest request, RequestContext context)
     {
         var image = offsets.Image;

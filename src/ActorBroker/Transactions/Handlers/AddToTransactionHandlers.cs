@@ -1,19 +1,42 @@
 using System.Collections.Immutable;
 using ActorBroker.Controller;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Partitioning;
+using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Transactions.Handlers;
 
-/// <summary>AddPartitionsToTxn: key 24, versions 0-5. Adds all partitions of a transaction or none.</summary>
+/// <summary>Adds all partitions of a transaction or none.</summary>
 internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions, MetadataCache metadata)
     : ApiHandler<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>
 {
+    protected override Rule Rights => new Rule(none: new(ErrorCode.None, []))
+        .Parts(
+            Right.WriteTransactionalId, request => request.Transactions, (transaction, _) => transaction.TransactionalId,
+            (_, transactions) => new(transactions), AddRefused)
+        // All partitions of a transaction are added, or none. Those that the client could add by themselves have another error.
+        .Completes((_, response, access) => response with
+        {
+            Results = Array.ConvertAll(response.Results, result => result with
+            {
+                Topics = Array.ConvertAll(result.Topics, topic =>
+                    Array.Exists(topic.Partitions, p => p.ErrorCode == ErrorCode.TopicAuthorizationFailed)
+                    && access.May(Right.WriteTopic, topic.Name)
+                        ? TransactionErrors.Of(topic.Name, topic.Partitions.Select(p => p.Index), _ => ErrorCode.OperationNotAttempted)
+                        : topic),
+            }),
+        })
+        .Parts(
+            Right.WriteTopic, request => request.Transactions,
+            (transaction, access) => transaction.Topics.Select(t => t.Name).FirstOrDefault(name => !access.May(Right.WriteTopic, name)),
+            (_, transactions) => new(transactions), AddRefused);
+
     protected override async ValueTask<AddPartitionsToTxnResponse> HandleAsync(AddPartitionsToTxnRequest request, RequestContext context)
     {
         var results = new AddPartitionsToTxnResponse.Result[request.Transactions.Length];
@@ -33,9 +56,7 @@ internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions,
             : !isComplete ? ErrorCode.OperationNotAttempted
             : TransactionErrors.For(
                 await SendAsync(transaction, partitions, context).ConfigureAwait(false), knowsFenced: version >= 2, knowsAbortable: version >= 5);
-        return new(transaction.TransactionalId, Array.ConvertAll(transaction.Topics, topic => new TransactionTopicResult(
-            topic.Name, Array.ConvertAll(topic.Partitions, index => new TransactionPartitionResult(
-                index, image.Partition(new(topic.Name, index)) is null ? ErrorCode.UnknownTopicOrPartition : error)))));
+        return ResultOf(transaction, partition => image.Partition(partition) is null ? ErrorCode.UnknownTopicOrPartition : error);
     }
 
     private async Task<ErrorCode> SendAsync(
@@ -50,12 +71,24 @@ internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions,
             context.Closed).ConfigureAwait(false);
         return reply.Error;
     }
+
+    private static AddPartitionsToTxnResponse AddRefused(
+        AddPartitionsToTxnResponse response, AddPartitionsToTxnRequest.Transaction[] refused, Need need) =>
+        response with { Results = [.. response.Results, .. refused.Select(transaction => ResultOf(transaction, _ => need.Error))] };
+
+    private static AddPartitionsToTxnResponse.Result ResultOf(
+        AddPartitionsToTxnRequest.Transaction transaction, Func<TopicPartition, ErrorCode> errorOf) =>
+        new(transaction.TransactionalId, Array.ConvertAll(transaction.Topics, t => TransactionErrors.Of(t.Name, t.Partitions, errorOf)));
 }
 
-/// <summary>AddOffsetsToTxn: key 25, versions 0-4. Adds the group's partition of <c>__consumer_offsets</c>.</summary>
+/// <summary>Adds the group's partition of <c>__consumer_offsets</c>.</summary>
 internal sealed class AddOffsetsToTxnHandler(TransactionGateway transactions, MetadataCache metadata, InternalTopicCreation internalTopics)
     : ApiHandler<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>
 {
+    protected override Rule Rights => new Rule()
+        .Request(Right.WriteTransactionalId, request => request.TransactionalId, (_, need) => new(need.Error))
+        .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new(need.Error));
+
     protected override async ValueTask<AddOffsetsToTxnResponse> HandleAsync(AddOffsetsToTxnRequest request, RequestContext context)
     {
         if (request.TransactionalId.Length == 0) return new(ErrorCode.InvalidRequest);

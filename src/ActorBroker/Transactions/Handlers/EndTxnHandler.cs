@@ -1,3 +1,4 @@
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
@@ -5,11 +6,13 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Transactions.Handlers;
 
-/// <summary>EndTxn: key 26, versions 0-5. The response comes when the decision is stored, not when all partitions have their
-/// markers.</summary>
+/// <summary>The response comes when the decision is stored, not when all partitions have their markers.</summary>
 internal sealed class EndTxnHandler(TransactionGateway transactions, ProducerIds ids) : ApiHandler<EndTxnRequest, EndTxnResponse>
 {
     private const short FirstVersionWithEpochs = 5;
+
+    protected override Rule Rights => new Rule()
+        .Request(Right.WriteTransactionalId, request => request.TransactionalId, (_, need) => new(need.Error));
 
     protected override async ValueTask<EndTxnResponse> HandleAsync(EndTxnRequest request, RequestContext context)
     {

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
@@ -5,11 +6,17 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Transactions.Handlers;
 
-/// <summary>InitProducerId: key 22, versions 0-5. A transactional producer gets its id and epoch from its coordinator.</summary>
+/// <summary>A transactional producer gets its id and epoch from its coordinator.</summary>
 internal sealed class InitProducerIdHandler(ProducerIds ids, TransactionGateway transactions)
     : ApiHandler<InitProducerIdRequest, InitProducerIdResponse>
 {
     private const short FirstVersionWithFenced = 4;
+
+    protected override Rule Rights => new Rule()
+        .Request(Right.WriteTransactionalId, request => request.TransactionalId, (_, need) => Failed(need.Error))
+        // As in Kafka (KIP-679), a client that may write to some topic may also do so as an idempotent producer.
+        .Request(Right.IdempotentWrite, (_, need) => Failed(need.Error), (request, access) => request.TransactionalId is not null
+            || access.Rights.HasForAny(Right.WriteTopic) || access.Rights.Check(Right.IdempotentWrite, AclMatching.ClusterName));
 
     protected override async ValueTask<InitProducerIdResponse> HandleAsync(InitProducerIdRequest request, RequestContext context)
     {

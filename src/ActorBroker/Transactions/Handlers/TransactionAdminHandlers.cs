@@ -1,4 +1,5 @@
 using ActorBroker.Core.Patterns;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
@@ -7,10 +8,15 @@ using ActorBroker.Replicas;
 
 namespace ActorBroker.Transactions.Handlers;
 
-/// <summary>ListTransactions: key 66, versions 0-2. Each broker lists those that it coordinates.</summary>
+/// <summary>Each broker lists those that it coordinates.</summary>
 internal sealed class ListTransactionsHandler(TransactionGateway transactions, TimeProvider time)
     : ApiHandler<ListTransactionsRequest, ListTransactionsResponse>
 {
+    protected override Rule Rights => new Rule().Hides(Right.DescribeTransactionalId, (_, response, access) => response with
+    {
+        Transactions = Array.FindAll(response.Transactions, each => access.May(Right.DescribeTransactionalId, each.TransactionalId)),
+    });
+
     protected override async ValueTask<ListTransactionsResponse> HandleAsync(ListTransactionsRequest request, RequestContext context)
     {
         try
@@ -42,10 +48,26 @@ internal sealed class ListTransactionsHandler(TransactionGateway transactions, T
         (state.Status is TransactionStatus.Ongoing || state.IsEnding) && (now - state.StartedAt)?.TotalMilliseconds > ms;
 }
 
-/// <summary>DescribeTransactions: key 65, version 0.</summary>
 internal sealed class DescribeTransactionsHandler(TransactionGateway transactions)
     : ApiHandler<DescribeTransactionsRequest, DescribeTransactionsResponse>
 {
+    protected override Rule Rights => new Rule(none: new([]))
+        .Parts(
+            Right.DescribeTransactionalId, request => request.TransactionalIds, (id, _) => id, (_, ids) => new(ids),
+            (response, refused, need) => response with
+            {
+                Transactions = [.. response.Transactions, .. refused.Select(id =>
+                    new DescribeTransactionsResponse.Transaction(need.Error, id, "", 0, -1, -1, -1, []))],
+            })
+        .Hides(Right.DescribeTopic, (_, response, access) => response with
+        {
+            Transactions = Array.ConvertAll(response.Transactions, transaction =>
+                transaction with { Topics = Array.FindAll(transaction.Topics, topic => access.May(Right.DescribeTopic, topic.Name)) }),
+        });
+
+    protected override DescribeTransactionsRequest WithoutRepeats(DescribeTransactionsRequest request) =>
+        new([.. request.TransactionalIds.Distinct()]);
+
     protected override async ValueTask<DescribeTransactionsResponse> HandleAsync(DescribeTransactionsRequest request, RequestContext context)
     {
         var described = new DescribeTransactionsResponse.Transaction[request.TransactionalIds.Length];
@@ -71,9 +93,19 @@ internal sealed class DescribeTransactionsHandler(TransactionGateway transaction
     }
 }
 
-/// <summary>DescribeProducers: key 61, version 0.</summary>
 internal sealed class DescribeProducersHandler(LocalReplicas replicas) : ApiHandler<DescribeProducersRequest, DescribeProducersResponse>
 {
+    protected override Rule Rights => new Rule(none: new([])).Parts(
+        Right.ReadTopic, request => request.Topics, (topic, _) => topic.Name, (_, topics) => new(topics),
+        (response, refused, need) => response with
+        {
+            Topics = [.. response.Topics, .. refused.Select(topic => new DescribeProducersResponse.Topic(topic.Name, Array.ConvertAll(
+                topic.Partitions, p => new DescribeProducersResponse.Partition(p, need.Error, need.Message, []))))],
+        });
+
+    protected override DescribeProducersRequest WithoutRepeats(DescribeProducersRequest request) =>
+        new(RequestRepeats.Once(request.Topics));
+
     protected override async ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, RequestContext context)
     {
         var topics = new DescribeProducersResponse.Topic[request.Topics.Length];
@@ -99,9 +131,18 @@ internal sealed class DescribeProducersHandler(LocalReplicas replicas) : ApiHand
     }
 }
 
-/// <summary>WriteTxnMarkers: key 27, versions 1-2.</summary>
 internal sealed class WriteTxnMarkersHandler(TransactionMarkers markers) : ApiHandler<WriteTxnMarkersRequest, WriteTxnMarkersResponse>
 {
+    protected override Rule Rights => new Rule().Request(
+        Right.ClusterAction,
+        (request, need) => new(Array.ConvertAll(request.Markers, marker => new WriteTxnMarkersResponse.Marker(
+            marker.ProducerId, Array.ConvertAll(marker.Topics, t => TransactionErrors.Of(t.Name, t.Partitions, _ => need.Error))))),
+        // Alter is enough too, for administrators who abort a hanging transaction (KIP-664).
+        (_, access) => access.MayOnCluster(AclOperation.Alter) || access.Rights.Check(Right.ClusterAction, AclMatching.ClusterName));
+
+    protected override WriteTxnMarkersRequest WithoutRepeats(WriteTxnMarkersRequest request) =>
+        request with { Markers = Array.ConvertAll(request.Markers, marker => marker with { Topics = RequestRepeats.Once(marker.Topics) }) };
+
     protected override async ValueTask<WriteTxnMarkersResponse> HandleAsync(WriteTxnMarkersRequest request, RequestContext context)
     {
         var written = new WriteTxnMarkersResponse.Marker[request.Markers.Length];

@@ -1,15 +1,24 @@
 using ActorBroker.Core.Groups;
+using ActorBroker.Core.Security.Acls;
 using ActorBroker.Groups;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Transactions.Handlers;
 
-/// <summary>TxnOffsetCommit: key 28, versions 0-5. The group has the offsets when the transaction is committed.</summary>
+/// <summary>The group has the offsets when the transaction is committed.</summary>
 internal sealed class TxnOffsetCommitHandler(GroupGateway groups) : ApiHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>
 {
     private const short FirstVersionThatAddsPartition = 5;
+
+    protected override Rule Rights => new Rule(none: new([]))
+        .Request(Right.WriteTransactionalId, request => request.TransactionalId, (request, need) => new(ErrorsOf(request.Topics, need)))
+        .Request(Right.ReadGroup, request => request.GroupId, (request, need) => new(ErrorsOf(request.Topics, need)))
+        .Parts(
+            Right.ReadTopic, request => request.Topics, (topic, _) => topic.Name, (request, topics) => request with { Topics = topics },
+            (response, refused, need) => response with { Topics = [.. response.Topics, .. ErrorsOf(refused, need)] });
 
     protected override async ValueTask<TxnOffsetCommitResponse> HandleAsync(TxnOffsetCommitRequest request, RequestContext context)
     {
@@ -42,8 +51,10 @@ internal sealed class TxnOffsetCommitHandler(GroupGateway groups) : ApiHandler<T
             if (result is ErrorCode.StaleMemberEpoch) result = ErrorCode.IllegalGeneration;
             results[commits[i].Partition] = TransactionErrors.For(result, knowsFenced: true, knowsAbortable: version >= 4);
         }
-        return new(Array.ConvertAll(request.Topics, topic => new TransactionTopicResult(
-            topic.Name, Array.ConvertAll(topic.Partitions, each => new TransactionPartitionResult(
-                each.Index, results.GetValueOrDefault(new(topic.Name, each.Index), ErrorCode.UnknownTopicOrPartition))))));
+        return new(Array.ConvertAll(request.Topics, topic => TransactionErrors.Of(
+            topic.Name, topic.Partitions.Select(p => p.Index), p => results.GetValueOrDefault(p, ErrorCode.UnknownTopicOrPartition))));
     }
+
+    private static TransactionTopicResult[] ErrorsOf(TxnOffsetCommitRequest.Topic[] topics, Need need) =>
+        Array.ConvertAll(topics, topic => TransactionErrors.Of(topic.Name, topic.Partitions.Select(p => p.Index), _ => need.Error));
 }

@@ -5,8 +5,8 @@ using ActorBroker.Shares.Handlers;
 
 namespace ActorBroker.Groups.Handlers;
 
-/// <summary>The handlers of all APIs of groups and their offsets.</summary>
-internal static class GroupHandlers
+/// <summary>Creates the handlers of the APIs of groups and their offsets.</summary>
+internal static class GroupApis
 {
     /// <param name="newId">Creates ids for new members.</param>
     public static IApiHandler[] All(

@@ -1,0 +1,20 @@
+using ActorBroker.Controller;
+using ActorBroker.Hosting;
+using ActorBroker.Kafka;
+
+namespace ActorBroker.Configs.Handlers;
+
+/// <summary>Creates the handlers of the APIs that describe and change configs.</summary>
+internal static class ConfigApis
+{
+    public static IApiHandler[] All(BrokerParts parts, IController controller)
+    {
+        var loggers = new BrokerLoggers(parts.Options.Id, LoggerLevels.Of(parts.Environment.Logging));
+        return
+        [
+            new DescribeConfigsHandler(parts.Metadata, parts.Options, loggers),
+            new AlterConfigsHandler(controller),
+            new IncrementalAlterConfigsHandler(controller, loggers),
+        ];
+    }
+}

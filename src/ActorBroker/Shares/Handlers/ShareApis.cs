@@ -1,0 +1,30 @@
+using ActorBroker.Exchanges;
+using ActorBroker.Hosting;
+using ActorBroker.Kafka;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Shares.Handlers;
+
+/// <summary>Creates the handlers of the APIs of share groups (KIP-932).</summary>
+internal static class ShareApis
+{
+    public static IApiHandler[] All(BrokerParts parts, CoordinatorGateways gateways, ShareOffsets offsets)
+    {
+        var (settings, environment, metadata) = (parts.Options.Settings, parts.Environment, parts.Metadata);
+        var sessions = new ShareSessions(parts.Shares, metadata, settings.Int("group.share.max.share.sessions"));
+        var acknowledgements = new ShareAcknowledgements(parts.Shares, metadata, settings, environment.Pool);
+        var log = environment.Logging.CreateLogger<ShareGroupHeartbeatHandler>();
+        return
+        [
+            new ShareGroupHeartbeatHandler(gateways.Groups, gateways.InternalTopics, metadata, settings, log),
+            new ShareGroupDescribeHandler(gateways.Groups),
+            new ShareFetchHandler(
+                sessions, acknowledgements, parts.Shares, metadata, parts.Options.Sockets.FetchMaxBytes, environment.ClientTime,
+                environment.Pool),
+            new ShareAcknowledgeHandler(sessions, acknowledgements),
+            new DescribeShareGroupOffsetsHandler(offsets),
+            new AlterShareGroupOffsetsHandler(offsets),
+            new DeleteShareGroupOffsetsHandler(offsets),
+        ];
+    }
+}

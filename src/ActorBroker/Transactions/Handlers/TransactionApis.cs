@@ -1,0 +1,22 @@
+using ActorBroker.Exchanges;
+using ActorBroker.Hosting;
+using ActorBroker.Kafka;
+
+namespace ActorBroker.Transactions.Handlers;
+
+/// <summary>Creates the handlers of the APIs of producers and their transactions.</summary>
+internal static class TransactionApis
+{
+    public static IApiHandler[] All(BrokerParts parts, CoordinatorGateways gateways) =>
+    [
+        new InitProducerIdHandler(gateways.ProducerIds, gateways.Transactions),
+        new AddPartitionsToTxnHandler(gateways.Transactions, parts.Metadata),
+        new AddOffsetsToTxnHandler(gateways.Transactions, parts.Metadata, gateways.InternalTopics),
+        new EndTxnHandler(gateways.Transactions, gateways.ProducerIds),
+        new TxnOffsetCommitHandler(gateways.Groups),
+        new WriteTxnMarkersHandler(parts.Markers),
+        new DescribeProducersHandler(parts.Replicas),
+        new DescribeTransactionsHandler(gateways.Transactions),
+        new ListTransactionsHandler(gateways.Transactions, parts.Environment.Time),
+    ];
+}
