@@ -1,8 +1,8 @@
 # Three brokers: kubectl apply -f ops/kubernetes/actorbroker.yaml. Build the image with ops/Dockerfile and push it to your registry.
 # Clients in the cluster connect to actorbroker.NAMESPACE.svc:9092, programs with Akka.Remote to port 9192. They need no login,
-# so the NetworkPolicy below decides which pods may connect. For logins and TLS, see ops/security.md.
+# so the NetworkPolicy below decides which pods may connect. For logins and TLS, see docs/how-to/security.md.
 # Dashboard: kubectl port-forward actorbroker-0 8080, then http://127.0.0.1:8080. Prometheus scrapes /metrics of each pod on port 8080.
-# For more brokers, increase replicas. The voters are the first three (ops/voters.md).
+# For more brokers, increase replicas. The voters are the first three (docs/how-to/voters.md).
 apiVersion: v1
 kind: Service
 metadata:
@@ -18,7 +18,7 @@ spec:
     - { name: http, port: 8080 }
     - { name: remote, port: 4053 }
 ---
-# The network plugin of the cluster must enforce NetworkPolicies. Without one that does, give port 4053 TLS (ops/security.md).
+# The network plugin of the cluster must enforce NetworkPolicies. Without one that does, give port 4053 TLS (docs/how-to/security.md).
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Tests.Interop;
 
-/// <summary>Grows, shrinks, restores and recovers clusters of processes by the commands of ops/voters.md, backup.md and
+/// <summary>Grows, shrinks, restores and recovers clusters of processes by the commands of docs/how-to/voters.md, backup.md and
 /// disasters.md.</summary>
 [Collection(Alone.Name)]
 public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime

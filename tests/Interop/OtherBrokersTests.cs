@@ -2,7 +2,7 @@ using ActorBroker.Tests.Interop.Processes;
 
 namespace ActorBroker.Tests.Interop;
 
-/// <summary>Runs the commands of ops/from-other-brokers.md. Each must print the lines that follow it there.</summary>
+/// <summary>Runs the commands of docs/how-to/from-other-brokers.md. Each must print the lines that follow it there.</summary>
 public sealed class OtherBrokersTests
 {
     private const string Prompt = "    $ ";

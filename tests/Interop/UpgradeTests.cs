@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.Tests.Interop;
 
 /// <summary>Upgrades from the executable, the configuration and the data of the last release, by the commands of
-/// ops/upgrading.md.</summary>
+/// docs/how-to/upgrading.md.</summary>
 [Collection(Alone.Name)]
 public sealed class UpgradeTests(ITestOutputHelper output)
 {

@@ -28,10 +28,10 @@ internal static class Repository
     public static string Script(string name) => Path.Combine(_root, "ops", "bin", name);
 
     /// <summary>A page for operators, such as <c>backup.md</c>.</summary>
-    public static string Page(string name) => Path.Combine(_root, "ops", name);
+    public static string Page(string name) => Path.Combine(_root, "docs", "how-to", name);
 
     /// <summary>The page for users of other brokers.</summary>
-    public static string OtherBrokers { get; } = Path.Combine(_root, "ops", "from-other-brokers.md");
+    public static string OtherBrokers { get; } = Path.Combine(_root, "docs", "how-to", "from-other-brokers.md");
 
     /// <summary>The folder with the configuration for Prometheus.</summary>
     public static string Prometheus { get; } = Path.Combine(_root, "ops", "prometheus");
@@ -39,7 +39,7 @@ internal static class Repository
     public static string ClusterConfig { get; } = Path.Combine(_root, "hocon", "cluster.conf");
 
     /// <summary>The page about upgrades.</summary>
-    public static string Upgrading { get; } = Path.Combine(_root, "ops", "upgrading.md");
+    public static string Upgrading { get; } = Path.Combine(_root, "docs", "how-to", "upgrading.md");
 
     /// <summary>The full path of a file or folder.</summary>
     public static string PathOf(params string[] parts) => Path.Combine([_root, .. parts]);

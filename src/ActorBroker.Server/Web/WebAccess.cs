@@ -56,7 +56,7 @@ internal sealed class WebAccess(string host, WebLogin? login = null, string? why
         name.Equals("localhost", StringComparison.OrdinalIgnoreCase) || IPAddress.TryParse(name, out _);
 
     /// <summary>A proxy on this machine forwards requests of others. Most proxies add one of these headers; nginx does so only if its configuration says it, as
-    /// <c>ops/security.md</c> explains.</summary>
+    /// <c>docs/how-to/security.md</c> explains.</summary>
     private static bool IsLocal(HttpRequest request) =>
         request.HttpContext.Connection.RemoteIpAddress is { } client && IPAddress.IsLoopback(client)
         && !request.Headers.ContainsKey("X-Forwarded-For") && !request.Headers.ContainsKey("Forwarded");

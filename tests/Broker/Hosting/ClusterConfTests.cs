@@ -61,7 +61,7 @@ public sealed class ClusterConfTests : IAsyncLifetime
     [Fact]
     public void The_README_has_the_duration_of_a_failover()
     {
-        var readme = File.ReadAllText(Repository.PathOf("ops", "README.md"));
+        var readme = File.ReadAllText(Repository.PathOf("docs", "explanation", "cluster.md"));
         var cluster = _options.Cluster;
         AssertHas($"| {Seconds(cluster.SessionTimeout)} without a heartbeat");
         AssertHas($"| {Seconds(cluster.SessionTimeout + _options.Settings.Time("replica.fetch.wait.max.ms"))} without a fetch");

@@ -3,13 +3,19 @@ using System.Xml.Linq;
 
 namespace ActorBroker.Tests.Interop.Packages;
 
-/// <summary>Runs the C# programs of the README and of some pages in ops unchanged, in a project with the packages.</summary>
+/// <summary>Runs the C# programs of the README, the tutorials and the guides unchanged, in a project with the packages.</summary>
 public sealed partial class ReadmeTests : IDisposable
 {
-    private static readonly string[] Others = ["Microsoft.Extensions.Hosting", "Microsoft.Extensions.TimeProvider.Testing"];
+    private static readonly string[] Others =
+        ["Confluent.Kafka", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.TimeProvider.Testing"];
 
+    /// <summary>The README is first, because some programs of the other pages read the order that its program stores.</summary>
     private static readonly string[] Files =
-        ["README.md", "ops/client.md", "ops/from-other-brokers.md", "ops/testing.md", "ops/gateway.md"];
+    [
+        "README.md",
+        .. Directory.GetFiles(Repository.PathOf("docs", "tutorials"), "*.md").Order(),
+        .. Directory.GetFiles(Repository.PathOf("docs", "how-to"), "*.md").Order(),
+    ];
 
     private const string Address = "127.0.0.1:9092", AkkaAddress = "localhost:9192";
 
@@ -31,7 +37,7 @@ public sealed partial class ReadmeTests : IDisposable
         List<Match> programs = [];
         foreach (var file in Files)
             programs.AddRange(Programs().Matches(await File.ReadAllTextAsync(Repository.PathOf(file))));
-        Assert.True(programs.Count > Files.Length);
+        Assert.True(programs.Count >= 16, $"The pages have only {programs.Count} programs.");
         (string Name, string Text)[] texts =
             [.. programs.Select((program, i) => ($"Program{i + 1}", program.Groups[1].Value)), ("Broker", Broker)];
         var (address, akka) = ($"127.0.0.1:{Ports.Free()}", $"localhost:{Ports.Free()}");

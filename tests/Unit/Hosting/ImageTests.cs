@@ -8,7 +8,7 @@ public sealed partial class ImageTests
     /// <summary>All files use the same tag of the container image.</summary>
     [Theory]
     [InlineData("Dockerfile")]
-    [InlineData("README.md")]
+    [InlineData("../docs/how-to/deploy.md")]
     [InlineData("compose.yaml")]
     [InlineData("kubernetes/actorbroker.yaml")]
     public void The_tag_of_the_image_is_the_version(string file)

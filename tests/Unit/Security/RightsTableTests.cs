@@ -16,7 +16,7 @@ public class RightsTableTests
     {
         var rows = ApiRights.All.SelectMany(rule => rule.Needs.Distinct().Select(need =>
             $"| {rule.Key} | {need.Operation} | {need.Type} | {EffectOf(need)} |")).ToList();
-        var documented = File.ReadLines(Repository.PathOf("ops", "security.md"))
+        var documented = File.ReadLines(Repository.PathOf("docs", "reference", "rights.md"))
             .SkipWhile(line => !line.StartsWith("| API ", StringComparison.Ordinal)).Skip(2)
             .TakeWhile(line => line.StartsWith('|')).ToList();
         Assert.Equal(string.Join('\n', rows), string.Join('\n', documented));

@@ -209,7 +209,7 @@ internal sealed class QuorumWorld
         _sets.TrueForAll(set => set.Select(id => _voters[id.Value]).Count(v => v.IsWhole && v != node) > set.Length / 2)
         && !HasLastJournalOfOutdatedVoters(node);
 
-    /// <summary>Former voters that all have empty disks can't be told from a new cluster. ops/voters.md warns of that.</summary>
+    /// <summary>Former voters that all have empty disks can't be told from a new cluster. docs/how-to/voters.md warns of that.</summary>
     private bool HasLastJournalOfOutdatedVoters(VoterNode node) => _votersChange && Enumerable.Range(0, 3).Any(
         i => _candidates[i].Stage == CandidateStage.Voting
             && _expected[i].Select(voter => _voters[voter.Id.Value]).Where(each => each.Voter.Voters is not null).SequenceEqual([node]));

@@ -1,0 +1,52 @@
+- name: How-to guides
+  href: index.md
+- name: Write a .NET program
+  expanded: true
+  items:
+    - href: install.md
+    - href: client.md
+    - href: serialization.md
+    - href: workers.md
+    - href: streams.md
+    - href: transactions.md
+    - href: persistence.md
+    - href: store-and-forward.md
+    - href: gateway.md
+    - href: embed.md
+    - href: testing.md
+    - href: aspire.md
+- name: Use the features with any client
+  expanded: true
+  items:
+    - href: command-line.md
+    - href: consuming.md
+    - href: share-groups.md
+    - href: delayed.md
+    - href: exchanges.md
+    - href: keys.md
+    - href: http.md
+- name: Operate brokers
+  expanded: true
+  items:
+    - href: deploy.md
+    - href: configure.md
+    - href: security.md
+    - href: rights.md
+    - href: monitoring.md
+    - href: maintenance.md
+    - href: disks.md
+    - href: balancing.md
+    - href: voters.md
+    - href: upgrading.md
+    - href: backup.md
+    - href: disasters.md
+- name: Work with other systems
+  expanded: true
+  items:
+    - href: from-kafka.md
+    - href: from-other-brokers.md
+    - href: log-shippers.md
+    - href: kafka-eagle.md
+    - href: spark.md
+    - href: storm.md
+    - href: hadoop.md

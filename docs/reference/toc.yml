@@ -1,0 +1,26 @@
+- name: Reference
+  href: index.md
+- name: Configs
+  expanded: true
+  items:
+    - href: broker-configs.md
+    - href: topic-configs.md
+    - href: group-configs.md
+    - href: client-configs.md
+    - href: persistence-configs.md
+- name: The broker
+  expanded: true
+  items:
+    - href: features.md
+    - href: differences-from-kafka.md
+    - href: cli.md
+    - href: metrics.md
+    - href: kafka-apis.md
+    - href: rights.md
+    - href: limits.md
+- name: .NET
+  expanded: true
+  items:
+    - href: client-failures.md
+    - href: gateway.md
+    - href: persistence.md

@@ -1,0 +1,5 @@
+- name: Tutorials
+  href: index.md
+- href: first-broker.md
+- href: first-akka-program.md
+- href: cluster.md
