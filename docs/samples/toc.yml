@@ -1,0 +1,8 @@
+- name: Samples
+  href: index.md
+- href: Actors/README.md
+- href: Services/README.md
+- href: Saga/README.md
+- href: IdempotentConsumer/README.md
+- href: EncryptedRecords/README.md
+- href: Accounts/README.md
