@@ -10,9 +10,15 @@ passed=0 failed=0 skipped=0 report=""
 # Installs the clients and servers that the tests with processes use.
 install_programs() {
   export DEBIAN_FRONTEND=noninteractive
+  # The tests start the servers themselves. While this policy exists, Debian's packages start no daemon. Containers already have it.
+  local policy=/usr/sbin/policy-rc.d own_policy=false status
+  if [ ! -e "$policy" ]; then printf '#!/bin/sh\nexit 101\n' > "$policy" && chmod +x "$policy" && own_policy=true; fi
   apt-get update -qq &&
     apt-get install -y -qq --no-install-recommends kcat python3-kafka python3-confluent-kafka \
-      python3-lz4 python3-snappy python3-zstandard prometheus redis-server chromium iproute2 >/dev/null || abort "apt-get failed."
+      python3-lz4 python3-snappy python3-zstandard prometheus redis-server rsyslog rsyslog-kafka chromium iproute2 >/dev/null
+  status=$?
+  if "$own_policy"; then rm "$policy"; fi
+  [ "$status" -eq 0 ] || abort "apt-get failed."
   npm ci --silent --prefix tests/Interop/Scripts/node || abort "npm ci failed."
 }
 
@@ -20,6 +26,13 @@ build() {
   local started=$SECONDS
   dotnet build -c Release || abort "The build failed."
   report+="build: $((SECONDS - started)) s"$'\n'
+}
+
+# Builds the documents and the reference of the .NET types. It reads the assemblies that `build` has made.
+build_site() {
+  local started=$SECONDS
+  dotnet tool restore && dotnet docfx .build/docfx.json --warningsAsErrors || abort "docfx failed."
+  report+="site: $((SECONDS - started)) s"$'\n'
 }
 
 # Usage: run_tests NAME LIMIT [ARGUMENTS OF dotnet test]

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ActorBroker.Tests.Broker.Client.Support;
+namespace ActorBroker.Tests.Interop.Processes;
 
 /// <summary>A Redis server on a free port, with its data only in memory. Needs Debian's package <c>redis-server</c>.</summary>
 internal sealed class RedisServer : IDisposable

@@ -1,0 +1,75 @@
+using System.Text.RegularExpressions;
+using ActorBroker.Client.Admin;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Broker.Server.Web;
+using static ActorBroker.Tests.Support.GeneratedText;
+
+namespace ActorBroker.Tests.Broker.Docs;
+
+/// <summary>Generates the pages of configs in docs/reference, from the files in hocon and from the answers of a broker.</summary>
+public sealed partial class ConfigPagesTests(WebFixture broker) : IClassFixture<WebFixture>
+{
+    [Theory]
+    [InlineData("broker", "reference.conf")]
+    [InlineData("client", "client.conf")]
+    [InlineData("persistence", "persistence.conf")]
+    public void The_page_has_the_keys_of_its_file(string kind, string file)
+    {
+        var sections = ConfFile.Read(file).GroupBy(key => (key.Section, key.Intro)).Select(section =>
+            $"## {(kind == "persistence" ? "akka.persistence." : "")}{section.Key.Section}\n\n"
+            + (section.Key.Intro.Length == 0 ? "" : $"{Linked(section.Key.Intro)}\n\n") + TableOf(section));
+        Verify($"{kind}-configs.md", ($"{kind} configs", string.Concat(sections)));
+    }
+
+    [Fact]
+    public async Task The_page_has_the_configs_of_a_topic()
+    {
+        await broker.RunAsync("", "topics", "create", "orders");
+        Verify("topic-configs.md", ("topic configs", await DescribeAsync(ConfigResourceType.Topic, "orders")));
+    }
+
+    [Fact]
+    public async Task The_page_has_the_configs_of_a_group() =>
+        Verify("group-configs.md", ("group configs", await DescribeAsync(ConfigResourceType.Group, "readers")));
+
+    [Fact]
+    public void The_page_of_differences_has_the_marked_keys_and_the_missing_apis() => Verify(
+        "differences-from-kafka.md",
+        ("api differences", KafkaApis.Differences()),
+        ("broker differences", TableOf(ConfFile.Read("reference.conf").Where(Differs))),
+        ("client differences", TableOf(ConfFile.Read("client.conf").Where(Differs))));
+
+    private static bool Differs(ConfFile.Key key) => MarkOfDifference().IsMatch(key.Comment);
+
+    private static string TableOf(IEnumerable<ConfFile.Key> keys) =>
+        Table(["key", "default", "meaning"], keys.Select(key => (string[])[Code(key.Name), Code(key.Value), Linked(key.Comment)]));
+
+    private static string Linked(string comment) => PathOfPage().Replace(Plain(comment), "[$0](../$1)");
+
+    private async Task<string> DescribeAsync(ConfigResourceType type, string name)
+    {
+        var configs = await new ConfigAdmin(broker.Client).DescribeAsync(type, name, CancellationToken.None);
+        return Table(
+            ["key", "default", "from the broker's", "meaning"],
+            configs.OrderBy(config => config.Name, StringComparer.Ordinal).Select(config => (string[])
+                [Code(config.Name), Code(config.Value), Code(BrokerKeyOf(config)), Linked(config.Documentation ?? "")]));
+    }
+
+    /// <summary>A broker key without a value is no synonym in the answer, so the comment in reference.conf is asked first.</summary>
+    private static string? BrokerKeyOf(DescribeConfigsResponse.Config config)
+    {
+        var keys = ConfFile.Read("reference.conf");
+        var key = keys.Find(key => key.Comment.EndsWith($"Topics: {config.Name}.", StringComparison.Ordinal))
+            ?? keys.Find(key => config.Synonyms.Any(synonym => synonym.Name == key.Name));
+        return key?.Name;
+    }
+
+    /// <summary>With these words, a comment says that its key is not as in Kafka.</summary>
+    [GeneratedRegex(
+        "Kafka: |Not a key of Kafka|Unlike in Kafka|Kafka's default|while Kafka|Kafka always|Kafka does not|Kafka's Java consumer has"
+        + "|Not implemented|ActorBroker always")]
+    private static partial Regex MarkOfDifference();
+
+    [GeneratedRegex(@"docs/([\w/-]+\.md)")]
+    private static partial Regex PathOfPage();
+}

@@ -1,0 +1,59 @@
+using System.Net.Sockets;
+using System.Text;
+using System.Text.Json;
+using ActorBroker.Tests.Interop.Processes;
+
+namespace ActorBroker.Tests.Interop;
+
+/// <summary>Runs Debian's rsyslog and rsyslog-kafka with the configuration of docs/how-to/log-shippers.md.</summary>
+public sealed class RsyslogTests
+{
+    private const string Rsyslog = "/usr/sbin/rsyslogd";
+
+    [SkippableFact]
+    public async Task Messages_arrive_once_and_in_order_also_those_of_the_time_when_the_broker_was_down()
+    {
+        Skip.IfNot(File.Exists(Rsyslog), "rsyslog is not installed");
+        using var folder = new TempFolder();
+        await using var broker = await BrokerProcess.StartAsync(folder["data"]);
+        await RunAsync(broker, "topics", "create", "logs", "--partitions", "3");
+
+        // Only the input differs from an installed rsyslog: a socket of the test takes the place of /dev/log.
+        var shown = File.ReadLines(Repository.Page("log-shippers.md"))
+            .SkipWhile(line => line != "```rsyslog").Skip(1).TakeWhile(line => line != "```");
+        await File.WriteAllLinesAsync(
+            folder["rsyslog.conf"],
+            [
+                $"""module(load="imuxsock" SysSock.Name="{folder["log"]}")""", """global(internalmsg.severity="emerg")""",
+                .. shown.Select(line => line.Replace("127.0.0.1:9092", broker.Bootstrap, StringComparison.Ordinal)),
+            ]);
+        await using var rsyslog = ChildProcess.Start(Rsyslog, ["-n", "-f", folder["rsyslog.conf"], "-i", folder["pid"]]);
+        await UntilAsync(() => File.Exists(folder["log"]));
+        using var syslog = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        await syslog.ConnectAsync(new UnixDomainSocketEndPoint(folder["log"]));
+        var messages = Enumerable.Range(1, 100).Select(order => $"order \"{order}\" is paid").ToArray();
+
+        await LogAsync(messages[..50]);
+        Assert.Equal(messages[..50], await ReadAsync(broker, 50));
+        await broker.KillAsync();
+        await LogAsync(messages[50..]);
+        await broker.StartAgainAsync();
+        Assert.Equal(messages, await ReadAsync(broker, 100));
+
+        async Task LogAsync(string[] texts)
+        {
+            foreach (var text in texts) await syslog.SendAsync(Encoding.UTF8.GetBytes($"<14>shop: {text}"));
+        }
+    }
+
+    private static async Task<IEnumerable<string>> ReadAsync(BrokerProcess broker, int count)
+    {
+        var lines = await RunAsync(broker, "consume", "logs", "--from-beginning", "--max-messages", $"{count}");
+        var records = lines.Select(line => JsonSerializer.Deserialize<Dictionary<string, string>>(line)!).ToList();
+        Assert.All(records, record => Assert.Equal(("shop", "info"), (record["program"], record["severity"])));
+        return records.Select(record => record["message"].Trim());
+    }
+
+    private static Task<IReadOnlyList<string>> RunAsync(BrokerProcess broker, params string[] arguments) =>
+        ChildProcess.RunAsync(Repository.Broker, [.. arguments, "--bootstrap-server", broker.Bootstrap]);
+}
