@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-
 namespace ActorBroker.Protocol.Kafka;
 
 public ref partial struct WireReader
@@ -31,77 +29,45 @@ public ref partial struct WireReader
         return count;
     }
 
+    public T[] Array<T>(bool flexible, short version, ReadItem<T> read) => Items(ArrayLength(flexible), version, read);
+
+    public T[]? NullableArray<T>(bool flexible, short version, ReadItem<T> read) =>
+        NullableArrayLength(flexible) is >= 0 and var count ? Items(count, version, read) : null;
+
     public T[] Array<T>(bool flexible, short version)
         where T : IWireValue<T>
-        => Items<T>(ArrayLength(flexible), version);
+        => Array(flexible, version, static (ref wire, version) => T.Read(ref wire, version));
 
     public T[]? NullableArray<T>(bool flexible, short version)
         where T : IWireValue<T>
-        => NullableArrayLength(flexible) is >= 0 and var count ? Items<T>(count, version) : null;
+        => NullableArray(flexible, version, static (ref wire, version) => T.Read(ref wire, version));
 
-    public int[] Int32Array(bool flexible) => Int32s(ArrayLength(flexible));
+    public int[] Int32Array(bool flexible) => Array(flexible, version: 0, static (ref wire, _) => wire.Int32());
 
-    public int[]? NullableInt32Array(bool flexible) =>
-        NullableArrayLength(flexible) is >= 0 and var count ? Int32s(count) : null;
-
-    public BrokerId[] BrokerIds(bool flexible) => System.Array.ConvertAll(Int32Array(flexible), static id => new BrokerId(id));
-
-    public BrokerId[]? NullableBrokerIds(bool flexible) =>
-        NullableInt32Array(flexible) is { } ids ? System.Array.ConvertAll(ids, static id => new BrokerId(id)) : null;
-
-    public string[] Strings(bool flexible) => Texts(ArrayLength(flexible), flexible);
-
-    public string[]? NullableStrings(bool flexible) =>
-        NullableArrayLength(flexible) is >= 0 and var count ? Texts(count, flexible) : null;
+    public string[] Strings(bool flexible) => Array(flexible, version: 0, (ref wire, _) => wire.String(flexible));
 
     private void CountItems(int count)
     {
         if ((_items += count) > MaxRequestItems) throw new WireException($"The lists of a request have more than {MaxRequestItems} items.");
-        if ((_repeatedNameBytes += count * NameBytes) > FreeRepeatedNameBytes + ((long)RepeatedNamesFactor * _frame.Length))
+        if ((_repeatedNameBytes += count * _nameBytes) > FreeRepeatedNameBytes + ((long)RepeatedNamesFactor * _frame.Length))
             throw new WireException("A request has too many items below very long names.");
     }
 
-    private T[] Items<T>(int count, short version)
-        where T : IWireValue<T>
+    private T[] Items<T>(int count, short version, ReadItem<T> read)
     {
         if (count == 0) return [];
         var items = new T[Math.Min(count, TrustedCount)];
-        var nameBytes = NameBytes;
+        var nameBytes = _nameBytes;
         for (var i = 0; i < count; i++)
         {
-            Grow(ref items, i, count);
-            items[i] = T.Read(ref this, version);
-            NameBytes = nameBytes;
+            if (i == items.Length) System.Array.Resize(ref items, (int)Math.Min(count, 2L * i));
+            items[i] = read(ref this, version);
+            _nameBytes = nameBytes;
         }
 
         return items;
     }
-
-    private string[] Texts(int count, bool flexible)
-    {
-        if (count == 0) return [];
-        var texts = new string[Math.Min(count, TrustedCount)];
-        for (var i = 0; i < count; i++)
-        {
-            Grow(ref texts, i, count);
-            texts[i] = Text(Utf8String(flexible));
-        }
-
-        return texts;
-    }
-
-    private int[] Int32s(int count)
-    {
-        if (count == 0) return [];
-        if (count > Remaining / sizeof(int)) throw TooShort(count);
-        var numbers = new int[count];
-        var bytes = Take(count * sizeof(int));
-        for (var i = 0; i < count; i++) numbers[i] = BinaryPrimitives.ReadInt32BigEndian(bytes[(i * sizeof(int))..]);
-        return numbers;
-    }
-
-    private static void Grow<T>(ref T[] items, int used, int count)
-    {
-        if (used == items.Length) System.Array.Resize(ref items, (int)Math.Min(count, 2L * used));
-    }
 }
+
+/// <summary>Reads one item of a list.</summary>
+public delegate T ReadItem<out T>(ref WireReader wire, short version);

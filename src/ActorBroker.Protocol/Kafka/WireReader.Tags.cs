@@ -38,6 +38,13 @@ public ref partial struct WireReader
         {
         }
     }
+
+    /// <summary>Skips the tagged fields after the last field of a structure, and returns the value that the caller has read.</summary>
+    public T SkipTagsAfter<T>(T value)
+    {
+        SkipTags();
+        return value;
+    }
 }
 
 /// <summary>The position of <see cref="WireReader.Next"/> in a structure's tagged fields.</summary>

@@ -19,6 +19,10 @@ public ref partial struct WireReader
     private long _repeatedNameBytes;
     private long _items;
 
+    /// <summary>The bytes of the strings that precede the current position in the structures that enclose it. The loop over a list
+    /// restores the value after each item.</summary>
+    private long _nameBytes;
+
     /// <summary>Reads from a span; <see cref="Memory"/> returns copies.</summary>
     public WireReader(ReadOnlySpan<byte> frame) => _frame = frame;
 
@@ -36,10 +40,6 @@ public ref partial struct WireReader
     /// <summary>The frame is a client's request, whose lists have limits.</summary>
     public bool IsRequest { get; init; }
 
-    /// <summary>The bytes of the strings that precede the current position in the structures that enclose it. A loop over a list of
-    /// structures restores the value after each of them.</summary>
-    internal long NameBytes { get; set; }
-
     /// <summary>Index of the next byte in the frame.</summary>
     public readonly int Position => _position;
 
@@ -52,6 +52,8 @@ public ref partial struct WireReader
     public bool Boolean() => Take(1)[0] != 0;
 
     public short Int16() => BinaryPrimitives.ReadInt16BigEndian(Take(sizeof(short)));
+
+    public ushort UInt16() => (ushort)Int16();
 
     public int Int32() => BinaryPrimitives.ReadInt32BigEndian(Take(sizeof(int)));
 
@@ -67,7 +69,18 @@ public ref partial struct WireReader
 
     public ErrorCode ErrorCode() => (ErrorCode)Int16();
 
+    public ApiKey ApiKey() => (ApiKey)Int16();
+
     public TopicId TopicId() => Protocol.TopicId.Read(Take(16));
+
+    public UInt128 UInt128() => TopicId().Value;
+
+    /// <summary>Reads the number with which a stored or sent value begins, and which says the version of its format.</summary>
+    /// <param name="what">Names the value in the error.</param>
+    /// <exception cref="WireException">The number is not between 0 and <paramref name="newest"/>.</exception>
+    public short FormatVersion(short newest, string what) => Int16() is var version && version >= 0 && version <= newest
+        ? version
+        : throw new WireException($"Version {version} of {what} is newer than this broker.");
 
     /// <summary>Seven bits per byte, lowest first; unsigned, unlike the varints in records.</summary>
     public uint UnsignedVarint()
@@ -87,7 +100,7 @@ public ref partial struct WireReader
     public string String(bool flexible)
     {
         var utf8 = Utf8String(flexible);
-        NameBytes += utf8.Length;
+        _nameBytes += utf8.Length;
         return Text(utf8);
     }
 

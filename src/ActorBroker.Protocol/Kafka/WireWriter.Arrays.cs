@@ -9,6 +9,18 @@ public sealed partial class WireWriter
         else Int32(count);
     }
 
+    public void Array<T>(T[] items, bool flexible, short version, Action<WireWriter, T, short> write)
+    {
+        ArrayLength(items.Length, flexible);
+        foreach (var item in items) write(this, item, version);
+    }
+
+    public void NullableArray<T>(T[]? items, bool flexible, short version, Action<WireWriter, T, short> write)
+    {
+        if (items is null) ArrayLength(-1, flexible);
+        else Array(items, flexible, version, write);
+    }
+
     public void Array<T>(T[] items, bool flexible, short version)
         where T : IWireValue<T>
     {
@@ -23,34 +35,12 @@ public sealed partial class WireWriter
         else Array(items, flexible, version);
     }
 
-    public void Int32Array(int[] numbers, bool flexible)
-    {
-        ArrayLength(numbers.Length, flexible);
-        foreach (var number in numbers) Int32(number);
-    }
-
-    public void BrokerIds(BrokerId[] ids, bool flexible)
-    {
-        ArrayLength(ids.Length, flexible);
-        foreach (var id in ids) BrokerId(id);
-    }
-
-    public void NullableBrokerIds(BrokerId[]? ids, bool flexible)
-    {
-        if (ids is null) ArrayLength(-1, flexible);
-        else BrokerIds(ids, flexible);
-    }
+    public void Int32Array(int[] numbers, bool flexible) => Array(numbers, flexible, version: 0, static (wire, n, _) => wire.Int32(n));
 
     public void Strings(string[] texts, bool flexible)
     {
         ArrayLength(texts.Length, flexible);
         foreach (var text in texts) String(text, flexible);
-    }
-
-    public void NullableStrings(string[]? texts, bool flexible)
-    {
-        if (texts is null) ArrayLength(-1, flexible);
-        else Strings(texts, flexible);
     }
 
     /// <summary>Ends a structure without tagged fields in a flexible version.</summary>

@@ -31,6 +31,14 @@ public sealed partial class WireWriter(int capacity = 1024) : IDisposable
     /// <inheritdoc cref="WrittenSpan"/>
     public ReadOnlyMemory<byte> WrittenMemory => _buffer.AsMemory(0, _length);
 
+    /// <summary>Returns the bytes that <paramref name="write"/> writes.</summary>
+    public static byte[] ToBytes(Action<WireWriter> write)
+    {
+        using var wire = new WireWriter(capacity: 256);
+        write(wire);
+        return wire.WrittenSpan.ToArray();
+    }
+
     public void Clear()
     {
         _length = 0;
@@ -66,6 +74,10 @@ public sealed partial class WireWriter(int capacity = 1024) : IDisposable
 
     public void Int8(sbyte value) => Next(1)[0] = (byte)value;
 
+    public void UInt8(byte value) => Next(1)[0] = value;
+
+    public void UInt16(ushort value) => Int16((short)value);
+
     public void Int16(short value) => BinaryPrimitives.WriteInt16BigEndian(Next(sizeof(short)), value);
 
     public void Int32(int value) => BinaryPrimitives.WriteInt32BigEndian(Next(sizeof(int)), value);
@@ -100,6 +112,10 @@ public sealed partial class WireWriter(int capacity = 1024) : IDisposable
     }
 
     public void TopicId(TopicId value) => value.Write(Next(16));
+
+    public void UInt128(UInt128 value) => TopicId(new(value));
+
+    public void ApiKey(ApiKey value) => Int16((short)value);
 
     public void UnsignedVarint(uint value) => _length += WriteVarint(Room(5), value);
 

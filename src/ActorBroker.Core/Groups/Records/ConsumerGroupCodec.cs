@@ -175,7 +175,7 @@ internal static class ConsumerGroupCodec
     /// <summary>Kafka ignores epochs, too, if there is not one for each partition.</summary>
     private static ImmutableArray<int> ReadEpochs(ref WireReader wire, TopicPartitions topic)
     {
-        var epochs = wire.NullableInt32Array(flexible: true);
+        var epochs = wire.NullableArray(flexible: true, version: 0, static (ref wire, _) => wire.Int32());
         return epochs?.Length == topic.Partitions.Length ? Immutable(epochs) : default;
     }
 

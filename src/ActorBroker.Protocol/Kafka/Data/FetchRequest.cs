@@ -5,13 +5,13 @@ namespace ActorBroker.Protocol.Kafka;
 /// rack (KIP-392), v12 is flexible and adds the last fetched epoch (KIP-595), v13 names topics by id, v15 moves the replica
 /// into a tagged field and adds its epoch (KIP-903), v17 the follower's directory (KIP-853), v18 its high watermark (KIP-1166).
 /// </summary>
-public sealed record FetchRequest : IRequest<FetchRequest, FetchResponse>
+/// <remarks>Only followers use v18, so ApiVersions does not list it.</remarks>
+[KafkaRequest<FetchResponse>(1, "4-17", Flexible = "12+")]
+public sealed partial record FetchRequest
 {
     /// <summary>The number of the tagged fields with which our brokers coordinate compaction. Kafka counts its tags from 0, and skips
     /// unknown tags.</summary>
     internal const uint CompactionTag = 10_000;
-
-    public static ApiKey Key => ApiKey.Fetch;
 
     public string? ClusterId { get; init; }
 

@@ -7,7 +7,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <remarks>
 /// For clients and tests. The broker uses <see cref="FetchResponseWriter"/>, which does not copy the records.
 /// </remarks>
-public sealed record FetchResponse : IWireValue<FetchResponse>
+public sealed partial record FetchResponse
 {
     public int ThrottleTimeMs { get; init; }
 

@@ -4,12 +4,13 @@ namespace ActorBroker.Protocol.Kafka;
 /// Produce: key 0, versions 3-13. v9 is flexible, v12 implies AddPartitionsToTxn (KIP-890), v13 names topics by id.
 /// </summary>
 /// <remarks>
-/// For clients and tests. The broker uses <see cref="ProduceRequestReader"/>, which does not allocate.
+/// For clients and tests. The broker uses <see cref="ProduceRequestReader"/>, which does not allocate. As in Kafka 4, ApiVersions
+/// lists the unsupported versions 0-2: to a broker with a higher minimum, librdkafka before 2.11.1 silently sends uncompressed batches
+/// (KAFKA-18659).
 /// </remarks>
-public sealed record ProduceRequest : IRequest<ProduceRequest, ProduceResponse>
+[KafkaRequest<ProduceResponse>(0, "3-13", Flexible = "9+", AdvertisedMin = 0)]
+public sealed partial record ProduceRequest
 {
-    public static ApiKey Key => ApiKey.Produce;
-
     public string? TransactionalId { get; init; }
 
     /// <summary>0: no response; 1: after the append of the leader; -1: after that of all in-sync replicas.</summary>
@@ -93,7 +94,7 @@ public sealed record ProduceRequest : IRequest<ProduceRequest, ProduceResponse>
 /// Produce: key 0, versions 3-13. v5 adds the log start, v8 record errors (KIP-467), v9 is flexible, v10 adds the current
 /// leader (KIP-951), v13 names topics by id. The broker uses <see cref="ProduceResponseWriter"/>.
 /// </summary>
-public sealed record ProduceResponse : IWireValue<ProduceResponse>
+public sealed partial record ProduceResponse
 {
     public Topic[] Responses { get; init; } = [];
 

@@ -1,18 +1,15 @@
 namespace ActorBroker.Protocol.Kafka;
 
-/// <summary>
-/// ReadKey: key 1002, version 0, flexible. Only in ActorBroker: the committed records of one key, in the order of their offsets. Sent to
-/// the leader of a partition whose topic has <c>key.index.enable</c>.
-/// </summary>
-public sealed record ReadKeyRequest(string Topic, int Partition, byte[] RecordKey) : IRequest<ReadKeyRequest, ReadKeyResponse>
+/// <summary>Reads the committed records of one key, in the order of their offsets. Only ActorBroker has this API. The client sends the
+/// request to the leader of a partition whose topic has <c>key.index.enable</c>.</summary>
+[KafkaRequest<ReadKeyResponse>(1002, "0", Flexible = "0+")]
+public sealed partial record ReadKeyRequest(string Topic, int Partition, byte[] RecordKey)
 {
     /// <summary>A value of <see cref="FromSequence"/>: all records, also those without a sequence number and deletion markers.</summary>
     public const long AllRecords = 0;
 
     /// <summary>A value of <see cref="FromSequence"/>: only the last record that the isolation level shows.</summary>
     public const long LastRecord = -1;
-
-    public static ApiKey Key => ApiKey.ReadKey;
 
     /// <summary>Records before this offset are left out.</summary>
     public Offset FromOffset { get; init; } = Offset.Zero;
@@ -24,38 +21,12 @@ public sealed record ReadKeyRequest(string Topic, int Partition, byte[] RecordKe
     public int MaxBytes { get; init; } = 1 << 20;
 
     public IsolationLevel IsolationLevel { get; init; }
-
-    public static ReadKeyRequest Read(ref WireReader wire, short version)
-    {
-        var request = new ReadKeyRequest(wire.String(flexible: true), wire.Int32(), wire.Bytes(flexible: true))
-        {
-            FromOffset = wire.Offset(),
-            FromSequence = wire.Int64(),
-            MaxBytes = wire.Int32(),
-            IsolationLevel = (IsolationLevel)wire.Int8(),
-        };
-        wire.SkipTags();
-        return request;
-    }
-
-    public void Write(WireWriter wire, short version)
-    {
-        wire.String(Topic, flexible: true);
-        wire.Int32(Partition);
-        wire.Bytes(RecordKey, flexible: true);
-        wire.Offset(FromOffset);
-        wire.Int64(FromSequence);
-        wire.Int32(MaxBytes);
-        wire.Int8((sbyte)IsolationLevel);
-        wire.NoTags();
-    }
 }
 
-/// <summary>ReadKey: key 1002, version 0, flexible.</summary>
 /// <param name="ErrorCode">INVALID_CONFIG: the topic has no key index.</param>
-public sealed record ReadKeyResponse(ErrorCode ErrorCode, string? ErrorMessage = null) : IWireValue<ReadKeyResponse>
+public sealed partial record ReadKeyResponse(ErrorCode ErrorCode, string? ErrorMessage = null)
 {
-    public int ThrottleTimeMs { get; init; }
+    [First] public int ThrottleTimeMs { get; init; }
 
     /// <summary>The highest sequence number of the key, also if its record is deleted; 0: it has none.</summary>
     public long LastSequence { get; init; }
@@ -72,33 +43,4 @@ public sealed record ReadKeyResponse(ErrorCode ErrorCode, string? ErrorMessage =
 
     /// <summary>Large batches may be compressed. All have only the key's records, with their offsets and timestamps.</summary>
     public byte[] Records { get; init; } = [];
-
-    public static ReadKeyResponse Read(ref WireReader wire, short version)
-    {
-        var throttle = wire.Int32();
-        var response = new ReadKeyResponse(wire.ErrorCode(), wire.NullableString(flexible: true))
-        {
-            ThrottleTimeMs = throttle,
-            LastSequence = wire.Int64(),
-            DeletedTo = wire.Int64(),
-            EndOffset = wire.Offset(),
-            NextOffset = wire.Offset(),
-            Records = wire.Bytes(flexible: true),
-        };
-        wire.SkipTags();
-        return response;
-    }
-
-    public void Write(WireWriter wire, short version)
-    {
-        wire.ThrottleTime(ThrottleTimeMs);
-        wire.ErrorCode(ErrorCode);
-        wire.NullableString(ErrorMessage, flexible: true);
-        wire.Int64(LastSequence);
-        wire.Int64(DeletedTo);
-        wire.Offset(EndOffset);
-        wire.Offset(NextOffset);
-        wire.Bytes(Records, flexible: true);
-        wire.NoTags();
-    }
 }

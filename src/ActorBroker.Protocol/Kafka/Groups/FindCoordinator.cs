@@ -8,15 +8,12 @@ public enum CoordinatorType : sbyte
     Share = 2,
 }
 
-/// <summary>
-/// FindCoordinator: key 10, versions 0-6. v1 adds the key's type, v3 is flexible, v4 has several keys (KIP-699).
-/// </summary>
+/// <summary>Asks which broker coordinates a group or a transactional id. From v4 on, a request has several keys (KIP-699). The older
+/// versions have their fields in another order, so the codecs are written by hand.</summary>
 /// <param name="CoordinatorKeys">Group or transactional ids; exactly one up to v3.</param>
-public sealed record FindCoordinatorRequest(CoordinatorType KeyType, string[] CoordinatorKeys)
-    : IRequest<FindCoordinatorRequest, FindCoordinatorResponse>
+[KafkaRequest<FindCoordinatorResponse>(10, "0-6", Flexible = "3+")]
+public sealed partial record FindCoordinatorRequest(CoordinatorType KeyType, string[] CoordinatorKeys)
 {
-    public static ApiKey Key => ApiKey.FindCoordinator;
-
     public static FindCoordinatorRequest Read(ref WireReader wire, short version)
     {
         var flexible = version >= 3;
@@ -37,12 +34,8 @@ public sealed record FindCoordinatorRequest(CoordinatorType KeyType, string[] Co
     }
 }
 
-/// <summary>
-/// FindCoordinator: key 10, versions 0-6. v1 adds throttle time and message, v3 is flexible, v4 has several keys.
-/// </summary>
 /// <param name="Coordinators">Up to v3 exactly one, without its key.</param>
-public sealed record FindCoordinatorResponse(int ThrottleTimeMs, FindCoordinatorResponse.Coordinator[] Coordinators)
-    : IWireValue<FindCoordinatorResponse>
+public sealed partial record FindCoordinatorResponse(int ThrottleTimeMs, FindCoordinatorResponse.Coordinator[] Coordinators)
 {
     public static FindCoordinatorResponse Read(ref WireReader wire, short version)
     {

@@ -52,86 +52,24 @@ internal sealed record Codec<T>(ApiKey Key, string Direction, short Min, short M
 
 internal static class Codecs
 {
+    /// <summary>The request and the response of each declared API.</summary>
     public static readonly Codec[] All =
     [
-        .. Of<ProduceRequest, ProduceResponse>(),
-        .. Of<FetchRequest, FetchResponse>(max: 18),
-        .. Of<ListOffsetsRequest, ListOffsetsResponse>(max: 11),
-        .. Of<MetadataRequest, MetadataResponse>(),
-        .. Of<OffsetCommitRequest, OffsetCommitResponse>(),
-        .. Of<OffsetFetchRequest, OffsetFetchResponse>(),
-        .. Of<FindCoordinatorRequest, FindCoordinatorResponse>(),
-        .. Of<JoinGroupRequest, JoinGroupResponse>(),
-        .. Of<HeartbeatRequest, HeartbeatResponse>(),
-        .. Of<LeaveGroupRequest, LeaveGroupResponse>(),
-        .. Of<SyncGroupRequest, SyncGroupResponse>(),
-        .. Of<DescribeGroupsRequest, DescribeGroupsResponse>(),
-        .. Of<ListGroupsRequest, ListGroupsResponse>(),
-        .. Of<SaslHandshakeRequest, SaslHandshakeResponse>(),
-        .. Of<ApiVersionsRequest, ApiVersionsResponse>(),
-        .. Of<CreateTopicsRequest, CreateTopicsResponse>(),
-        .. Of<DeleteTopicsRequest, DeleteTopicsResponse>(),
-        .. Of<DeleteRecordsRequest, DeleteRecordsResponse>(),
-        .. Of<InitProducerIdRequest, InitProducerIdResponse>(),
-        .. Of<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(),
-        .. Of<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(),
-        .. Of<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(),
-        .. Of<EndTxnRequest, EndTxnResponse>(),
-        .. Of<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(),
-        .. Of<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(),
-        .. Of<DescribeProducersRequest, DescribeProducersResponse>(),
-        .. Of<DescribeTransactionsRequest, DescribeTransactionsResponse>(),
-        .. Of<ListTransactionsRequest, ListTransactionsResponse>(),
-        .. Of<DescribeAclsRequest, DescribeAclsResponse>(),
-        .. Of<CreateAclsRequest, CreateAclsResponse>(),
-        .. Of<DeleteAclsRequest, DeleteAclsResponse>(),
-        .. Of<DescribeConfigsRequest, DescribeConfigsResponse>(),
-        .. Of<AlterConfigsRequest, AlterConfigsResponse>(),
-        .. Of<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse>(),
-        .. Of<DescribeLogDirsRequest, DescribeLogDirsResponse>(),
-        .. Of<SaslAuthenticateRequest, SaslAuthenticateResponse>(),
-        .. Of<ActForUserRequest, ActForUserResponse>(),
-        .. Of<CreatePartitionsRequest, CreatePartitionsResponse>(),
-        .. Of<DeleteGroupsRequest, DeleteGroupsResponse>(),
-        .. Of<ElectLeadersRequest, ElectLeadersResponse>(),
-        .. Of<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(),
-        .. Of<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(),
-        .. Of<DecommissionBrokerRequest, DecommissionBrokerResponse>(),
-        .. Of<DescribeQuorumRequest, DescribeQuorumResponse>(),
-        .. Of<AddRaftVoterRequest, RaftVoterResponse>(),
-        .. Of<RemoveRaftVoterRequest, RaftVoterResponse>(),
-        .. Of<UnregisterBrokerRequest, UnregisterBrokerResponse>(),
-        .. Of<DescribeGroupHistoryRequest, DescribeGroupHistoryResponse>(),
-        .. Of<ReadKeyRequest, ReadKeyResponse>(),
-        .. Of<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>(),
-        .. Of<OffsetDeleteRequest, OffsetDeleteResponse>(),
-        .. Of<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(),
-        .. Of<AlterClientQuotasRequest, AlterClientQuotasResponse>(),
-        .. Of<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(),
-        .. Of<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(),
-        .. Of<UpdateFeaturesRequest, UpdateFeaturesResponse>(),
-        .. Of<DescribeClusterRequest, DescribeClusterResponse>(),
-        .. Of<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(),
-        .. Of<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse>(),
-        .. Of<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(),
-        .. Of<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>(),
-        .. Of<ShareGroupDescribeRequest, ShareGroupDescribeResponse>(),
-        .. Of<ShareFetchRequest, ShareFetchResponse>(),
-        .. Of<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(),
-        .. Of<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(),
-        .. Of<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(),
-        .. Of<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(),
+        .. typeof(IRequest<,>).Assembly.GetTypes().SelectMany(type => type.GetInterfaces())
+            .Where(face => face.IsGenericType && face.GetGenericTypeDefinition() == typeof(IRequest<,>))
+            .SelectMany(face => (Codec[])typeof(Codecs).GetMethod(nameof(Of))!.MakeGenericMethod(face.GenericTypeArguments).Invoke(null, [])!)
+            .OrderBy(codec => codec.Key),
     ];
 
     public static TheoryData<ApiKey> Keys => [.. All.Select(codec => codec.Key).Distinct()];
 
-    /// <param name="max">The highest version of a codec that also has unsupported versions.</param>
-    private static Codec[] Of<TRequest, TResponse>(short? max = null)
+    public static Codec[] Of<TRequest, TResponse>()
         where TRequest : IRequest<TRequest, TResponse>
         where TResponse : IWireValue<TResponse>
     {
         Assert.True(ApiVersionTable.TryGet(TRequest.Key, out var range));
-        var last = max ?? range.Max;
+        // These two codecs also have a version that ApiVersions does not list.
+        var last = (short)(range.Max + (TRequest.Key is ApiKey.Fetch or ApiKey.ListOffsets ? 1 : 0));
         return
         [
             new Codec<TRequest>(TRequest.Key, "request", range.Min, last),
