@@ -20,6 +20,8 @@ internal sealed class Field(IPropertySymbol property, IParameterSymbol? paramete
 
     public uint? Tag => (uint?)Attribute("Tag").Argument();
 
+    public string Declaration(string value) => $"{Type.FullName()} {Local} = {value};";
+
     public AttributeData? Attribute(string name) => parameter.Attribute(name) ?? property.Attribute(name);
 
     /// <summary>The expression that is true in the versions of this attribute, or null if the field lacks the attribute.</summary>
@@ -49,7 +51,8 @@ internal sealed class Field(IPropertySymbol property, IParameterSymbol? paramete
     public string Default()
     {
         if (Attribute("Tag").Argument("Default") is { } given) return Constant(given);
-        if (parameter is { HasExplicitDefaultValue: true }) return parameter.ExplicitDefaultValue is { } value ? Constant(value) : "default";
+        if (parameter is { HasExplicitDefaultValue: true })
+            return parameter.ExplicitDefaultValue is { } value ? Constant(value) : "default";
         if (parameter is not null) return Empty();
         if (property.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax() is not PropertyDeclarationSyntax declaration)
             throw new SchemaException(property, "the default of a property in another project is unknown. Use Tag's argument Default");

@@ -11,7 +11,8 @@ internal static class KafkaApis
     public static string Codecs(Declaration api)
     {
         var (request, response) = (api.Type, (INamedTypeSymbol)api.Attribute.AttributeClass!.TypeArguments[0]);
-        if (!request.Name.EndsWith("Request", StringComparison.Ordinal)) throw new SchemaException(request, "the name must end with Request");
+        if (!request.Name.EndsWith("Request", StringComparison.Ordinal))
+            throw new SchemaException(request, "the name must end with Request");
         request.Versions((string)api.Attribute.Argument(1)!);
         var structures = Structures.OfKafka(api);
         var key = $"public static global::ActorBroker.Protocol.ApiKey Key => global::ActorBroker.Protocol.ApiKey.{NameOf(request)};\n";

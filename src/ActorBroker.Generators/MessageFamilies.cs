@@ -23,7 +23,8 @@ internal static class MessageFamilies
     public static string Codec(Declaration root)
     {
         var (family, structures) = (root.Attribute.Argument() as INamedTypeSymbol ?? root.Type, Structures.OfBrokers(root));
-        var messages = Members(family, root.Compilation).Select(type => (Type: type, Name: NameOf(type), Code: structures.OfMessage(type))).ToList();
+        var messages = Members(family, root.Compilation)
+            .Select(type => (Type: type, Name: NameOf(type), Code: structures.OfMessage(type))).ToList();
         if (messages.GroupBy(message => message.Name).FirstOrDefault(same => same.Count() > 1) is { } clash)
             throw new SchemaException(clash.Last().Type, $"another message of {family.Name} has the name {clash.Key}");
 

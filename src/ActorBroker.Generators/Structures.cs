@@ -47,7 +47,7 @@ internal sealed class Structures
         var sent = all.Where(field => field.Attribute("NotSent") is null).ToList();
         List<string> read = [], write = [];
         if (type.Method("BeforeWrite") is not null) write.Add("value = value.BeforeWrite(version);");
-        foreach (var field in all.Except(sent)) read.Add($"{field.Type.FullName()} {field.Local} = {field.Default()};");
+        foreach (var field in all.Except(sent)) read.Add(field.Declaration(field.Default()));
         foreach (var field in sent.Where(field => field.Tag is null)) AddField(field, sent, read, write);
 
         var tagged = sent.Where(field => field.Tag is not null).ToList();
@@ -58,7 +58,8 @@ internal sealed class Structures
             write.Add(If(Flexible, "wire.NoTags();"));
         }
 
-        var arguments = all.Where(field => field.Parameter is not null).OrderBy(field => field.Parameter!.Ordinal).Select(field => field.Local);
+        var arguments = all.Where(field => field.Parameter is not null).OrderBy(field => field.Parameter!.Ordinal)
+            .Select(field => field.Local);
         var properties = all.Where(field => field.Parameter is null).Select(field => $"{field.Name} = {field.Local}");
         var check = type.Method("AfterRead") is null ? "" : ".AfterRead(version)";
         read.Add($"return new {type.FullName()}({string.Join(", ", arguments)}) {{ {string.Join(", ", properties)} }}{check};");
@@ -78,14 +79,14 @@ internal sealed class Structures
         }
 
         var (code, condition) = (_values.Of(field), field.Condition("Versions"));
-        read.Add($"{field.Type.FullName()} {field.Local} = {(condition is null ? code.Read : $"{condition} ? {code.Read} : {field.Default()}")};");
+        read.Add(field.Declaration(condition is null ? code.Read : $"{condition} ? {code.Read} : {field.Default()}"));
         write.Add(If(condition, code.Write($"value.{field.Name}")));
     }
 
     private void AddTags(List<Field> fields, List<string> read, List<string> write)
     {
         List<string> cases = [], tags = [], counts = [];
-        read.AddRange(fields.Select(field => $"{field.Type.FullName()} {field.Local} = {field.Default()};"));
+        read.AddRange(fields.Select(field => field.Declaration(field.Default())));
         foreach (var tag in fields.GroupBy(field => field.Tag).OrderBy(tag => tag.Key))
         {
             var (inVersion, has) = (tag.First().Condition("Versions") ?? "true", $"has{tag.Key}");
@@ -110,7 +111,8 @@ internal sealed class Structures
         _ => $"value.{field.Name} != {field.Default()}",
     };
 
-    private static string If(string? condition, string statements) => condition is null or "true" ? statements : $"if ({condition}) {{ {statements} }}";
+    private static string If(string? condition, string statements) =>
+        condition is null or "true" ? statements : $"if ({condition}) {{ {statements} }}";
 
     private Code Add(INamedTypeSymbol type, List<string> read, List<string> write)
     {

@@ -40,12 +40,13 @@ internal static class Symbols
             : throw new SchemaException(owner, $"\"{text}\" is no range of versions. Write \"3\", \"3+\" or \"3-5\"");
 
     /// <summary>The expression that is true in these versions, or null if the attribute has no such argument.</summary>
-    public static string? Condition(this ISymbol owner, object? versions) => versions is not string text ? null : owner.Versions(text) switch
-    {
-        (0, short.MaxValue) => "true",
-        (var min, short.MaxValue) => $"version >= {min}",
-        var (min, max) => $"(version >= {min} && version <= {max})",
-    };
+    public static string? Condition(this ISymbol owner, object? versions) =>
+        versions is not string text ? null : owner.Versions(text) switch
+        {
+            (0, short.MaxValue) => "true",
+            (var min, short.MaxValue) => $"version >= {min}",
+            var (min, max) => $"(version >= {min} && version <= {max})",
+        };
 
     /// <summary>Another part of a partial type, in its namespace and in the types around it.</summary>
     public static string Part(this INamedTypeSymbol type, string? baseType, string members)

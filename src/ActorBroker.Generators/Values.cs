@@ -29,7 +29,7 @@ internal sealed class Values(Structures structures, INamedTypeSymbol? reader)
 
         if (field.Condition("NullableVersions") is { } allowsNull)
         {
-            var instead = field.Type is IArrayTypeSymbol ? $"throw new ArgumentException(\"{field.Name} can't be null in this version.\")" : "\"\"";
+            var instead = field.Type is IArrayTypeSymbol ? $"throw new ArgumentException(\"This version needs {field.Name}.\")" : "\"\"";
             code = Either(allowsNull, code, new(required.Read, value => required.Write($"{value} ?? {instead}")));
         }
 
@@ -42,7 +42,8 @@ internal sealed class Values(Structures structures, INamedTypeSymbol? reader)
     /// <summary>Calls the methods that a type has by hand, or null if the type has none.</summary>
     public Code? Own(ITypeSymbol type)
     {
-        var generated = type.Attribute("KafkaStructure") is not null ? ", version" : type.Attribute("BrokerStructure") is not null ? "" : null;
+        var generated = type.Attribute("KafkaStructure") is not null ? ", version"
+            : type.Attribute("BrokerStructure") is not null ? "" : null;
         var arguments = generated ?? (type.Method("Read") is { IsStatic: true } read ? Arguments(read) : null);
         return arguments is null ? null : new($"{type.FullName()}.Read(ref wire{arguments})", value => $"{value}.Write(wire{arguments});");
     }
@@ -63,7 +64,9 @@ internal sealed class Values(Structures structures, INamedTypeSymbol? reader)
                 Bytes(structures.IsKafka ? $"(wire.Memory({Flexible}) ?? default)" : $"wire.Bytes({Flexible})", ".Span"),
             IArrayTypeSymbol array => List(array.ElementType, field, nullable),
             { Name: "ImmutableArray" } => Converted(
-                List(typeArguments[0], field, structures.IsKafka ? "" : "Nullable"), "Marshal.AsImmutableArray({0})", "Marshal.AsArray({0})"),
+                List(typeArguments[0], field, structures.IsKafka ? "" : "Nullable"),
+                "Marshal.AsImmutableArray({0})",
+                "Marshal.AsArray({0})"),
             { Name: "ImmutableSortedDictionary" } => Converted(
                 List(type.AllInterfaces.First(each => each is { Name: "IEnumerable", Arity: 1 }).TypeArguments[0], field, ""),
                 "System.Collections.Immutable.ImmutableSortedDictionary.CreateRange({0})",
@@ -81,7 +84,7 @@ internal sealed class Values(Structures structures, INamedTypeSymbol? reader)
         _ when type.Attribute("MessageFamily") is not null =>
             new($"{type.FullName()}.Codec.ReadWithName(ref wire)", value => $"{type.FullName()}.Codec.WriteWithName(wire, {value});"),
         INamedTypeSymbol { IsAbstract: false, TypeKind: TypeKind.Class or TypeKind.Struct } named
-            when named.Name == "KeyValuePair" || !named.ContainingNamespace.FullName().StartsWith("global::System", StringComparison.Ordinal) =>
+            when named.Name == "KeyValuePair" || named.FullName().StartsWith("global::ActorBroker", StringComparison.Ordinal) =>
             structures.Of(named, endsWithTags: structures.IsKafka),
         _ => throw new SchemaException(field.Symbol, $"{type} has no encoding. Choose one with [Codec]"),
     };
@@ -93,13 +96,13 @@ internal sealed class Values(Structures structures, INamedTypeSymbol? reader)
         return reader?.Method(name) is { Parameters.Length: 0 } ? new($"wire.{name}()", value => $"wire.{name}({value});") : null;
     }
 
-    /// <summary>Calls the field's <c>[Codec]</c> if that class reads this type. Otherwise the class may read the items of this type.</summary>
+    /// <summary>Calls the field's <c>[Codec]</c> if that class reads this type. The class may also read only the items.</summary>
     private Code? Custom(ITypeSymbol type, Field field)
     {
         var codec = field.Attribute("Codec").Argument() as INamedTypeSymbol;
-        return codec?.GetMembers().OfType<IMethodSymbol>().FirstOrDefault(method => method.ReturnType.Is(type)) is { } read
-            ? new($"{codec.FullName()}.{read.Name}(ref wire{Arguments(read)})", value => $"{codec.FullName()}.Write(wire, {value}{Arguments(read)});")
-            : null;
+        if (codec?.GetMembers().OfType<IMethodSymbol>().FirstOrDefault(method => method.ReturnType.Is(type)) is not { } read) return null;
+        var (owner, arguments) = (codec.FullName(), Arguments(read));
+        return new($"{owner}.{read.Name}(ref wire{arguments})", value => $"{owner}.Write(wire, {value}{arguments});");
     }
 
     private string Arguments(IMethodSymbol read) =>

@@ -43,15 +43,14 @@ public sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEvent>
         wire.Int16(Format);
         wire.Int64(Version);
         wire.Epoch(FirstEpoch);
-        MetadataEventCodec.WriteAll(wire, Events);
+        MetadataEvent.Codec.WriteAll(wire, Events);
     }
 
     /// <exception cref="WireException">The bytes are no snapshot, or one that is newer than this broker.</exception>
     public static ClusterSnapshot Read(ref WireReader wire)
     {
-        if (wire.Int16() is not Format and var format)
-            throw new WireException($"Format {format} of the controller's snapshot is newer than this broker.");
+        wire.FormatVersion(Format, "the controller's snapshot");
         var (version, firstEpoch) = (wire.Int64(), wire.Epoch());
-        return new ClusterSnapshot(version, MetadataEventCodec.ReadAll(ref wire), firstEpoch);
+        return new ClusterSnapshot(version, MetadataEvent.Codec.ReadAll(ref wire), firstEpoch);
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller;
 
@@ -15,38 +16,46 @@ public abstract partial record ControllerCommand
     /// flushed.</param>
     /// <param name="IsFenced">It can't serve yet; <see cref="BrokerChange.Unfence"/> follows.</param>
     /// <param name="RivalIsAlive">Another process is registered with this id, and is reachable.</param>
+    [Message("register-broker")]
     public sealed record RegisterBroker(
         BrokerId Broker, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack, string NewClusterId,
-        UInt128 Incarnation = default, long PreviousEpoch = -1, bool IsFenced = false, bool RivalIsAlive = false)
+        UInt128 Incarnation = default, long PreviousEpoch = -1, bool IsFenced = false, [NotSent] bool RivalIsAlive = false)
         : ControllerCommand
     {
         /// <summary>The levels that the broker's program supports. A new cluster starts at the highest.</summary>
-        public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
+        [Tag(0, Always = true)] public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
 
         /// <inheritdoc cref="BrokerImage.Settings"/>
-        public ImmutableArray<KeyValuePair<string, string>> Settings { get; init; } = [];
+        [Tag(1)] public ImmutableArray<KeyValuePair<string, string>> Settings { get; init; } = [];
 
+        [Message("register-broker")]
         public sealed record Answer(string ClusterId, long BrokerEpoch, Verdict Verdict = default) : ControllerAnswer;
     }
 
     /// <param name="Epoch">Of the registration to change; a later registration stays as it is.</param>
+    [Message("change-broker")]
     public sealed record ChangeBroker(BrokerId Broker, long Epoch, BrokerChange Change) : ControllerCommand
     {
         /// <param name="Leads">Number of partitions that the broker still leads, and that another active broker can lead when it has caught
         /// up. A broker that stops may wait for that.</param>
+        [Message("change-broker")]
         public sealed record Answer(Verdict Verdict, int Leads) : ControllerAnswer;
     }
 
     /// <summary>Moves all replicas away from a broker. It gets no new ones.</summary>
+    [Message("decommission-broker")]
     public sealed record DecommissionBroker(BrokerId Broker) : ControllerCommand
     {
         /// <param name="Moving">Number of partitions that are being moved.</param>
+        [Message("decommission-broker")]
         public sealed record Answer(Verdict Verdict, int Moving) : ControllerAnswer;
     }
 
     /// <summary>Removes a broker that is fenced and has no replicas. The controller does so when a decommissioned broker has stopped.</summary>
+    [Message("unregister-broker")]
     public sealed record UnregisterBroker(BrokerId Broker) : ControllerCommand
     {
+        [Message("unregister-broker")]
         public sealed record Answer(Verdict Verdict) : ControllerAnswer;
     }
 }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Balancing;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller;
 
@@ -9,45 +10,57 @@ namespace ActorBroker.Core.Controller;
 public abstract partial record ControllerCommand
 {
     /// <summary>A broker proposes ISRs of partitions that it leads (AlterPartition).</summary>
+    [Message("alter-partition")]
     public sealed record AlterPartition(BrokerId Broker, long BrokerEpoch, ImmutableArray<IsrChange> Partitions) : ControllerCommand
     {
         /// <param name="Error">Of the whole command; then there are no partitions.</param>
+        [Message("alter-partition")]
         public sealed record Answer(ErrorCode Error, ImmutableArray<IsrResult> Partitions) : ControllerAnswer;
     }
 
     /// <summary>A broker reports replicas whose storage has failed, or works again. (Kafka's brokers report the directory in a heartbeat,
     /// KIP-858; here the controller need not know the directories.)</summary>
     /// <param name="Losses">Records that its replicas have truncated after unclean elections.</param>
+    [Message("report-replicas")]
     public sealed record ReportReplicas(
         BrokerId Broker, long BrokerEpoch, ImmutableArray<ReplicaStorage> Replicas, ImmutableArray<LostRange> Losses)
         : ControllerCommand
     {
+        [Message("report-replicas")]
         public sealed record Answer(ErrorCode Error) : ControllerAnswer;
     }
 
     /// <param name="Partitions">Default: all; then the answer has only those that changed or failed.</param>
+    [Message("elect-leaders")]
     public sealed record ElectLeaders(ElectionType Type, ImmutableArray<TopicPartition> Partitions = default) : ControllerCommand
     {
+        [Message("elect-leaders")]
         public sealed record Answer(ImmutableArray<PartitionResult> Partitions) : ControllerAnswer;
     }
 
     /// <summary>Moves replicas (AlterPartitionReassignments). A move is done when the added replicas are in sync.</summary>
+    [Message("alter-reassignments")]
     public sealed record AlterReassignments(
         ImmutableArray<Reassignment> Partitions, bool AllowReplicationFactorChange = true) : ControllerCommand
     {
+        [Message("alter-reassignments")]
         public sealed record Answer(ImmutableArray<PartitionResult> Partitions) : ControllerAnswer;
     }
 
     /// <summary>A broker reports the sizes of partitions that it leads, for <see cref="Balance"/>. They are not stored.</summary>
+    [Message("report-sizes")]
     public sealed record ReportSizes(ImmutableArray<PartitionSize> Partitions) : ControllerCommand
     {
+        [Message("report-sizes")]
         public sealed record Answer(Verdict Verdict) : ControllerAnswer;
     }
 
     /// <summary>Starts a balance if the cluster needs one. Only the controller itself issues this command.</summary>
     /// <param name="Dead">Brokers that have been fenced for long.</param>
+    [NotSent]
     public sealed record Balance(ImmutableArray<BrokerId> Dead, ImmutableDictionary<(TopicId, int), long> Sizes) : ControllerCommand
     {
+        [NotSent]
         public sealed record Answer(ImmutableArray<ReplicaMove> Moves) : ControllerAnswer;
     }
 }
@@ -60,11 +73,42 @@ public sealed record IsrChange(
     TopicId Topic, int Partition, Epoch LeaderEpoch, int PartitionEpoch, ImmutableArray<InSyncReplica> Isr);
 
 /// <param name="Now">The partition after the command; null if there is none.</param>
-public sealed record IsrResult(TopicId Topic, int Partition, ErrorCode Error, PartitionImage? Now);
+public sealed record IsrResult(TopicId Topic, int Partition, ErrorCode Error, [Codec(typeof(IsrResult.PartitionList))] PartitionImage? Now)
+{
+    /// <summary>On the wire the partition is a list of at most one item.</summary>
+    internal static class PartitionList
+    {
+        public static PartitionImage? Read(ref WireReader wire) =>
+            wire.ArrayLength(flexible: true) == 0 ? null : PartitionImage.Read(ref wire);
+
+        public static void Write(WireWriter wire, PartitionImage? partition)
+        {
+            wire.ArrayLength(partition is null ? 0 : 1, flexible: true);
+            partition?.Write(wire);
+        }
+    }
+}
 
 /// <summary>The state of one replica's storage.</summary>
 /// <param name="IsOnlyFull">It is offline only because its disk is full, so it can still be read.</param>
-public readonly record struct ReplicaStorage(TopicId Topic, int Partition, bool IsOffline, bool IsOnlyFull = false);
+public readonly record struct ReplicaStorage(TopicId Topic, int Partition, bool IsOffline, bool IsOnlyFull = false)
+{
+    /// <summary>The last release reads this state as "offline".</summary>
+    private const sbyte OnlyFull = 2;
+
+    internal static ReplicaStorage Read(ref WireReader wire)
+    {
+        var (topic, partition, state) = (wire.TopicId(), wire.Int32(), wire.Int8());
+        return new(topic, partition, IsOffline: state != 0, IsOnlyFull: state == OnlyFull);
+    }
+
+    internal void Write(WireWriter wire)
+    {
+        wire.TopicId(Topic);
+        wire.Int32(Partition);
+        wire.Int8(IsOnlyFull ? OnlyFull : IsOffline ? (sbyte)1 : (sbyte)0);
+    }
+}
 
 /// <summary>Records that a replica has truncated, since the leader from an unclean election does not have them.</summary>
 /// <param name="LeaderEpoch">Of that leader.</param>

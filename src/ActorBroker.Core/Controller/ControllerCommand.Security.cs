@@ -10,18 +10,26 @@ public abstract partial record ControllerCommand
 {
     /// <summary>Changes passwords. If a change of a user is refused, none of this user is made.</summary>
     /// <param name="Secret">A random credential. The controller stores that of the first command as <see cref="DecoyCredentials.SecretKey"/>.</param>
-    public sealed record AlterCredentials(ImmutableArray<MetadataEvent.CredentialChanged> Changes, ScramCredential Secret) : ControllerCommand
+    [Message("alter-credentials")]
+    public sealed record AlterCredentials(
+        ImmutableArray<MetadataEvent.CredentialChanged> Changes, [Codec(typeof(SecurityCodecs))] ScramCredential Secret)
+        : ControllerCommand
     {
+        [Message("alter-credentials")]
         public sealed record Answer(ImmutableArray<UserResult> Users) : ControllerAnswer;
     }
 
-    public sealed record CreateAcls(ImmutableArray<Acl> Acls) : ControllerCommand
+    [Message("create-acls")]
+    public sealed record CreateAcls([Codec(typeof(SecurityCodecs))] ImmutableArray<Acl> Acls) : ControllerCommand
     {
+        [Message("create-acls")]
         public sealed record Answer(ImmutableArray<Verdict> Verdicts) : ControllerAnswer;
     }
 
-    public sealed record DeleteAcls(ImmutableArray<AclFilter> Filters) : ControllerCommand
+    [Message("delete-acls")]
+    public sealed record DeleteAcls([Codec(typeof(SecurityCodecs))] ImmutableArray<AclFilter> Filters) : ControllerCommand
     {
+        [Message("delete-acls")]
         public sealed record Answer(ImmutableArray<DeletedAcls> Results) : ControllerAnswer;
     }
 }
@@ -29,4 +37,4 @@ public abstract partial record ControllerCommand
 public sealed record UserResult(string User, Verdict Verdict);
 
 /// <summary>The ACLs that one filter has selected, which are deleted.</summary>
-public sealed record DeletedAcls(Verdict Verdict, ImmutableArray<Acl> Acls);
+public sealed record DeletedAcls(Verdict Verdict, [Codec(typeof(SecurityCodecs))] ImmutableArray<Acl> Acls);

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller;
 
@@ -8,28 +9,36 @@ namespace ActorBroker.Core.Controller;
 /// the journal.</summary>
 public abstract partial record ControllerCommand
 {
+    [Message("describe-quorum")]
     public sealed record DescribeQuorum : ControllerCommand
     {
         /// <param name="Status">Null after an error.</param>
+        [Message("describe-quorum")]
         public sealed record Answer(Verdict Verdict, QuorumStatus? Status) : ControllerAnswer;
     }
 
     /// <summary>Makes a serving broker a voter, at the address from which its heartbeats come.</summary>
     /// <param name="Listeners">The addresses at which the sender expects the broker; may be empty.</param>
+    [Message("add-voter")]
     public sealed record AddVoter(BrokerId Broker, ImmutableArray<VoterAddress> Listeners) : ControllerCommand
     {
+        [Message("add-voter")]
         public sealed record Answer(VoterOutcome Outcome) : ControllerAnswer;
     }
 
     /// <param name="Disk">Of the voter; 0: any.</param>
+    [Message("remove-voter")]
     public sealed record RemoveVoter(BrokerId Broker, UInt128 Disk) : ControllerCommand
     {
+        [Message("remove-voter")]
         public sealed record Answer(VoterOutcome Outcome) : ControllerAnswer;
     }
 
     /// <summary>Copies the committed voters into the metadata. Only the controller itself issues it.</summary>
+    [NotSent]
     public sealed record RecordVoters(RecordedVoters Voters) : ControllerCommand
     {
+        [NotSent]
         public sealed record Answer : ControllerAnswer;
     }
 }

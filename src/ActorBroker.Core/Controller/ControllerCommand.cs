@@ -6,38 +6,50 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>A command to the controller. Each command contains the type of its answer.</summary>
+[MessageFamily]
 public abstract partial record ControllerCommand
 {
     /// <summary>Creates topics. An invalid topic does not prevent the others.</summary>
+    [Message("create-topics")]
     public sealed record CreateTopics(ImmutableArray<NewTopic> Topics, bool ValidateOnly = false) : ControllerCommand
     {
+        [Message("create-topics")]
         public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerAnswer;
     }
 
+    [Message("delete-topics")]
     public sealed record DeleteTopics(ImmutableArray<TopicRef> Topics) : ControllerCommand
     {
+        [Message("delete-topics")]
         public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerAnswer;
     }
 
+    [Message("create-partitions")]
     public sealed record CreatePartitions(ImmutableArray<MorePartitions> Topics, bool ValidateOnly = false) : ControllerCommand
     {
+        [Message("create-partitions")]
         public sealed record Answer(ImmutableArray<TopicResult> Topics) : ControllerAnswer;
     }
 
+    [Message("change-configs")]
     public sealed record ChangeConfigs(ImmutableArray<ConfigChange> Resources, bool ValidateOnly = false) : ControllerCommand
     {
+        [Message("change-configs")]
         public sealed record Answer(ImmutableArray<ConfigResult> Resources) : ControllerAnswer;
     }
 
     /// <summary>Allocates a block of producer ids for one broker.</summary>
+    [Message("allocate-producer-ids")]
     public sealed record AllocateProducerIds(BrokerId Broker, int Count) : ControllerCommand
     {
+        [Message("allocate-producer-ids")]
         public sealed record Answer(long First, int Count) : ControllerAnswer;
     }
 }
 
 /// <summary>The controller's answer to a command.</summary>
-public abstract record ControllerAnswer;
+[MessageFamily]
+public abstract partial record ControllerAnswer;
 
 /// <summary>The events that follow from a command, to be committed and applied in this order, and its answer.</summary>
 public sealed record Decision(ImmutableArray<MetadataEvent> Events, ControllerAnswer Answer);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Groups;
 
@@ -7,7 +8,9 @@ namespace ActorBroker.Core.Groups;
 /// <param name="Members">How many members the group had then.</param>
 /// <param name="Reasons">Why the group rebalanced, oldest first, for example "consumer-1 left: the consumer is being closed". Only the first
 /// ones are kept.</param>
-public sealed record Rebalance(DateTimeOffset At, int Generation, int Members, ImmutableArray<string> Reasons);
+[KafkaStructure]
+public sealed partial record Rebalance(
+    [Codec(typeof(KafkaTimes))] DateTimeOffset At, int Generation, int Members, ImmutableArray<string> Reasons);
 
 /// <summary>Remembers why a group rebalanced.</summary>
 internal sealed class GroupHistory

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Membership;
 
@@ -24,7 +25,8 @@ public enum NodeStatus : byte
 /// <param name="Age">For how long it has had this status.</param>
 /// <param name="Members">The uids of the members of its cluster.</param>
 /// <param name="HasFixedPort">It will have the same address after a restart, as a voter must.</param>
-public sealed record NodeReport(long Uid, NodeStatus Status, TimeSpan Age, ImmutableArray<long> Members, bool HasFixedPort = true);
+public sealed record NodeReport(
+    long Uid, NodeStatus Status, [Codec(typeof(Ticks))] TimeSpan Age, ImmutableArray<long> Members, bool HasFixedPort = true);
 
 /// <summary>What the controller wants a node to do.</summary>
 public enum NodeStep : byte

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Metadata;
 
@@ -17,19 +18,19 @@ public sealed record BrokerImage(BrokerId Id, long Epoch, ImmutableArray<BrokerE
     public UInt128 Incarnation { get; init; }
 
     /// <summary>The levels that the broker's program supports.</summary>
-    public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
+    [Tag(0, Always = true)] public MetadataVersions Versions { get; init; } = MetadataVersions.Unreported;
 
     /// <summary>The broker's settings that the controller applies, see <see cref="Controller.SharedSettings"/>.</summary>
-    public ImmutableArray<KeyValuePair<string, string>> Settings { get; init; } = [];
+    [Tag(1)] public ImmutableArray<KeyValuePair<string, string>> Settings { get; init; } = [];
 
     /// <summary>Unreachable: it is in no ISR and leads no partition.</summary>
-    public bool IsFenced { get; init; }
+    [Bit(0)] public bool IsFenced { get; init; }
 
     /// <summary>About to stop: other replicas take over its partitions, and it gets no new ones.</summary>
-    public bool IsStopping { get; init; }
+    [Bit(1)] public bool IsStopping { get; init; }
 
     /// <summary>Being decommissioned: it gets no new replicas, and serves those that it has.</summary>
-    public bool IsDraining { get; init; }
+    [Bit(2)] public bool IsDraining { get; init; }
 
     /// <summary>A node with <c>process.roles=controller</c> has no listener for clients, so it gets no replicas, and clients do not see
     /// it.</summary>

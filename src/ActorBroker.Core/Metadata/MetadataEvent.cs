@@ -7,32 +7,49 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Metadata;
 
 /// <summary>A change of the cluster, committed by the controller. Nothing else changes an image.</summary>
-public abstract record MetadataEvent
+/// <remarks>Later releases must read the journal. So an event gets only tagged fields, and a new event needs a new
+/// <see cref="MetadataVersion"/>.</remarks>
+[MessageFamily]
+public abstract partial record MetadataEvent
 {
     /// <summary>The first event.</summary>
+    [Message("cluster-created")]
     public sealed record ClusterCreated(string ClusterId) : MetadataEvent;
 
     /// <summary>All registered brokers support this level, and no other broker may register from now on.</summary>
-    public sealed record MetadataVersionRaised(MetadataVersion Level) : MetadataEvent;
+    [Message("metadata-version-raised")]
+    public sealed record MetadataVersionRaised(MetadataVersion Level) : MetadataEvent
+    {
+        internal MetadataVersionRaised AfterRead(short _) => MetadataVersions.Supported.Contains(Level)
+            ? this
+            : throw new WireException($"It has metadata.version {(short)Level}, and this release supports {MetadataVersions.Supported}.");
+    }
 
     /// <summary>A process of the broker has started.</summary>
-    public sealed record BrokerRegistered(BrokerImage Broker) : MetadataEvent;
+    [Message("broker-registered")]
+    public sealed record BrokerRegistered([Inline] BrokerImage Broker) : MetadataEvent;
 
     /// <param name="Epoch">Of the registration that changed.</param>
+    [Message("broker-changed")]
     public sealed record BrokerChanged(
-        BrokerId Broker, long Epoch, bool IsFenced, bool IsStopping, bool IsDraining) : MetadataEvent;
+        BrokerId Broker, long Epoch, [Bit(0)] bool IsFenced, [Bit(1)] bool IsStopping, [Bit(2)] bool IsDraining) : MetadataEvent;
 
     /// <summary>The broker's id is free.</summary>
+    [Message("broker-unregistered")]
     public sealed record BrokerUnregistered(BrokerId Broker) : MetadataEvent;
 
     /// <summary>The voters that the journal has committed, for the brokers that do not store it.</summary>
+    [Message("voters-recorded")]
     public sealed record VotersRecorded(RecordedVoters Voters) : MetadataEvent;
 
+    [Message("topic-created")]
     public sealed record TopicCreated(TopicImage Topic) : MetadataEvent;
 
+    [Message("partitions-added")]
     public sealed record PartitionsAdded(TopicId Topic, ImmutableArray<PartitionImage> Partitions) : MetadataEvent;
 
     /// <summary>New leaders, epochs or in-sync sets.</summary>
+    [Message("partitions-changed")]
     public sealed record PartitionsChanged(TopicId Topic, ImmutableArray<PartitionImage> Partitions) : MetadataEvent;
 
     /// <summary>
@@ -40,36 +57,66 @@ public abstract record MetadataEvent
     /// records are lost is known when replicas with more records follow the leader (<see cref="RecordsLost"/>).
     /// </summary>
     /// <param name="InSync">The replicas that had all records: the ISR, or else the eligible leader replicas, or else the last leader.</param>
+    [Message("unclean-election")]
     public sealed record UncleanElection(
         TopicId Topic, int Partition, BrokerId Leader, Epoch LeaderEpoch, ImmutableArray<BrokerId> InSync) : MetadataEvent;
 
     /// <summary>A replica has truncated records that a leader from an unclean election does not have: see
     /// <see cref="Controller.LostRange"/>. The event only records that.</summary>
+    [Message("records-lost")]
     public sealed record RecordsLost(
         TopicId Topic, int Partition, BrokerId Replica, Epoch LeaderEpoch, Offset From, Offset To, Offset HighWatermark)
         : MetadataEvent;
 
     /// <summary>The topic and its configs are deleted; its id is never used again.</summary>
+    [Message("topic-deleted")]
     public sealed record TopicDeleted(TopicId Topic) : MetadataEvent;
 
     /// <param name="Changes">Value by key; <c>null</c> restores the default.</param>
+    [Message("config-changed")]
     public sealed record ConfigChanged(
         ConfigResource Resource, ImmutableSortedDictionary<string, string?> Changes) : MetadataEvent;
 
     /// <summary>A user has another password for a mechanism.</summary>
     /// <param name="Credential">Null: the user can't log in by this mechanism any more.</param>
-    public sealed record CredentialChanged(string User, ScramMechanism Mechanism, ScramCredential? Credential) : MetadataEvent;
+    [Message("credential-changed")]
+    public sealed record CredentialChanged(string User, ScramMechanism Mechanism, ScramCredential? Credential) : MetadataEvent
+    {
+        /// <summary>Zero iterations stand for no credential.</summary>
+        internal static CredentialChanged Read(ref WireReader wire)
+        {
+            var (user, mechanism, iterations) = (wire.String(flexible: true), (ScramMechanism)wire.Int8(), wire.Int32());
+            if (iterations == 0) return new(user, mechanism, null);
+            var (salt, storedKey, serverKey) = (wire.Bytes(flexible: true), wire.Bytes(flexible: true), wire.Bytes(flexible: true));
+            return new(user, mechanism, new(mechanism, iterations, [.. salt], [.. storedKey], [.. serverKey]));
+        }
 
-    public sealed record AclCreated(Acl Acl) : MetadataEvent;
+        internal void Write(WireWriter wire)
+        {
+            wire.String(User, flexible: true);
+            wire.Int8((sbyte)Mechanism);
+            wire.Int32(Credential?.Iterations ?? 0);
+            if (Credential is null) return;
+            wire.Bytes(Credential.Salt.AsSpan(), flexible: true);
+            wire.Bytes(Credential.StoredKey.AsSpan(), flexible: true);
+            wire.Bytes(Credential.ServerKey.AsSpan(), flexible: true);
+        }
+    }
 
-    public sealed record AclDeleted(Acl Acl) : MetadataEvent;
+    [Message("acl-created")]
+    public sealed record AclCreated([Codec(typeof(SecurityCodecs))] Acl Acl) : MetadataEvent;
+
+    [Message("acl-deleted")]
+    public sealed record AclDeleted([Codec(typeof(SecurityCodecs))] Acl Acl) : MetadataEvent;
 
     /// <summary>Producer ids below <paramref name="NextProducerId"/> are in use.</summary>
+    [Message("producer-ids-allocated")]
     public sealed record ProducerIdsAllocated(BrokerId Broker, long NextProducerId) : MetadataEvent;
 }
 
 /// <summary>The events after version <paramref name="From"/>.</summary>
-public sealed record MetadataDelta(long From, ImmutableArray<MetadataEvent> Events);
+[Message("delta")]
+public sealed record MetadataDelta(long From, ImmutableArray<MetadataEvent> Events) : IControllerMessage;
 
 /// <summary>Splits long lists of events into messages and entries of the journal, since a frame between brokers has a limit. An event is never
 /// split, and a new topic stays together with its configs.</summary>
@@ -110,3 +157,6 @@ public static class MetadataEvents
         _ => 0,
     };
 }
+
+/// <summary>A message between the controller and a broker, or about the controller. Most of them are declared in the broker.</summary>
+public interface IControllerMessage;

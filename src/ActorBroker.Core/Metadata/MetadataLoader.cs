@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Metadata;
 
 /// <summary>One of the messages that make up a <see cref="ClusterSnapshot"/>.</summary>
 /// <param name="Version">Of the whole snapshot.</param>
-public sealed record MetadataSnapshotPart(long Version, int Index, int Count, ImmutableArray<MetadataEvent> Events);
+[Message("snapshot")]
+public sealed record MetadataSnapshotPart(long Version, int Index, int Count, ImmutableArray<MetadataEvent> Events) : IControllerMessage;
 
 /// <summary>
 /// Builds a broker's image from the controller's messages. These may be lost, repeated, or come from a replaced controller: since all

@@ -1,5 +1,3 @@
-using ActorBroker.Protocol.Kafka;
-
 namespace ActorBroker.Core.Metadata;
 
 /// <summary>The cluster-wide version, as Kafka's <c>metadata.version</c>: it says which events and messages all brokers can read. It only
@@ -32,12 +30,4 @@ public readonly record struct MetadataVersions(MetadataVersion Min, MetadataVers
     public bool Contains(MetadataVersion level) => Min <= level && level <= Max;
 
     public override string ToString() => Min == Max ? $"{(short)Min}" : $"{(short)Min} to {(short)Max}";
-
-    public void Write(WireWriter wire)
-    {
-        wire.Int16((short)Min);
-        wire.Int16((short)Max);
-    }
-
-    public static MetadataVersions Read(ref WireReader wire) => new((MetadataVersion)wire.Int16(), (MetadataVersion)wire.Int16());
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Metadata;
 
@@ -26,7 +27,8 @@ public sealed record TopicImage(string Name, TopicId Id, ImmutableArray<Partitio
 /// <param name="Isr">Replicas in sync. Empty when the last one has left, which is then in <see cref="Elr"/>.</param>
 /// <param name="Leader"><see cref="BrokerId.None"/> when no replica may lead.</param>
 /// <param name="PartitionEpoch">Grows with each change of this record.</param>
-public sealed record PartitionImage(
+[BrokerStructure]
+public sealed partial record PartitionImage(
     int Index, ImmutableArray<BrokerId> Replicas, ImmutableArray<BrokerId> Isr, BrokerId Leader, Epoch LeaderEpoch,
     int PartitionEpoch)
 {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Shares;
 
@@ -44,12 +45,27 @@ public sealed record ShareState(Offset Start, ImmutableArray<StoredRange> Ranges
     public bool Equals(ShareState? other) => other is not null && Start == other.Start && Ranges.SequenceEqual(other.Ranges);
 
     public override int GetHashCode() => HashCode.Combine(Start, Ranges.Length);
+
+    /// <exception cref="WireException">The ranges are not consecutive.</exception>
+    internal ShareState AfterRead(short _)
+    {
+        var next = Start;
+        foreach (var range in Ranges.IsDefault ? throw new WireException("The ranges of a share partition are missing.") : Ranges)
+        {
+            if (range.First != next || range.Last < range.First)
+                throw new WireException($"The ranges of a share partition have a gap at {next}.");
+            next = range.Last + 1;
+        }
+
+        return this;
+    }
 }
 
 /// <param name="Last">Inclusive.</param>
 /// <param name="RetryAfter">The rest of the back-off when the state was stored. <see cref="StoredShare.At"/> subtracts the time since then.</param>
 public readonly record struct StoredRange(
-    Offset First, Offset Last, DeliveryState State, short Deliveries, TimeSpan RetryAfter, DeadLetterCause Cause);
+    Offset First, Offset Last, DeliveryState State, short Deliveries, [Codec(typeof(Milliseconds))] TimeSpan RetryAfter,
+    DeadLetterCause Cause);
 
 /// <summary>The configs of a share group that its partitions need.</summary>
 /// <param name="LockDuration"><c>share.record.lock.duration.ms</c>.</param>

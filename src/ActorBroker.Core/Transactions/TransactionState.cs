@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Transactions;
 
@@ -9,24 +10,33 @@ namespace ActorBroker.Core.Transactions;
 /// <param name="Partitions">Those of the open transaction; empty when it has ended.</param>
 /// <param name="UpdatedAt">When the producer last changed the state.</param>
 /// <param name="StartedAt">When the last transaction began.</param>
-public sealed record TransactionState(
-    ProducerIdentity Producer, TimeSpan Timeout, TransactionStatus Status, ImmutableHashSet<TopicPartition> Partitions,
-    DateTimeOffset UpdatedAt, DateTimeOffset? StartedAt = null)
+[KafkaStructure(Flexible = "1+")]
+public sealed partial record TransactionState(
+    ProducerIdentity Producer,
+    [Codec(typeof(KafkaTimes))] TimeSpan Timeout,
+    TransactionStatus Status,
+    [Codec(typeof(TransactionCodec))] ImmutableHashSet<TopicPartition> Partitions,
+    [Codec(typeof(KafkaTimes))] DateTimeOffset UpdatedAt,
+    [Codec(typeof(KafkaTimes))] DateTimeOffset? StartedAt = null)
 {
     /// <summary>The id before the present one, which had no epochs left; -1: none.</summary>
-    public long PreviousProducerId { get; init; } = -1;
+    [Tag(0)] public long PreviousProducerId { get; init; } = -1;
 
     /// <summary>The id after the end of the transaction, because the present one has no epochs left; -1: it stays.</summary>
-    public long NextProducerId { get; init; } = -1;
+    [Tag(1)] public long NextProducerId { get; init; } = -1;
 
     /// <summary><c>transaction.version</c> of the client that began the transaction.</summary>
-    public short ClientVersion { get; init; }
+    [Tag(2)] public short ClientVersion { get; init; }
 
     /// <summary>The epoch before the last one, from which the same producer may ask again; -1: another producer has taken over.</summary>
-    public short LastEpoch { get; init; } = -1;
+    /// <remarks>Kafka ignores this tag, so its coordinator would fence a producer that repeats InitProducerId.</remarks>
+    [Tag(1000)] public short LastEpoch { get; init; } = -1;
 
     /// <summary>The transaction is decided, and its partitions get their markers.</summary>
     public bool IsEnding => Status is TransactionStatus.PrepareCommit or TransactionStatus.PrepareAbort;
+
+    internal TransactionState AfterRead(short _) =>
+        Enum.IsDefined(Status) ? this : throw new WireException($"A transaction can't be stored in state {Status}.");
 }
 
 /// <summary>States by Kafka's names and numbers.</summary>
@@ -42,7 +52,8 @@ public enum TransactionStatus : byte
 }
 
 /// <summary>A producer, and how often its id was taken over. Only the newest epoch may write.</summary>
-public readonly record struct ProducerIdentity(long Id, short Epoch)
+[BrokerStructure]
+public readonly partial record struct ProducerIdentity(long Id, short Epoch)
 {
     public static readonly ProducerIdentity None = new(-1, -1);
 

@@ -1,9 +1,20 @@
+using ActorBroker.Core;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas;
 using Akka.Actor;
 
 namespace ActorBroker.Appending;
+
+/// <summary>A message of <see cref="RemoteAppends"/> that each release understands.</summary>
+[MessageFamily]
+internal partial interface IAppendMessage;
+
+/// <summary>A message of <see cref="RemoteAppends"/> that an older broker would misread. That broker lacks the serializer, so it drops
+/// the message, and the sender retries until the leader is upgraded.</summary>
+[MessageFamily]
+internal partial interface IGuardedAppendMessage;
 
 /// <summary><c>/user/broker/appends</c>: sends batches to the leaders on other brokers, and appends those that other brokers send.</summary>
 /// <remarks>Akka.Remote has a largest message and no back-pressure, and its connection also carries the cluster's heartbeats. So a large
@@ -35,22 +46,34 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
 
     /// <summary>To another broker: the next bytes of a batch whose <see cref="AppendBatch"/> follows. Answered by
     /// <see cref="Received"/>.</summary>
-    public sealed record BatchPart(long Ticket, byte[] Bytes);
+    [Message("part")]
+    public sealed record BatchPart(long Ticket, byte[] Bytes) : IGuardedAppendMessage;
 
     /// <summary>To another broker. Answered by <see cref="BatchAppended"/>.</summary>
     /// <param name="Batch">The bytes after those of the last <see cref="BatchPart"/>.</param>
+    /// <param name="Origin">An older broker sends none. Its batches have passed the checks that it knows, so no rule refuses them.</param>
     /// <param name="TransactionalId">The first batch of this transaction adds the partition to it; null: there is no transaction.</param>
+    [Message("append")]
     public sealed record AppendBatch(
-        long Ticket, TopicPartition Partition, short Acks, TimeSpan Timeout, byte[] Batch, AppendOrigin Origin, string? TransactionalId);
+        long Ticket,
+        TopicPartition Partition,
+        short Acks,
+        [Codec(typeof(Milliseconds))] TimeSpan Timeout,
+        byte[] Batch,
+        [Tag(0, Always = true, Default = AppendOrigin.Delayed)] AppendOrigin Origin,
+        [Tag(0)] string? TransactionalId) : IAppendMessage;
 
     /// <summary>An older broker must not get this append. It would not add the partition to the transaction, so no marker would ever end
     /// it there, and it would store the last part of a large batch as a whole batch.</summary>
-    public sealed record GuardedAppend(AppendBatch Append);
+    [Message("append")]
+    public sealed record GuardedAppend([Inline] AppendBatch Append) : IGuardedAppendMessage;
 
     /// <summary>The bytes have left the connection between the brokers.</summary>
-    public sealed record Received(long Ticket, int Bytes);
+    [Message("received")]
+    public sealed record Received(long Ticket, int Bytes) : IGuardedAppendMessage;
 
-    public sealed record BatchAppended(long Ticket, ErrorCode Error, string? Message);
+    [Message("appended")]
+    public sealed record BatchAppended(long Ticket, ErrorCode Error, string? Message) : IAppendMessage;
 
     private sealed record CheckDeadlines
     {

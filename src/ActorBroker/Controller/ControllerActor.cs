@@ -141,7 +141,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             foreach (var entry in won.Entries.Where(entry => entry.Voters is null))
             {
                 var wire = new WireReader(entry.Events.Span);
-                foreach (var change in MetadataEventCodec.ReadAll(ref wire)) Apply(change);
+                foreach (var change in MetadataEvent.Codec.ReadAll(ref wire)) Apply(change);
             }
         }
         catch (Exception e) // Of any type: the broker that waits for its controller must learn why there is none. The parent stops this actor.
@@ -210,7 +210,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     private static ReadOnlyMemory<byte> Encode(ImmutableArray<MetadataEvent> events)
     {
         using var wire = new WireWriter();
-        MetadataEventCodec.WriteAll(wire, events);
+        MetadataEvent.Codec.WriteAll(wire, events);
         return wire.WrittenSpan.ToArray();
     }
 

@@ -1,27 +1,37 @@
 using ActorBroker.Core.Transactions;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Exchanges;
 
+/// <summary>A message about the position of an exchange's forwarder.</summary>
+[MessageFamily]
+internal partial interface IPositionMessage;
+
 /// <summary>The requests of an <see cref="ExchangeForwarder"/> to the <see cref="CoordinatorCalls"/> of the broker that coordinates its
-/// transactions or its group. <see cref="PositionSerializer"/> writes them.</summary>
+/// transactions or its group.</summary>
 internal static class PositionMessages
 {
     /// <summary>Each request gets one <see cref="Answer"/>, and may be repeated.</summary>
-    public interface IRequest;
+    public interface IRequest : IPositionMessage;
 
     /// <summary>Takes over the transactional id, which aborts the last leader's transaction. The answer has the producer.</summary>
+    [Message("init")]
     public sealed record InitProducer(string TransactionalId) : IRequest;
 
     /// <summary>The answer has the group's committed offset; none: the group has no offset there.</summary>
+    [Message("read")]
     public sealed record ReadPosition(string Group, TopicPartition Partition) : IRequest;
 
     /// <summary>Adds the group's new offset to the producer's transaction.</summary>
+    [Message("add")]
     public sealed record AddPosition(
         string TransactionalId, ProducerIdentity Producer, string Group, TopicPartition Partition, Offset Position) : IRequest;
 
     /// <summary>The answer has the producer of the next transaction.</summary>
+    [Message("end")]
     public sealed record EndTransaction(string TransactionalId, ProducerIdentity Producer, bool Commits) : IRequest;
 
-    public sealed record Answer(ErrorCode Error, ProducerIdentity Producer, Offset Position);
+    [Message("answer")]
+    public sealed record Answer(ErrorCode Error, ProducerIdentity Producer, Offset Position) : IPositionMessage;
 }

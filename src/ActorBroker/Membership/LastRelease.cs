@@ -1,4 +1,6 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 using Akka.Cluster;
 
@@ -9,7 +11,7 @@ namespace ActorBroker.Membership;
 /// back.
 /// </summary>
 /// <remarks>Such a broker joins the Akka cluster first, and then waits until a controller announces itself. It takes no part in a pre-vote,
-/// and is a candidate only if it is the oldest member. This type and its uses can go when <see cref="Core.Metadata.MetadataVersion.V1"/>
+/// and is a candidate only if it is the oldest member. This type and its uses can go when <see cref="MetadataVersion.V1"/>
 /// is no longer supported.</remarks>
 internal sealed class LastRelease : ReceiveActor
 {
@@ -19,11 +21,13 @@ internal sealed class LastRelease : ReceiveActor
     public const string Role = "broker";
 
     /// <summary>From a broker in no cluster.</summary>
-    public sealed record FindCluster(BrokerId Broker);
+    [Message("find-cluster")]
+    public sealed record FindCluster(BrokerId Broker) : IControllerMessage;
 
     /// <param name="Broker">The sender.</param>
     /// <param name="IsInCluster">The receiver can join its cluster.</param>
-    public sealed record FoundBroker(BrokerId Broker, bool IsInCluster);
+    [Message("found-broker")]
+    public sealed record FoundBroker(BrokerId Broker, bool IsInCluster) : IControllerMessage;
 
     /// <summary>A member of the last release.</summary>
     /// <param name="IsYounger">It has joined after this node, so it leaves the election to this one.</param>

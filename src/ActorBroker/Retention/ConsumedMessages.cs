@@ -1,18 +1,24 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Retention;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Retention;
 
-/// <summary>The messages between <see cref="ConsumedRecords"/> and the coordinators of groups, which may be on another broker.
-/// <see cref="ConsumedSerializer"/> writes them.</summary>
+/// <summary>A message about the offsets that all groups have consumed.</summary>
+[MessageFamily]
+internal partial interface IConsumedMessage;
+
+/// <summary>The messages between <see cref="ConsumedRecords"/> and the coordinators of groups, which may be on another broker.</summary>
 internal static class ConsumedMessages
 {
     /// <summary>To the coordinator of a partition of <c>__consumer_offsets</c> or <c>__share_group_state</c>: how far have its groups consumed these
     /// topics? Answered by <see cref="ConsumedFound"/>, or not at all if it does not know that at the moment.</summary>
     /// <param name="Check">The answer has it too.</param>
-    public sealed record FindConsumed(long Check, int Partition, ImmutableArray<TopicId> Topics);
+    [Message("find")]
+    public sealed record FindConsumed(long Check, int Partition, ImmutableArray<TopicId> Topics) : IConsumedMessage;
 
     /// <param name="Topics">Those in which the coordinator's groups have offsets.</param>
-    public sealed record ConsumedFound(long Check, ImmutableArray<ConsumedTopic> Topics);
+    [Message("consumed")]
+    public sealed record ConsumedFound(long Check, ImmutableArray<ConsumedTopic> Topics) : IConsumedMessage;
 }

@@ -2,16 +2,21 @@ using System.Collections.Immutable;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 
 namespace ActorBroker.Shares;
 
+/// <summary>A message to or from the coordinator of share groups.</summary>
+[MessageFamily]
+internal partial interface IShareMessage;
+
 /// <summary>The messages between the leader of a topic's partition and the coordinator that stores its deliveries, which may be on another
-/// broker. <see cref="ShareSerializer"/> writes them.</summary>
+/// broker.</summary>
 internal static class ShareMessages
 {
     /// <summary>A message to the coordinator of a group.</summary>
-    public interface IForGroup : ICoordinatorRequest
+    public interface IForGroup : IShareMessage, ICoordinatorRequest
     {
         string Group { get; }
 
@@ -25,33 +30,40 @@ internal static class ShareMessages
     }
 
     /// <summary>A leader starts. From now on, no earlier leader can write. Answered by <see cref="StateRead"/>.</summary>
+    [Message("read")]
     public sealed record ReadState(ShareKey Key, Epoch LeaderEpoch) : IForGroup
     {
         public string Group => Key.Group;
     }
 
     /// <param name="State">Null: the group has not read this partition yet.</param>
-    public sealed record StateRead(ErrorCode Error, StoredShare? State);
+    [Message("was-read")]
+    public sealed record StateRead(ErrorCode Error, StoredShare? State) : IShareMessage;
 
     /// <summary>Answered by <see cref="StateWritten"/>.</summary>
     /// <param name="Id">The answer has it too.</param>
     /// <param name="IsNew">The coordinator had no state. Without one, it refuses other writes: an administrator has deleted the state.</param>
+    [Message("write")]
     public sealed record WriteState(ShareKey Key, long Id, StoredShare State, bool IsNew) : IForGroup
     {
         public string Group => Key.Group;
     }
 
-    public sealed record StateWritten(ErrorCode Error, long Id = 0);
+    [Message("written")]
+    public sealed record StateWritten(ErrorCode Error, long Id = 0) : IShareMessage;
 
     /// <summary>Answered by <see cref="StatesListed"/>.</summary>
+    [Message("list")]
     public sealed record ListStates(string Group) : IForGroup;
 
-    public sealed record StatesListed(ErrorCode Error, ImmutableArray<ListedState> States);
+    [Message("listed")]
+    public sealed record StatesListed(ErrorCode Error, ImmutableArray<ListedState> States) : IShareMessage;
 
     /// <param name="Start">The first record that is not done.</param>
     public readonly record struct ListedState(TopicId Topic, int Partition, Offset Start, Epoch LeaderEpoch);
 
     /// <summary>An administrator sets where the group starts, or deletes its state. Answered by <see cref="StateWritten"/>.</summary>
+    [Message("replace")]
     public sealed record ReplaceStates(string Group, ImmutableArray<NewStart> Starts) : IForGroup;
 
     /// <param name="Start">None: delete the state.</param>

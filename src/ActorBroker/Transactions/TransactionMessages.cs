@@ -2,32 +2,41 @@ using System.Collections.Immutable;
 using ActorBroker.Coordinators;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 
 namespace ActorBroker.Transactions;
 
-/// <summary>The messages between the coordinator of a transaction and the leaders of its partitions, which may be on other brokers.
-/// <see cref="TransactionSerializer"/> writes them.</summary>
+/// <summary>A message to or from the coordinator of transactions.</summary>
+[MessageFamily]
+internal partial interface ITransactionMessage;
+
+/// <summary>The messages between the coordinator of a transaction and the leaders of its partitions, which may be on other brokers.</summary>
 internal static class TransactionMessages
 {
     /// <summary>From a leader: does the partition belong to the producer's open transaction? Answered by
     /// <see cref="PartitionVerified"/>.</summary>
     /// <param name="Adds">Add the partition if it does not.</param>
+    [Message("verify")]
     public sealed record VerifyPartition(string TransactionalId, ProducerIdentity Producer, TopicPartition Partition, bool Adds)
-        : ICoordinatorRequest
+        : ITransactionMessage, ICoordinatorRequest
     {
         public void Refuse(ErrorCode error, IActorRef sender) => sender.Tell(new PartitionVerified(error));
     }
 
-    public sealed record PartitionVerified(ErrorCode Error);
+    [Message("verified")]
+    public sealed record PartitionVerified(ErrorCode Error) : ITransactionMessage;
 
     /// <summary>From a coordinator: append markers. Answered by <see cref="MarkersWritten"/>.</summary>
+    [Message("write-markers")]
     public sealed record WriteMarkers(
-        MarkerRequest Request, ProducerIdentity Producer, bool Commits, ImmutableArray<MarkedPartition> Partitions);
+        MarkerRequest Request, ProducerIdentity Producer, bool Commits, ImmutableArray<MarkedPartition> Partitions) : ITransactionMessage;
 
     /// <param name="Partitions">Those that have the marker.</param>
     /// <param name="HasRefused">The other partitions don't get it by this request.</param>
-    public sealed record MarkersWritten(MarkerRequest Request, ImmutableArray<TopicPartition> Partitions, bool HasRefused);
+    [Message("markers-written")]
+    public sealed record MarkersWritten(MarkerRequest Request, ImmutableArray<TopicPartition> Partitions, bool HasRefused)
+        : ITransactionMessage;
 
     /// <summary>Identifies an attempt to write the markers of a transaction.</summary>
     /// <param name="CoordinatorEpoch">The leader epoch of the coordinator's partition.</param>

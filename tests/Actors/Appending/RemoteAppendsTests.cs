@@ -1,4 +1,5 @@
 using ActorBroker.Appending;
+using ActorBroker.Hosting;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
@@ -65,7 +66,7 @@ public sealed class RemoteAppendsTests() : TestKit("akka.test.single-expect-defa
     [Fact]
     public void An_append_of_an_older_broker_has_no_origin_and_is_not_refused()
     {
-        var serializer = new RemoteAppendSerializer((ExtendedActorSystem)Sys);
+        var serializer = new AppendSerializer((ExtendedActorSystem)Sys);
         var bytes = serializer.ToBinary(new AppendBatch(1, Partition, -1, TimeSpan.FromSeconds(1), [42], AppendOrigin.Producer, "id"));
         var read = Assert.IsType<AppendBatch>(serializer.FromBinary(bytes, "append"));
         Assert.Equal((AppendOrigin.Producer, "id"), (read.Origin, read.TransactionalId));

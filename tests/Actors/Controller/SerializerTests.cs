@@ -5,6 +5,7 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Membership;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Membership;
 using ActorBroker.Protocol;

@@ -40,7 +40,7 @@ public sealed class JournalRecovery
         foreach (var entry in voter.Entries.Where(entry => entry.Voters is null))
         {
             var wire = new WireReader(entry.Events.Span);
-            foreach (var change in MetadataEventCodec.ReadAll(ref wire)) _state = _state.Apply(change);
+            foreach (var change in MetadataEvent.Codec.ReadAll(ref wire)) _state = _state.Apply(change);
         }
     }
 

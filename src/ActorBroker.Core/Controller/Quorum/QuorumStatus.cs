@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
@@ -10,4 +11,4 @@ public sealed record QuorumStatus(BrokerId Leader, Epoch Epoch, Offset Committed
 /// <param name="End">The voter has the leader's entries before this offset; none: the voter has not answered this leader.</param>
 /// <param name="Silence">The time since its last answer.</param>
 /// <param name="Counts">The voter answers, has entries of this epoch, and its disk may vote.</param>
-public sealed record VoterStatus(VoterAddress Address, UInt128 Disk, Offset End, TimeSpan Silence, bool Counts);
+public sealed record VoterStatus(VoterAddress Address, UInt128 Disk, Offset End, [Codec(typeof(Ticks))] TimeSpan Silence, bool Counts);

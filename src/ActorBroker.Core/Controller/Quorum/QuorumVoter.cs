@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
@@ -248,8 +249,11 @@ public abstract record VoterEffect
 /// <param name="VotedFor">The candidate of that vote. Others are refused in that epoch.</param>
 /// <param name="IsConfirmed">A committed entry records this disk, and the log holds all entries before it; see
 /// <see cref="VoterSet"/>.</param>
-public sealed record VoterMeta(UInt128 Disk, Epoch VotedEpoch, CandidateId VotedFor, bool IsConfirmed)
+[MessageFamily, Message(Name)]
+public sealed partial record VoterMeta(UInt128 Disk, Epoch VotedEpoch, CandidateId VotedFor, bool IsConfirmed)
 {
+    public const string Name = "voter-state";
+
     public static VoterMeta New(UInt128 disk) => new(disk, Epoch.None, CandidateId.None, IsConfirmed: false);
 }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
@@ -8,7 +9,8 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <param name="Awaited">Brokers that <c>controller.quorum.voters</c> named and the journal lacked when the voters were first recorded, as
 /// after a recovery. The controller adds each of them when it serves.</param>
 /// <param name="At">The end of the journal when the voters were recorded.</param>
-public sealed record RecordedVoters(ImmutableArray<VoterAddress> Voters, ImmutableArray<BrokerId> Awaited, LogTail At)
+[BrokerStructure]
+public sealed partial record RecordedVoters(ImmutableArray<VoterAddress> Voters, ImmutableArray<BrokerId> Awaited, LogTail At)
 {
     public static readonly RecordedVoters None = new([], [], new LogTail(Epoch.None, Offset.Zero));
 

@@ -1,4 +1,5 @@
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
@@ -19,6 +20,10 @@ public sealed record SnapshotPart(
             snapshot.End, snapshot.LastEpoch, snapshot.Voters, length, from,
             snapshot.State.Slice(from, Math.Min(maxBytes, length - from)));
     }
+
+    internal SnapshotPart AfterRead(short _) => Position >= 0 && Bytes.Length <= Length - Position
+        ? this
+        : throw new WireException($"A snapshot of {Length} bytes has no part from {Position} to {Position + Bytes.Length}.");
 }
 
 /// <summary>Assembles a snapshot from its parts, which arrive in order.</summary>

@@ -1,10 +1,12 @@
 using System.Globalization;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>A voter of the metadata quorum with the address of its actor system.</summary>
-public sealed record VoterAddress(BrokerId Id, string Host, int Port)
+[BrokerStructure]
+public sealed partial record VoterAddress(BrokerId Id, string Host, int Port)
 {
     /// <summary>The voter has an address. A broker without a cluster has none.</summary>
     public bool IsKnown => Port > 0;

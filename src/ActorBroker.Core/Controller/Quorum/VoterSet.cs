@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
@@ -9,7 +10,24 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// may have, until it is confirmed.</param>
 /// <param name="Address">Null until the voters change for the first time: the configuration has the address. Brokers of
 /// <see cref="Metadata.MetadataVersion.V1"/> can't read a set with addresses.</param>
-public readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAddress? Address = null);
+public readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAddress? Address = null)
+{
+    /// <summary>These are the bits of a byte that was a boolean before voters had addresses.</summary>
+    private const int Founding = 1, HasAddress = 2;
+
+    internal static VoterDisk Read(ref WireReader wire)
+    {
+        var (disk, flags) = (wire.UInt128(), wire.Int8());
+        return new(disk, (flags & Founding) != 0, (flags & HasAddress) != 0 ? VoterAddress.Read(ref wire) : null);
+    }
+
+    internal void Write(WireWriter wire)
+    {
+        wire.UInt128(Disk);
+        wire.Int8((sbyte)((IsFounding ? Founding : 0) | (Address is null ? 0 : HasAddress)));
+        Address?.Write(wire);
+    }
+}
 
 /// <summary>
 /// The voters and their disks, as recorded in the journal itself. A set counts from its entry on, committed or not.

@@ -9,11 +9,7 @@ namespace ActorBroker.Core.Groups.Records;
 /// <remarks>Fields that newer versions of Kafka add are tagged, and skipped.</remarks>
 internal static class ConsumerGroupCodec
 {
-    private const uint ClassicTag = 0;
     private const uint AssignmentEpochsTag = 0;
-
-    /// <summary>Kafka does not have this tag, and ignores it.</summary>
-    private const uint UserTag = 1000;
 
     /// <summary>Value of <see cref="OffsetsRecord.ConsumerGroupStored"/> and of <see cref="OffsetsRecord.TargetEpochStored"/>.</summary>
     public static int ReadEpoch(ref WireReader wire)
@@ -29,48 +25,6 @@ internal static class ConsumerGroupCodec
         wire.Int16(0);
         wire.Int32(epoch);
         wire.NoTags();
-    }
-
-    public static ConsumerMemberMetadata ReadMember(ref WireReader wire)
-    {
-        ReadVersion(ref wire);
-        var member = new ConsumerMemberMetadata(
-            InstanceId: wire.NullableString(flexible: true),
-            RackId: wire.NullableString(flexible: true),
-            ClientId: wire.String(flexible: true),
-            ClientHost: wire.String(flexible: true),
-            Topics: Immutable(wire.Strings(flexible: true)),
-            TopicRegex: wire.NullableString(flexible: true),
-            RebalanceTimeout: TimeSpan.FromMilliseconds(wire.Int32()),
-            Assignor: wire.NullableString(flexible: true),
-            Classic: null);
-        var tags = wire.Tags();
-        while (wire.Next(ref tags))
-        {
-            if (tags.Number == ClassicTag) member = member with { Classic = ReadClassic(ref wire) };
-            else if (tags.Number == UserTag) member = member with { Principal = new(KafkaPrincipal.User, wire.String(flexible: true)) };
-        }
-        return member;
-    }
-
-    public static void WriteMember(WireWriter wire, ConsumerMemberMetadata member)
-    {
-        wire.Int16(0);
-        wire.NullableString(member.InstanceId, flexible: true);
-        wire.NullableString(member.RackId, flexible: true);
-        wire.String(member.ClientId, flexible: true);
-        wire.String(member.ClientHost, flexible: true);
-        wire.ArrayLength(member.Topics.Length, flexible: true);
-        foreach (var topic in member.Topics) wire.String(topic, flexible: true);
-        wire.NullableString(member.TopicRegex, flexible: true);
-        wire.Int32((int)member.RebalanceTimeout.TotalMilliseconds);
-        wire.NullableString(member.Assignor, flexible: true);
-        wire.TagCount((member.Classic is null ? 0 : 1) + (member.Principal is null ? 0 : 1));
-        if (member.Classic is { } classic) WriteClassic(wire, classic);
-        if (member.Principal is not { } principal) return;
-        var tag = wire.BeginTag(UserTag);
-        wire.String(principal.Name, flexible: true);
-        wire.EndTag(tag);
     }
 
     public static ImmutableArray<TopicPartitions> ReadTarget(ref WireReader wire)
@@ -112,42 +66,22 @@ internal static class ConsumerGroupCodec
         wire.NoTags();
     }
 
-    private static void ReadVersion(ref WireReader wire)
-    {
-        var version = wire.Int16();
-        if (version != 0) throw new WireException($"Unknown version {version} of a record of a consumer group.");
-    }
+    /// <summary>A tagged structure that may be null begins with 0 for null, and otherwise with 1.</summary>
+    public static ClassicMemberMetadata? ReadClassic(ref WireReader wire, short version) =>
+        wire.UnsignedVarint() == 0 ? null : ClassicMemberMetadata.Read(ref wire, version);
 
-    /// <summary>A tagged structure that may be null: 0 for null, otherwise 1 and its fields.</summary>
-    private static ClassicMemberMetadata? ReadClassic(ref WireReader wire)
+    public static void Write(WireWriter wire, ClassicMemberMetadata classic, short version)
     {
-        if (wire.UnsignedVarint() == 0) return null;
-        var sessionTimeout = TimeSpan.FromMilliseconds(wire.Int32());
-        var protocols = ImmutableArray.CreateBuilder<MemberProtocol>();
-        for (var left = wire.ArrayLength(flexible: true); left > 0; left--)
-        {
-            protocols.Add(new(wire.String(flexible: true), wire.Bytes(flexible: true)));
-            wire.SkipTags();
-        }
-        wire.SkipTags();
-        return new(sessionTimeout, protocols.ToImmutable());
-    }
-
-    private static void WriteClassic(WireWriter wire, ClassicMemberMetadata classic)
-    {
-        var tag = wire.BeginTag(ClassicTag);
         wire.UnsignedVarint(1);
-        wire.Int32((int)classic.SessionTimeout.TotalMilliseconds);
-        wire.ArrayLength(classic.Protocols.Length, flexible: true);
-        foreach (var protocol in classic.Protocols)
-        {
-            wire.String(protocol.Name, flexible: true);
-            wire.Bytes(protocol.Metadata.Span, flexible: true);
-            wire.NoTags();
-        }
-        wire.NoTags();
-        wire.EndTag(tag);
+        classic.Write(wire, version);
     }
+
+    /// <summary>A record has only the name of a member's user, in a tag that Kafka ignores.</summary>
+    public static KafkaPrincipal ReadUser(ref WireReader wire) => new(KafkaPrincipal.User, wire.String(flexible: true));
+
+    public static void Write(WireWriter wire, KafkaPrincipal user) => wire.String(user.Name, flexible: true);
+
+    private static void ReadVersion(ref WireReader wire) => wire.FormatVersion(newest: 0, "a record of a consumer group");
 
     private static ConsumerMemberState ReadState(ref WireReader wire)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Security;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Groups.Records;
 
@@ -36,15 +37,26 @@ public readonly record struct TopicPartitions(TopicId Topic, ImmutableArray<int>
 /// <param name="RebalanceTimeout">The member's time to give up partitions.</param>
 /// <param name="Assignor">The assignor that the member prefers.</param>
 /// <param name="Classic">Null for a member that uses the consumer protocol.</param>
-public sealed record ConsumerMemberMetadata(string? InstanceId, string? RackId, string ClientId, string ClientHost,
-    ImmutableArray<string> Topics, string? TopicRegex, TimeSpan RebalanceTimeout, string? Assignor, ClassicMemberMetadata? Classic)
+[KafkaStructure(Flexible = "0+")]
+public sealed partial record ConsumerMemberMetadata(
+    string? InstanceId,
+    string? RackId,
+    string ClientId,
+    string ClientHost,
+    ImmutableArray<string> Topics,
+    string? TopicRegex,
+    [Codec(typeof(KafkaTimes))] TimeSpan RebalanceTimeout,
+    string? Assignor,
+    [Tag(0), Codec(typeof(ConsumerGroupCodec))] ClassicMemberMetadata? Classic)
 {
     /// <summary>Null without <see cref="TopicRegex"/>, which matches only topics that this user may describe.</summary>
-    public KafkaPrincipal? Principal { get; init; }
+    [Tag(1000), Codec(typeof(ConsumerGroupCodec))] public KafkaPrincipal? Principal { get; init; }
 }
 
 /// <summary>What a member of the classic protocol sent in JoinGroup.</summary>
-public sealed record ClassicMemberMetadata(TimeSpan SessionTimeout, ImmutableArray<MemberProtocol> Protocols);
+[KafkaStructure(Flexible = "0+")]
+public sealed partial record ClassicMemberMetadata(
+    [Codec(typeof(KafkaTimes))] TimeSpan SessionTimeout, ImmutableArray<MemberProtocol> Protocols);
 
 /// <param name="PreviousMemberEpoch">Also accepted from the member, because it may not have received the response with its new
 /// epoch.</param>

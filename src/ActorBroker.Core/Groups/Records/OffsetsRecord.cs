@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Security;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Groups.Records;
 
@@ -54,17 +55,37 @@ public abstract record OffsetsRecord(string Group)
 }
 
 /// <param name="ExpiresAt">The client's own expiry time (OffsetCommit v2-v4); null: <c>offsets.retention.minutes</c> decides.</param>
-public sealed record CommittedOffset(Offset Offset, Epoch LeaderEpoch, string Metadata, DateTimeOffset CommittedAt,
-    DateTimeOffset? ExpiresAt = null);
+[KafkaStructure(Flexible = "4+")]
+public sealed partial record CommittedOffset(
+    Offset Offset,
+    [Versions("3+")] Epoch LeaderEpoch,
+    string Metadata,
+    [Codec(typeof(KafkaTimes))] DateTimeOffset CommittedAt,
+    [Versions("1"), Codec(typeof(KafkaTimes))] DateTimeOffset? ExpiresAt = null);
 
 /// <param name="ProtocolType">Empty for a group that never had members.</param>
 /// <param name="StateChangedAt">When the group entered its state; null in records of versions 0 and 1.</param>
-public sealed record GroupMetadata(string ProtocolType, int Generation, string? Protocol, string? Leader,
-    DateTimeOffset? StateChangedAt, ImmutableArray<StoredMember> Members);
+[KafkaStructure(Flexible = "4+")]
+public sealed partial record GroupMetadata(
+    string ProtocolType,
+    int Generation,
+    string? Protocol,
+    string? Leader,
+    [Versions("2+"), Codec(typeof(KafkaTimes))] DateTimeOffset? StateChangedAt,
+    ImmutableArray<StoredMember> Members);
 
-public sealed record StoredMember(string MemberId, string? InstanceId, string ClientId, string ClientHost,
-    TimeSpan RebalanceTimeout, TimeSpan SessionTimeout, ReadOnlyMemory<byte> Subscription, ReadOnlyMemory<byte> Assignment)
+public sealed record StoredMember(
+    string MemberId,
+    [Versions("3+")] string? InstanceId,
+    string ClientId,
+    string ClientHost,
+    [Versions("1+"), Codec(typeof(KafkaTimes))] TimeSpan RebalanceTimeout,
+    [Codec(typeof(KafkaTimes))] TimeSpan SessionTimeout,
+    ReadOnlyMemory<byte> Subscription,
+    ReadOnlyMemory<byte> Assignment)
 {
     /// <summary>The user whose rights limit the member's assignment; null: there are no ACLs. Kafka's records have no such field.</summary>
-    public KafkaPrincipal? Principal { get; init; }
+    [Tag(1000), Codec(typeof(ConsumerGroupCodec))] public KafkaPrincipal? Principal { get; init; }
+
+    internal StoredMember AfterRead(short version) => version == 0 ? this with { RebalanceTimeout = SessionTimeout } : this;
 }

@@ -1,5 +1,6 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using static ActorBroker.Protocol.Kafka.WireWriter;
 
 namespace ActorBroker.Core.Groups.Records;
 
@@ -21,32 +22,36 @@ public static class OffsetsRecordCodec
     /// <summary>Kafka ignores keys that it does not know, and is far from using this one.</summary>
     private const short HistoryKey = 1000;
 
+    /// <summary>The versions of offsets and classic groups. Only an offset with its own expiry time needs version 1, and only a member
+    /// with a user needs the tagged fields of version 4.</summary>
+    private const short WithExpiry = 1, Plain = 3, WithTags = 4;
+
     /// <returns>The value is null for a tombstone.</returns>
     public static (byte[] Key, byte[]? Value) Write(OffsetsRecord record) => record switch
     {
         OffsetsRecord.OffsetCommitted(var group, var partition, var offset) =>
-            (KeyOf(group, partition), Bytes(wire => OffsetValueCodec.Write(wire, offset))),
+            (KeyOf(group, partition), Value(offset, offset.ExpiresAt is null ? Plain : WithExpiry)),
         OffsetsRecord.OffsetDeleted(var group, var partition) => (KeyOf(group, partition), null),
         OffsetsRecord.GroupStored(var group, var metadata) =>
-            (KeyOf(group, GroupKey), Bytes(wire => GroupValueCodec.Write(wire, metadata))),
+            (KeyOf(group, GroupKey), Value(metadata, metadata.Members.Any(each => each.Principal is not null) ? WithTags : Plain)),
         OffsetsRecord.GroupDeleted(var group) => (KeyOf(group, GroupKey), null),
         OffsetsRecord.ShareGroupStored(var group, var epoch) =>
-            (KeyOf(group, ShareGroupKey), Bytes(wire => ConsumerGroupCodec.WriteEpoch(wire, epoch))),
+            (KeyOf(group, ShareGroupKey), ToBytes(wire => ConsumerGroupCodec.WriteEpoch(wire, epoch))),
         OffsetsRecord.ShareGroupDeleted(var group) => (KeyOf(group, ShareGroupKey), null),
         OffsetsRecord.HistoryStored(var group, var rebalances) =>
-            (KeyOf(group, HistoryKey), Bytes(wire => HistoryCodec.Write(wire, rebalances))),
+            (KeyOf(group, HistoryKey), History([.. rebalances])),
         OffsetsRecord.HistoryDeleted(var group) => (KeyOf(group, HistoryKey), null),
         OffsetsRecord.ConsumerGroupStored(var group, var epoch) =>
-            (KeyOf(group, ConsumerRecordKind.Group), Bytes(wire => ConsumerGroupCodec.WriteEpoch(wire, epoch))),
+            (KeyOf(group, ConsumerRecordKind.Group), ToBytes(wire => ConsumerGroupCodec.WriteEpoch(wire, epoch))),
         OffsetsRecord.ConsumerMemberStored(var group, var member, var metadata) =>
-            (KeyOf(group, ConsumerRecordKind.Member, member), Bytes(wire => ConsumerGroupCodec.WriteMember(wire, metadata))),
+            (KeyOf(group, ConsumerRecordKind.Member, member), Value(metadata, version: 0)),
         OffsetsRecord.TargetEpochStored(var group, var epoch) =>
-            (KeyOf(group, ConsumerRecordKind.TargetEpoch), Bytes(wire => ConsumerGroupCodec.WriteEpoch(wire, epoch))),
+            (KeyOf(group, ConsumerRecordKind.TargetEpoch), ToBytes(wire => ConsumerGroupCodec.WriteEpoch(wire, epoch))),
         OffsetsRecord.TargetStored(var group, var member, var partitions) =>
-            (KeyOf(group, ConsumerRecordKind.Target, member), Bytes(wire => ConsumerGroupCodec.WriteTarget(wire, partitions))),
+            (KeyOf(group, ConsumerRecordKind.Target, member), ToBytes(wire => ConsumerGroupCodec.WriteTarget(wire, partitions))),
         OffsetsRecord.CurrentAssignmentStored(var group, var member, var assignment) => (
             KeyOf(group, ConsumerRecordKind.CurrentAssignment, member),
-            Bytes(wire => ConsumerGroupCodec.WriteCurrentAssignment(wire, assignment))),
+            ToBytes(wire => ConsumerGroupCodec.WriteCurrentAssignment(wire, assignment))),
         OffsetsRecord.ConsumerRecordDeleted(var group, var kind, var member) => (KeyOf(group, kind, member), null),
         _ => throw new ArgumentException($"{record} has no format.", nameof(record)),
     };
@@ -65,12 +70,12 @@ public static class OffsetsRecordCodec
                 var group = keys.String(flexible: false);
                 var partition = new TopicPartition(keys.String(flexible: false), keys.Int32());
                 return hasValue
-                    ? new OffsetsRecord.OffsetCommitted(group, partition, OffsetValueCodec.Read(ref values))
+                    ? new OffsetsRecord.OffsetCommitted(group, partition, Value<CommittedOffset>(ref values, WithTags))
                     : new OffsetsRecord.OffsetDeleted(group, partition);
             case GroupKey:
                 group = keys.String(flexible: false);
                 return hasValue
-                    ? new OffsetsRecord.GroupStored(group, GroupValueCodec.Read(ref values))
+                    ? new OffsetsRecord.GroupStored(group, Value<GroupMetadata>(ref values, WithTags))
                     : new OffsetsRecord.GroupDeleted(group);
             case ShareGroupKey:
                 group = keys.String(flexible: false);
@@ -80,7 +85,8 @@ public static class OffsetsRecordCodec
             case HistoryKey:
                 group = keys.String(flexible: false);
                 return hasValue
-                    ? new OffsetsRecord.HistoryStored(group, HistoryCodec.Read(ref values))
+                    ? new OffsetsRecord.HistoryStored(
+                        group, [.. values.Array<Rebalance>(flexible: false, values.FormatVersion(0, "a history"))])
                     : new OffsetsRecord.HistoryDeleted(group);
             default:
                 var kind = (ConsumerRecordKind)type;
@@ -97,7 +103,8 @@ public static class OffsetsRecordCodec
         return kind switch
         {
             ConsumerRecordKind.Group => new OffsetsRecord.ConsumerGroupStored(group, ConsumerGroupCodec.ReadEpoch(ref values)),
-            ConsumerRecordKind.Member => new OffsetsRecord.ConsumerMemberStored(group, member!, ConsumerGroupCodec.ReadMember(ref values)),
+            ConsumerRecordKind.Member =>
+                new OffsetsRecord.ConsumerMemberStored(group, member!, Value<ConsumerMemberMetadata>(ref values, newest: 0)),
             ConsumerRecordKind.TargetEpoch => new OffsetsRecord.TargetEpochStored(group, ConsumerGroupCodec.ReadEpoch(ref values)),
             ConsumerRecordKind.Target => new OffsetsRecord.TargetStored(group, member!, ConsumerGroupCodec.ReadTarget(ref values)),
             _ => new OffsetsRecord.CurrentAssignmentStored(group, member!, ConsumerGroupCodec.ReadCurrentAssignment(ref values)),
@@ -106,7 +113,7 @@ public static class OffsetsRecordCodec
 
     private static bool HasMember(ConsumerRecordKind kind) => kind is not (ConsumerRecordKind.Group or ConsumerRecordKind.TargetEpoch);
 
-    private static byte[] KeyOf(string group, TopicPartition partition) => Bytes(wire =>
+    private static byte[] KeyOf(string group, TopicPartition partition) => ToBytes(wire =>
     {
         wire.Int16(OffsetKey);
         wire.String(group, flexible: false);
@@ -114,24 +121,35 @@ public static class OffsetsRecordCodec
         wire.Int32(partition.Partition);
     });
 
-    private static byte[] KeyOf(string group, short type) => Bytes(wire =>
+    private static byte[] KeyOf(string group, short type) => ToBytes(wire =>
     {
         wire.Int16(type);
         wire.String(group, flexible: false);
     });
 
     /// <param name="member">Null only for a kind of record that the group has once.</param>
-    private static byte[] KeyOf(string group, ConsumerRecordKind kind, string? member = null) => Bytes(wire =>
+    private static byte[] KeyOf(string group, ConsumerRecordKind kind, string? member = null) => ToBytes(wire =>
     {
         wire.Int16((short)kind);
         wire.String(group, flexible: false);
         if (HasMember(kind)) wire.String(member!, flexible: false);
     });
 
-    private static byte[] Bytes(Action<WireWriter> write)
+    private static T Value<T>(ref WireReader wire, short newest)
+        where T : IWireValue<T>
+        => T.Read(ref wire, wire.FormatVersion(newest, typeof(T).Name));
+
+    private static byte[] Value<T>(T value, short version)
+        where T : IWireValue<T>
+        => ToBytes(wire =>
+        {
+            wire.Int16(version);
+            value.Write(wire, version);
+        });
+
+    private static byte[] History(Rebalance[] rebalances) => ToBytes(wire =>
     {
-        using var wire = new WireWriter(capacity: 256);
-        write(wire);
-        return wire.WrittenSpan.ToArray();
-    }
+        wire.Int16(0);
+        wire.Array(rebalances, flexible: false, version: 0);
+    });
 }

@@ -17,7 +17,8 @@ public sealed partial record UpdateFeaturesRequest(
     /// <summary>Version 0 has only a boolean, which allows a downgrade.</summary>
     internal static class UpgradeTypes
     {
-        public static sbyte Read(ref WireReader wire, short version) => version >= 1 ? wire.Int8() : wire.Boolean() ? SafeDowngrade : Upgrade;
+        public static sbyte Read(ref WireReader wire, short version) =>
+            version >= 1 ? wire.Int8() : wire.Boolean() ? SafeDowngrade : Upgrade;
 
         public static void Write(WireWriter wire, sbyte type, short version)
         {

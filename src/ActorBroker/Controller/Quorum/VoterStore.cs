@@ -89,12 +89,12 @@ internal sealed class VoterStore : IDisposable
         try
         {
             var wire = new WireReader(state.AsSpan());
-            var meta = QuorumCodec.ReadMeta(ref wire);
+            var meta = VoterMeta.Codec.Read(VoterMeta.Name, ref wire);
             QuorumSnapshot? snapshot = null;
             if (Read(SnapshotFile) is { } bytes)
             {
                 wire = new WireReader(bytes.AsSpan());
-                snapshot = QuorumCodec.ReadSnapshot(ref wire);
+                snapshot = QuorumSnapshot.Read(ref wire);
             }
             if (_log.LogStartOffset > (snapshot?.End ?? Offset.Zero)) throw Damaged(SnapshotFile);
             if (_log.LogEndOffset < _mark.End)
@@ -117,8 +117,8 @@ internal sealed class VoterStore : IDisposable
     {
         switch (effect)
         {
-            case VoterEffect.SaveMeta(var meta): Save(StateFile, wire => QuorumCodec.Write(wire, meta)); break;
-            case VoterEffect.SaveSnapshot(var snapshot): Save(SnapshotFile, wire => QuorumCodec.Write(wire, snapshot)); break;
+            case VoterEffect.SaveMeta(var meta): Save(StateFile, wire => VoterMeta.Codec.Write(wire, meta)); break;
+            case VoterEffect.SaveSnapshot(var snapshot): Save(SnapshotFile, snapshot.Write); break;
             case VoterEffect.DropBefore(var start): _log.AdvanceLogStart(start, _nowMs()); break;
             case VoterEffect.Reset(var start):
                 _mark.Lower(Offset.Zero); // A crash may leave the log with any end.
@@ -166,7 +166,7 @@ internal sealed class VoterStore : IDisposable
             throw new InvalidOperationException($"Entries from offset {write.Start} on after those up to {_log.LogEndOffset}.");
         foreach (var entry in write.Entries)
         {
-            var batch = Batch(wire => QuorumCodec.Write(wire, entry), _nowMs());
+            var batch = Batch(entry.Write, _nowMs());
             RecordBatchHeader.TryRead(batch, out var header);
             _log.Stage(batch, header, entry.Epoch, _nowMs());
         }
@@ -186,7 +186,7 @@ internal sealed class VoterStore : IDisposable
                 foreach (var batch in new RecordBatches(range.ToArray()))
                 {
                     var wire = new WireReader(Content(batch.Bytes, Entries.ToString()).AsSpan());
-                    entries.Add(QuorumCodec.ReadEntry(ref wire));
+                    entries.Add(QuorumEntry.Read(ref wire));
                     next = batch.Header.NextOffset;
                 }
             }

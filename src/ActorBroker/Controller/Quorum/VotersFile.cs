@@ -26,7 +26,7 @@ internal sealed class VotersFile : ReceiveActor
         try
         {
             files.CreateDirectory(folder);
-            var batch = VoterStore.Batch(wire => QuorumCodec.Write(wire, image.Voters), timestampMs: 0);
+            var batch = VoterStore.Batch(image.Voters.Write, timestampMs: 0);
             WholeFile.Write(files, Path.Combine(folder, FileName), batch, durable: true);
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
@@ -44,7 +44,7 @@ internal sealed class VotersFile : ReceiveActor
             if (!files.FileExists(path)) return RecordedVoters.None;
             var bytes = VoterStore.Content(WholeFile.Read(files, path)) ?? throw new WireException($"{path} is damaged.");
             var wire = new WireReader(bytes.AsSpan());
-            return QuorumCodec.ReadRecorded(ref wire);
+            return RecordedVoters.Read(ref wire);
         }
         catch (Exception e) when (e is WireException || LogStorageException.IsStorageError(e))
         {

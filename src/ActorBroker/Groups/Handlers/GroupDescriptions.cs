@@ -16,7 +16,6 @@ internal static class GroupDescriptions
     public static async ValueTask<DescribedGroup<TMember>[]> DescribeAsync<TMember>(
         this GroupGateway groups, string[] ids, bool withOperations, string kind, Func<Group, ConsumerGroupDescription?> describe,
         Func<ConsumerDescription, TMember> memberOf, CancellationToken closed)
-        where TMember : IWireValue<TMember>
     {
         var answers = new DescribedGroup<TMember>[ids.Length];
         for (var i = 0; i < answers.Length; i++)
@@ -38,22 +37,19 @@ internal static class GroupDescriptions
         return answers;
     }
 
-    public static DescribedGroup<TMember>[] AddRefused<TMember>(DescribedGroup<TMember>[] groups, string[] refused, Need need)
-        where TMember : IWireValue<TMember> =>
+    public static DescribedGroup<TMember>[] AddRefused<TMember>(DescribedGroup<TMember>[] groups, string[] refused, Need need) =>
         [.. groups, .. refused.Select(group => Failed<TMember>(group, need.Error, need.Message))];
 
     /// <summary>Hides each group that has a topic which the client may not describe.</summary>
     /// <param name="topics">Returns the topics that a member subscribes to or has.</param>
     public static DescribedGroup<TMember>[] Shown<TMember>(
-        DescribedGroup<TMember>[] groups, Access access, Func<TMember, IEnumerable<string>> topics)
-        where TMember : IWireValue<TMember> =>
+        DescribedGroup<TMember>[] groups, Access access, Func<TMember, IEnumerable<string>> topics) =>
         Array.ConvertAll(groups, group => group.Members.SelectMany(topics).All(topic => access.May(Right.DescribeTopic, topic))
             ? group with { AuthorizedOperations = access.Among(group.AuthorizedOperations, AclResourceType.Group, group.GroupId) }
             : Failed<TMember>(
                 group.GroupId, ErrorCode.TopicAuthorizationFailed, "The client lacks the right Describe for a topic of this group."));
 
-    private static DescribedGroup<TMember> Failed<TMember>(string group, ErrorCode error, string? message)
-        where TMember : IWireValue<TMember> => new() { GroupId = group, ErrorCode = error, ErrorMessage = message };
+    private static DescribedGroup<TMember> Failed<TMember>(string group, ErrorCode error, string? message) => new() { GroupId = group, ErrorCode = error, ErrorMessage = message };
 
     public static ConsumerGroupDescribeResponse.Topic[] TopicsOf(this GroupGateway groups, ImmutableArray<TopicPartition> partitions) =>
     [

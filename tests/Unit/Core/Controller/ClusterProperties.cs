@@ -98,9 +98,9 @@ public class ClusterProperties
             foreach (var change in cluster.Events)
             {
                 using var wire = new WireWriter();
-                MetadataEventCodec.Write(wire, change);
+                MetadataEvent.Codec.Write(wire, change);
                 var reader = new WireReader(wire.WrittenSpan);
-                again = again.Apply(MetadataEventCodec.Read(MetadataEventCodec.KindOf(change), ref reader));
+                again = again.Apply(MetadataEvent.Codec.Read(MetadataEvent.Codec.NameOf(change), ref reader));
                 Assert.Equal(0, reader.Remaining);
             }
             Assert.Equal(Clusters.Show(cluster.State), Clusters.Show(again));
@@ -120,7 +120,7 @@ public class ClusterProperties
         static string Refused(string kind, byte[] bytes) => Assert.Throws<WireException>(() =>
         {
             var wire = new WireReader(bytes.AsSpan());
-            MetadataEventCodec.Read(kind, ref wire);
+            MetadataEvent.Codec.Read(kind, ref wire);
         }).Message;
     }
 

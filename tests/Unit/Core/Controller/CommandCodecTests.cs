@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Controller.Codecs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

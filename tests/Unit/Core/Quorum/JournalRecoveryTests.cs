@@ -21,7 +21,7 @@ public sealed class JournalRecoveryTests
         cluster.Alter("behind", 1);
         cluster.CreateOn("gone", 1, 2);
         using var wire = new WireWriter();
-        MetadataEventCodec.WriteAll(wire, [.. cluster.Events]);
+        MetadataEvent.Codec.WriteAll(wire, [.. cluster.Events]);
         _old = _quorum.Candidate(0, 1, 2);
         _quorum.Win(_old);
         _old.Append([wire.WrittenSpan.ToArray()], _quorum.Now);

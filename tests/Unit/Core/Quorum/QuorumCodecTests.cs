@@ -81,8 +81,8 @@ public class QuorumCodecTests
     {
         var meta = new VoterMeta(UInt128.MaxValue - 9, Current, From, IsConfirmed: true);
         using var wire = new WireWriter();
-        QuorumCodec.Write(wire, meta);
+        VoterMeta.Codec.Write(wire, meta);
         var reader = new WireReader(wire.WrittenSpan.ToArray().AsSpan());
-        Assert.Equal(meta, QuorumCodec.ReadMeta(ref reader));
+        Assert.Equal(meta, VoterMeta.Codec.Read(VoterMeta.Name, ref reader));
     }
 }

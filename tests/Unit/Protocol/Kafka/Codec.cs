@@ -57,7 +57,8 @@ internal static class Codecs
     [
         .. typeof(IRequest<,>).Assembly.GetTypes().SelectMany(type => type.GetInterfaces())
             .Where(face => face.IsGenericType && face.GetGenericTypeDefinition() == typeof(IRequest<,>))
-            .SelectMany(face => (Codec[])typeof(Codecs).GetMethod(nameof(Of))!.MakeGenericMethod(face.GenericTypeArguments).Invoke(null, [])!)
+            .SelectMany(face => (Codec[])typeof(Codecs).GetMethod(nameof(Of))!.MakeGenericMethod(face.GetGenericArguments())
+                .Invoke(null, [])!)
             .OrderBy(codec => codec.Key),
     ];
 

@@ -81,7 +81,9 @@ public class WireReaderTests
         Assert.Throws<WireException>(() =>
         {
             var wire = new WireReader(frame.AsSpan());
-            return wire.Array<MetadataResponse.Broker>(flexible: false, version: 0);
+            return wire.Array(
+                flexible: false, version: 0,
+                static (ref wire, _) => new NodeEndpoint(wire.BrokerId(), wire.String(flexible: false), wire.Int32(), null));
         });
         Assert.True(GC.GetAllocatedBytesForCurrentThread() - before < 5_000_000);
     }
