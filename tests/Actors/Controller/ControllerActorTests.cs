@@ -205,7 +205,11 @@ public class ControllerActorTests : ControllerKit
         var controller = Watch(Start(out _));
         IsVoterCutOff = true;
         controller.Tell(Ask(1, _register), ActorRefs.NoSender);
-        for (var i = 0; i < 8; i++) Pass(controller, 0.9); // The first check notices the decision, and six timeouts follow.
+        for (var i = 0; i < 7; i++) Pass(controller, 0.9); // The first check notices the decision, and six timeouts follow.
+
+        // If a periodic check has noticed the decision earlier, the controller has resigned already, and sends no response.
+        controller.Tell(VoterHeartbeat, At(VoterNode, CreateTestProbe()));
+        controller.Tell(new ControllerActor.SessionsAge(0.9 * Policy.BrokerSessionTimeout));
         ExpectTerminated(controller);
     }
 
@@ -356,11 +360,13 @@ public class ControllerActorTests : ControllerKit
         return controller;
     }
 
+    private static BrokerHeartbeat VoterHeartbeat => new(Voter, 0, 0, 0, HasGap: false) { Versions = MetadataVersions.Supported };
+
     /// <summary>Asks as the voter's broker, whose session this renews.</summary>
     private MetadataImage ImageOf(IActorRef controller)
     {
         var probe = CreateTestProbe();
-        controller.Tell(new BrokerHeartbeat(Voter, 0, 0, 0, HasGap: false) { Versions = MetadataVersions.Supported }, At(VoterNode, probe));
+        controller.Tell(VoterHeartbeat, At(VoterNode, probe));
         var loader = new MetadataLoader();
         while (probe.ReceiveOne(TimeSpan.FromSeconds(30)) is not BrokerHeartbeatResponse and var message)
             Assert.True(message is MetadataDelta delta ? loader.TryLoad(delta) : loader.TryLoad((MetadataSnapshotPart)message));

@@ -43,9 +43,11 @@ internal sealed class Samples(int seed)
         ReadOnlyMemory<byte> bytes => Show(bytes.ToArray()),
         IEnumerable items => $"[{string.Join(",", items.Cast<object>().Select(Show))}]",
         _ when Fields(value.GetType()).ToList() is [{ Name: "Value" } only] => Show(only.GetValue(value)),
-        _ when Fields(value.GetType()).Select(each => $"{each.Name}={Show(each.GetValue(value))}") is var fields =>
-            $"{NameOf(value.GetType())}({string.Join(",", fields)})",
+        _ => $"{NameOf(value.GetType())}({ShowFields(value)})",
     };
+
+    private static string ShowFields(object record) =>
+        string.Join(",", Fields(record.GetType()).Select(each => $"{each.Name}={Show(each.GetValue(record))}"));
 
     /// <summary>The answers of the controller differ only in the command around them.</summary>
     private static string NameOf(Type type) => type.Name == "Answer" ? $"{type.DeclaringType!.Name}.Answer" : type.Name.Split('`')[0];

@@ -90,21 +90,21 @@ public class CommandCodecTests
     private static ControllerCommand Again(ControllerCommand command)
     {
         using var wire = new WireWriter();
-        ControllerCommandCodec.Write(wire, command);
-        return ReadCommand(ControllerCommandCodec.KindOf(command), wire.WrittenSpan.ToArray());
+        ControllerCommand.Codec.Write(wire, command);
+        return ReadCommand(ControllerCommand.Codec.NameOf(command), wire.WrittenSpan.ToArray());
     }
 
     private static ControllerCommand ReadCommand(string kind, byte[] bytes)
     {
         var wire = new WireReader(bytes.AsSpan());
-        return ControllerCommandCodec.Read(kind, ref wire);
+        return ControllerCommand.Codec.Read(kind, ref wire);
     }
 
     private static ControllerAnswer Again(ControllerAnswer answer)
     {
         using var wire = new WireWriter();
-        ControllerAnswerCodec.Write(wire, answer);
+        ControllerAnswer.Codec.Write(wire, answer);
         var reader = new WireReader(wire.WrittenSpan.ToArray().AsSpan());
-        return ControllerAnswerCodec.Read(ControllerAnswerCodec.KindOf(answer), ref reader);
+        return ControllerAnswer.Codec.Read(ControllerAnswer.Codec.NameOf(answer), ref reader);
     }
 }

@@ -47,9 +47,9 @@ public class QuorumCodecTests
     public void A_request_is_equal_after_a_round_trip(QuorumRequest request)
     {
         using var wire = new WireWriter();
-        QuorumCodec.Write(wire, request);
+        IQuorumMessage.Codec.Write(wire, request);
         var reader = new WireReader(wire.WrittenSpan.ToArray().AsSpan());
-        Assert.Equal(Shape.Of(request), Shape.Of(QuorumCodec.ReadRequest(QuorumCodec.KindOf(request), ref reader)));
+        Assert.Equal(Shape.Of(request), Shape.Of(IQuorumMessage.Codec.Read(IQuorumMessage.Codec.NameOf(request), ref reader)));
         Assert.Equal(0, reader.Remaining);
     }
 
@@ -57,9 +57,9 @@ public class QuorumCodecTests
     public void An_answer_is_equal_after_a_round_trip(QuorumAnswer answer)
     {
         using var wire = new WireWriter();
-        QuorumCodec.Write(wire, answer);
+        IQuorumMessage.Codec.Write(wire, answer);
         var reader = new WireReader(wire.WrittenSpan.ToArray().AsSpan());
-        Assert.Equal(Shape.Of(answer), Shape.Of(QuorumCodec.ReadAnswer(QuorumCodec.KindOf(answer), ref reader)));
+        Assert.Equal(Shape.Of(answer), Shape.Of(IQuorumMessage.Codec.Read(IQuorumMessage.Codec.NameOf(answer), ref reader)));
         Assert.Equal(0, reader.Remaining);
     }
 
@@ -67,12 +67,12 @@ public class QuorumCodecTests
     public void A_snapshot_part_behind_the_snapshots_end_is_refused()
     {
         using var wire = new WireWriter();
-        QuorumCodec.Write(wire, new QuorumRequest.Install(From, Current, 4, Part with { Length = 8 }));
+        IQuorumMessage.Codec.Write(wire, new QuorumRequest.Install(From, Current, 4, Part with { Length = 8 }));
         var bytes = wire.WrittenSpan.ToArray();
         Assert.Throws<WireException>(() =>
         {
             var reader = new WireReader(bytes.AsSpan());
-            return QuorumCodec.ReadRequest("install", ref reader);
+            return IQuorumMessage.Codec.Read("request:install", ref reader);
         });
     }
 
