@@ -42,6 +42,7 @@ public class ArchitectureTests
             ["ActorBroker.Server"] =
                 ["ActorBroker", "ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol"],
             ["Hocon"] = [],
+            ["ActorBroker.Generators"] = [],
         };
         foreach (var file in Directory.GetFiles(Repository.PathOf("src"), "*.csproj", SearchOption.AllDirectories))
         {
