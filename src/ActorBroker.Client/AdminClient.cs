@@ -25,7 +25,7 @@ public sealed partial class AdminClient
     /// <summary>The names of the topics that the user may describe, sorted, without the broker's internal topics.</summary>
     public async Task<IReadOnlyList<string>> ListTopicsAsync(CancellationToken cancellation = default) =>
     [
-        .. (await _topics.ListAsync(null, cancellation).ConfigureAwait(false)).Response.Topics
+        .. (await _topics.AllAsync(cancellation).ConfigureAwait(false))
             .Where(topic => !topic.IsInternal).Select(topic => topic.Name).OfType<string>().Order(StringComparer.Ordinal),
     ];
 

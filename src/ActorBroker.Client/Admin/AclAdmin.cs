@@ -18,13 +18,9 @@ internal sealed class AclAdmin(KafkaClient client)
 
     /// <summary>ACLs that exist already stay.</summary>
     /// <inheritdoc cref="ListAsync"/>
-    public Task CreateAsync(IEnumerable<Acl> acls, CancellationToken cancellation) =>
-        Retry.RunAsync(client.Options, async token =>
-        {
-            var response = await (await client.ControllerAsync(token)).SendAsync(new CreateAclsRequest([.. acls]), token);
-            foreach (var result in response.Results) KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);
-            return true;
-        }, cancellation);
+    public Task CreateAsync(IEnumerable<Acl> acls, CancellationToken cancellation) => client.SendAsync(
+        client.ControllerAsync, new CreateAclsRequest([.. acls]),
+        r => Array.ForEach(r.Results, each => KafkaException.ThrowIfError(each.ErrorCode, each.ErrorMessage)), cancellation);
 
     /// <returns>The deleted ACLs.</returns>
     /// <inheritdoc cref="ListAsync"/>

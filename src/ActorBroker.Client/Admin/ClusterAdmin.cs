@@ -23,8 +23,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
     /// <summary>All brokers, also fenced ones if the asked broker supports that.</summary>
     public async Task<DescribeClusterResponse> DescribeAsync(CancellationToken cancellation)
     {
-        var response = await RequestAsync<DescribeClusterRequest, DescribeClusterResponse>(
-            new() { IncludeFencedBrokers = true }, cancellation);
+        var response = await client.SendToAnyAsync(new DescribeClusterRequest { IncludeFencedBrokers = true }, cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
         return response;
     }
@@ -59,7 +58,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
         var request = new DescribeTopicPartitionsRequest([.. topics.Order(StringComparer.Ordinal)]);
         while (true)
         {
-            var page = await RequestAsync<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(request, cancellation);
+            var page = await client.SendToAnyAsync(request, cancellation);
             foreach (var topic in page.Topics)
                 foreach (var partition in topic.Partitions)
                     found[new TopicPartition(topic.Name!, partition.Index)] = partition;
@@ -72,7 +71,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
     public async Task<Dictionary<string, int>> MinInSyncAsync(IEnumerable<string> topics, CancellationToken cancellation)
     {
         var resources = topics.Select(t => new DescribeConfigsRequest.Resource(ConfigResourceType.Topic, t, [MinInSyncKey]));
-        var response = await RequestAsync<DescribeConfigsRequest, DescribeConfigsResponse>(new([.. resources]), cancellation);
+        var response = await client.SendToAnyAsync(new DescribeConfigsRequest([.. resources]), cancellation);
         return response.Results.Where(r => r.ErrorCode == ErrorCode.None).ToDictionary(
             r => r.ResourceName,
             r => int.Parse(r.Configs.Single(c => c.Name == MinInSyncKey).Value!, CultureInfo.InvariantCulture));
@@ -84,8 +83,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
     {
         var topics = partitions?.GroupBy(p => p.Topic, StringComparer.Ordinal)
             .Select(t => new ElectLeadersRequest.Topic(t.Key, [.. t.Select(p => p.Partition)]));
-        var response = await RequestAsync<ElectLeadersRequest, ElectLeadersResponse>(
-            new(type, topics?.ToArray(), TimeoutMs), cancellation);
+        var response = await client.SendToAnyAsync(new ElectLeadersRequest(type, topics?.ToArray(), TimeoutMs), cancellation);
         KafkaException.ThrowIfError(response.ErrorCode);
         return [.. response.Topics.SelectMany(t => t.Partitions.Select(p =>
             new PartitionOutcome(new TopicPartition(t.Name, p.Index), p.ErrorCode, p.ErrorMessage)))];
@@ -98,8 +96,8 @@ internal sealed class ClusterAdmin(KafkaClient client)
         var topics = moves.GroupBy(m => m.Key.Topic, StringComparer.Ordinal)
             .Select(t => new AlterPartitionReassignmentsRequest.Topic(
                 t.Key, [.. t.Select(m => new AlterPartitionReassignmentsRequest.Partition(m.Key.Partition, m.Value))]));
-        var response = await RequestAsync<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(
-            new([.. topics], TimeoutMs), cancellation);
+        var response = await client.SendToAnyAsync(
+            new AlterPartitionReassignmentsRequest([.. topics], TimeoutMs), cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
         return [.. response.Topics.SelectMany(t => t.Partitions.Select(p =>
             new PartitionOutcome(new TopicPartition(t.Name, p.Index), p.ErrorCode, p.ErrorMessage)))];
@@ -108,8 +106,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
     /// <summary>The reassignments in progress, of all topics.</summary>
     public async Task<ListPartitionReassignmentsResponse.Topic[]> MovingAsync(CancellationToken cancellation)
     {
-        var response = await RequestAsync<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(
-            new(null, TimeoutMs), cancellation);
+        var response = await client.SendToAnyAsync(new ListPartitionReassignmentsRequest(null, TimeoutMs), cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
         return response.Topics;
     }
@@ -118,8 +115,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
     /// <returns>The number of replicas that are moving away from the broker.</returns>
     public async Task<int> DecommissionAsync(BrokerId broker, bool cancel, CancellationToken cancellation)
     {
-        var response = await RequestAsync<DecommissionBrokerRequest, DecommissionBrokerResponse>(
-            new(broker, TimeoutMs, cancel), cancellation);
+        var response = await client.SendToAnyAsync(new DecommissionBrokerRequest(broker, TimeoutMs, cancel), cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
         return response.Moving;
     }
@@ -127,16 +123,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
     /// <summary>Removes a broker that is gone for good.</summary>
     public async Task UnregisterAsync(BrokerId broker, CancellationToken cancellation)
     {
-        var response = await RequestAsync<UnregisterBrokerRequest, UnregisterBrokerResponse>(new(broker), cancellation);
+        var response = await client.SendToAnyAsync(new UnregisterBrokerRequest(broker), cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
     }
-
-    public Task<TResponse> RequestAsync<TRequest, TResponse>(TRequest request, CancellationToken cancellation)
-        where TRequest : IRequest<TRequest, TResponse>
-        where TResponse : IWireValue<TResponse> =>
-        Retry.RunAsync(client.Options, async token =>
-        {
-            var connection = await client.AnyAsync(token);
-            return await connection.SendAsync<TRequest, TResponse>(request, token);
-        }, cancellation);
 }

@@ -12,18 +12,11 @@ internal sealed class ConfigAdmin(KafkaClient client)
     /// <summary>All configs of the resource, with defaults and sources.</summary>
     /// <param name="name">Of the topic or group, or the broker's id; empty: the defaults of all brokers.</param>
     /// <exception cref="KafkaException">There is no such resource.</exception>
-    public Task<DescribeConfigsResponse.Config[]> DescribeAsync(ConfigResourceType type, string name, CancellationToken cancellation) =>
-        Retry.RunAsync(client.Options, async token =>
-        {
-            var connection = await OwnerAsync(type, name, token);
-            var response = await connection.SendAsync(
-                new DescribeConfigsRequest([new(type, name, null)], IncludeSynonyms: true, IncludeDocumentation: true), token);
-            var result = response.Results[0];
-            // No retry helps, although the error may mean elsewhere that the topic is new.
-            if (result.ErrorCode == ErrorCode.UnknownTopicOrPartition) throw new TopicNotFoundException(name);
-            KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);
-            return result.Configs;
-        }, cancellation);
+    public async Task<DescribeConfigsResponse.Config[]> DescribeAsync(
+        ConfigResourceType type, string name, CancellationToken cancellation) => (await client.SendAsync(
+        token => OwnerAsync(type, name, token),
+        new DescribeConfigsRequest([new(type, name, null)], IncludeSynonyms: true, IncludeDocumentation: true),
+        r => TopicAdmin.ThrowIfError(name, r.Results[0].ErrorCode, r.Results[0].ErrorMessage), cancellation)).Results[0].Configs;
 
     /// <summary>The configuration that is set on each topic or group itself, without defaults.</summary>
     public async Task<Dictionary<string, List<DescribeConfigsResponse.Config>>> OwnAsync(
@@ -47,15 +40,10 @@ internal sealed class ConfigAdmin(KafkaClient client)
     /// <exception cref="KafkaException">A change was refused. Then none is made.</exception>
     public Task AlterAsync(
         ConfigResourceType type, string name, IncrementalAlterConfigsRequest.Config[] changes, CancellationToken cancellation) =>
-        Retry.RunAsync(client.Options, async token =>
-        {
-            var connection = type == ConfigResourceType.BrokerLogger ? await OwnerAsync(type, name, token) : await client.ControllerAsync(token);
-            var response = await connection.SendAsync(new IncrementalAlterConfigsRequest([new(type, name, changes)]), token);
-            var result = response.Responses[0];
-            if (result.ErrorCode == ErrorCode.UnknownTopicOrPartition) throw new TopicNotFoundException(name); // No retry helps.
-            KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);
-            return true;
-        }, cancellation);
+        client.SendAsync(
+            token => type == ConfigResourceType.BrokerLogger ? OwnerAsync(type, name, token) : client.ControllerAsync(token),
+            new IncrementalAlterConfigsRequest([new(type, name, changes)]),
+            r => TopicAdmin.ThrowIfError(name, r.Responses[0].ErrorCode, r.Responses[0].ErrorMessage), cancellation);
 
     private async Task<BrokerConnection> OwnerAsync(ConfigResourceType type, string name, CancellationToken cancellation)
     {

@@ -23,7 +23,7 @@ internal sealed class ExchangeAdmin(KafkaClient client)
 
     public async Task<Dictionary<string, Exchange>> ListAsync(CancellationToken cancellation)
     {
-        var topics = (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics.Select(topic => topic.Name);
+        var topics = (await new TopicAdmin(client).AllAsync(cancellation)).Select(topic => topic.Name);
         var exchanges = new Dictionary<string, Exchange>();
         foreach (var (name, configs) in await new ConfigAdmin(client).OwnAsync(
             ConfigResourceType.Topic, [.. topics.OfType<string>()], cancellation))

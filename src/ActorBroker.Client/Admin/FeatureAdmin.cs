@@ -16,11 +16,7 @@ internal sealed class FeatureAdmin(KafkaClient client)
     /// <summary>The features of any broker, ordered by name.</summary>
     public async Task<Feature[]> DescribeAsync(CancellationToken cancellation)
     {
-        var response = await Retry.RunAsync(client.Options, async token =>
-        {
-            var connection = await client.AnyAsync(token);
-            return await connection.SendAsync(BrokerConnection.VersionsRequest, token);
-        }, cancellation);
+        var response = await client.SendToAnyAsync(BrokerConnection.VersionsRequest, cancellation);
         KafkaException.ThrowIfError(response.ErrorCode);
         return
         [
@@ -37,11 +33,7 @@ internal sealed class FeatureAdmin(KafkaClient client)
     public async Task UpdateAsync(UpdateFeaturesRequest.Update[] updates, bool validateOnly, CancellationToken cancellation)
     {
         var request = new UpdateFeaturesRequest(updates, (int)client.Options.RequestTimeout.TotalMilliseconds, validateOnly);
-        var response = await Retry.RunAsync(client.Options, async token =>
-        {
-            var connection = await client.AnyAsync(token);
-            return await connection.SendAsync(request, token);
-        }, cancellation);
+        var response = await client.SendToAnyAsync(request, cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
     }
 }

@@ -37,11 +37,7 @@ internal sealed class LogDirsAdmin(KafkaClient client)
             .. moves.GroupBy(m => m.Directory, m => m.Partition).Select(dir => new AlterReplicaLogDirsRequest.Dir(
                 dir.Key, [.. dir.GroupBy(p => p.Topic, p => p.Partition).Select(t => new DescribeLogDirsRequest.Topic(t.Key, [.. t]))])),
         ]);
-        var response = await Retry.RunAsync(client.Options, async token =>
-        {
-            var connection = await client.BrokerAsync(broker, Purpose.General, token);
-            return await connection.SendAsync(request, token);
-        }, cancellation);
+        var response = await client.SendToAsync(broker, request, cancellation);
         return [.. response.Results.SelectMany(
             t => t.Partitions, (t, p) => new PartitionOutcome(new(t.Name, p.Index), p.ErrorCode, p.ErrorCode switch
         {
@@ -68,7 +64,7 @@ internal sealed class LogDirsAdmin(KafkaClient client)
     public async Task<List<(BrokerId Broker, DescribeLogDirsResponse.Result[] Directories)>> DescribeWithFuturesAsync(
         BrokerId[]? brokers, string[]? topics, CancellationToken cancellation)
     {
-        var metadata = await Retry.RunAsync(client.Options, token => client.RefreshAsync(topics, token), cancellation);
+        var metadata = await new TopicAdmin(client).ListAsync(topics, cancellation);
         BrokerId[] running = [.. metadata.Response.Brokers.Select(b => b.NodeId).Order()];
         foreach (var broker in brokers ?? [])
             if (!running.Contains(broker))
@@ -81,11 +77,7 @@ internal sealed class LogDirsAdmin(KafkaClient client)
         var found = new List<(BrokerId, DescribeLogDirsResponse.Result[])>();
         foreach (var broker in brokers ?? running)
         {
-            var response = await Retry.RunAsync(client.Options, async token =>
-            {
-                var connection = await client.BrokerAsync(broker, Purpose.General, token);
-                return await connection.SendAsync(new DescribeLogDirsRequest(asked), token);
-            }, cancellation);
+            var response = await client.SendToAsync(broker, new DescribeLogDirsRequest(asked), cancellation);
             KafkaException.ThrowIfError(response.ErrorCode);
             found.Add((broker, response.Results));
         }

@@ -22,7 +22,7 @@ internal sealed class QuorumAdmin(KafkaClient client)
 {
     public async Task<Quorum> DescribeAsync(CancellationToken cancellation)
     {
-        var response = await RequestAsync<DescribeQuorumRequest, DescribeQuorumResponse>(DescribeQuorumRequest.OfMetadata(), cancellation);
+        var response = await client.SendToAnyAsync(DescribeQuorumRequest.OfMetadata(), cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
         var journal = response.Topics[0].Partitions[0];
         KafkaException.ThrowIfError(journal.ErrorCode, journal.ErrorMessage);
@@ -49,19 +49,15 @@ internal sealed class QuorumAdmin(KafkaClient client)
     /// <summary>Ends when the broker has the journal and the new voters are committed.</summary>
     public async Task AddAsync(BrokerId broker, CancellationToken cancellation)
     {
-        var response = await RequestAsync<AddRaftVoterRequest, RaftVoterResponse>(
-            new(null, (int)client.Options.RequestTimeout.TotalMilliseconds, broker, TopicId.None, []), cancellation);
+        var response = await client.SendToAnyAsync(
+            new AddRaftVoterRequest(null, (int)client.Options.RequestTimeout.TotalMilliseconds, broker, TopicId.None, []), cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
     }
 
     /// <param name="directory">Of the voter; none: any.</param>
     public async Task RemoveAsync(BrokerId broker, TopicId directory, CancellationToken cancellation)
     {
-        var response = await RequestAsync<RemoveRaftVoterRequest, RaftVoterResponse>(new(null, broker, directory), cancellation);
+        var response = await client.SendToAnyAsync(new RemoveRaftVoterRequest(null, broker, directory), cancellation);
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
     }
-
-    private Task<TResponse> RequestAsync<TRequest, TResponse>(TRequest request, CancellationToken cancellation)
-        where TRequest : IRequest<TRequest, TResponse>
-        where TResponse : IWireValue<TResponse> => new ClusterAdmin(client).RequestAsync<TRequest, TResponse>(request, cancellation);
 }

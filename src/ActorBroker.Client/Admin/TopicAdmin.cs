@@ -13,47 +13,32 @@ internal sealed class TopicAdmin(KafkaClient client)
     public Task<ClusterMetadata> ListAsync(IReadOnlyCollection<string>? names, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, token => client.RefreshAsync(names, token), cancellation);
 
-    /// <exception cref="KafkaException">The controller refused to create the topic.</exception>
-    public Task<CreateTopicsResponse.Topic> CreateAsync(CreateTopicsRequest.Topic topic, CancellationToken cancellation) =>
-        AtControllerAsync(async (connection, token) =>
-        {
-            var response = await connection.SendAsync(new CreateTopicsRequest([topic], TimeoutMs), token);
-            foreach (var result in response.Topics) KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);
-            return response.Topics[0];
-        }, cancellation);
+    public async Task<MetadataResponse.Topic[]> AllAsync(CancellationToken cancellation) =>
+        (await ListAsync(null, cancellation)).Response.Topics;
 
-    public Task DeleteAsync(string name, CancellationToken cancellation) =>
-        AtControllerAsync(async (connection, token) =>
-        {
-            var response = await connection.SendAsync(new DeleteTopicsRequest([new(name)], TimeoutMs), token);
-            foreach (var result in response.Responses)
-            {
-                // This error code is retriable elsewhere, as the topic may be new. Here it means that there is nothing to delete.
-                if (result.ErrorCode == ErrorCode.UnknownTopicOrPartition) throw new TopicNotFoundException(name);
-                KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);
-            }
-        }, cancellation);
+    /// <inheritdoc cref="ClusterMetadata.RequireTopic"/>
+    public async Task<MetadataResponse.Topic> RequireAsync(string name, CancellationToken cancellation) =>
+        (await ListAsync([name], cancellation)).RequireTopic(name);
+
+    /// <exception cref="KafkaException">The controller refused to create the topic.</exception>
+    public async Task<CreateTopicsResponse.Topic> CreateAsync(CreateTopicsRequest.Topic topic, CancellationToken cancellation) =>
+        (await client.SendAsync(
+            client.ControllerAsync, new CreateTopicsRequest([topic], TimeoutMs),
+            r => KafkaException.ThrowIfError(r.Topics[0].ErrorCode, r.Topics[0].ErrorMessage), cancellation)).Topics[0];
+
+    public Task DeleteAsync(string name, CancellationToken cancellation) => client.SendAsync(
+        client.ControllerAsync, new DeleteTopicsRequest([new(name)], TimeoutMs),
+        r => ThrowIfError(name, r.Responses[0].ErrorCode, r.Responses[0].ErrorMessage), cancellation);
 
     /// <param name="count">The new number of partitions.</param>
-    public Task AddPartitionsAsync(string name, int count, CancellationToken cancellation) =>
-        AtControllerAsync(async (connection, token) =>
-        {
-            var response = await connection.SendAsync(new CreatePartitionsRequest([new(name, count, null)], TimeoutMs), token);
-            foreach (var result in response.Results)
-            {
-                if (result.ErrorCode == ErrorCode.UnknownTopicOrPartition) throw new TopicNotFoundException(name);
-                KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);
-            }
-        }, cancellation);
+    public Task AddPartitionsAsync(string name, int count, CancellationToken cancellation) => client.SendAsync(
+        client.ControllerAsync, new CreatePartitionsRequest([new(name, count, null)], TimeoutMs),
+        r => ThrowIfError(name, r.Results[0].ErrorCode, r.Results[0].ErrorMessage), cancellation);
 
-    private Task AtControllerAsync(Func<BrokerConnection, CancellationToken, Task> act, CancellationToken cancellation) =>
-        AtControllerAsync(async (connection, token) =>
-        {
-            await act(connection, token);
-            return true;
-        }, cancellation);
-
-    private Task<T> AtControllerAsync<T>(
-        Func<BrokerConnection, CancellationToken, Task<T>> act, CancellationToken cancellation) =>
-        Retry.RunAsync(client.Options, async token => await act(await client.ControllerAsync(token), token), cancellation);
+    /// <summary>An unknown topic is a retriable error elsewhere, because the topic may be new. Here no retry helps.</summary>
+    public static void ThrowIfError(string topic, ErrorCode error, string? message)
+    {
+        if (error == ErrorCode.UnknownTopicOrPartition) throw new TopicNotFoundException(topic);
+        KafkaException.ThrowIfError(error, message);
+    }
 }

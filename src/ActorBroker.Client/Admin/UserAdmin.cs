@@ -39,11 +39,8 @@ internal sealed class UserAdmin(KafkaClient client)
                     change.User, change.Mechanism, change.Iterations, salt,
                     ScramHash.SaltedPassword(change.Mechanism, change.Password!, salt, change.Iterations));
             })]);
-        return Retry.RunAsync(client.Options, async token =>
-        {
-            var response = await (await client.ControllerAsync(token)).SendAsync(request, token);
-            foreach (var result in response.Results) KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);
-            return true;
-        }, cancellation);
+        return client.SendAsync(
+            client.ControllerAsync, request,
+            r => Array.ForEach(r.Results, each => KafkaException.ThrowIfError(each.ErrorCode, each.ErrorMessage)), cancellation);
     }
 }

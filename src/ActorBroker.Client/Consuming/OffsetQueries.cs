@@ -32,29 +32,34 @@ internal static class OffsetQueries
         }, cancellation);
     }
 
+    /// <summary>Sends one request to a leader, without retries.</summary>
+    /// <returns>The answer for each partition, which may be an error.</returns>
+    public static async Task<IEnumerable<(TopicPartition Id, ListOffsetsResponse.Partition Answer)>> AtLeaderAsync(
+        KafkaClient client, BrokerId leader, IEnumerable<KeyValuePair<TopicPartition, long>> wanted, CancellationToken cancellation,
+        IsolationLevel isolation = IsolationLevel.ReadUncommitted)
+    {
+        var request = new ListOffsetsRequest
+        {
+            IsolationLevel = isolation,
+            TimeoutMs = (int)client.Options.RequestTimeout.TotalMilliseconds,
+            Topics = [.. wanted.GroupBy(w => w.Key.Topic).Select(topic => new ListOffsetsRequest.Topic(
+                topic.Key, [.. topic.Select(w => new ListOffsetsRequest.Partition(w.Key.Partition, Epoch.None, w.Value))]))],
+        };
+        var response = await (await client.BrokerAsync(leader, Purpose.General, cancellation)).SendAsync(request, cancellation);
+        return response.Topics.SelectMany(t => t.Partitions, (t, p) => (new TopicPartition(t.Name, p.Index), p));
+    }
+
     private static async Task<Dictionary<TopicPartition, Offset>> RequestAsync(
         KafkaClient client, BrokerId leader, IEnumerable<KeyValuePair<TopicPartition, long>> wanted, IsolationLevel isolation,
         CancellationToken cancellation)
     {
         if (leader.IsNone) throw new KafkaException(ErrorCode.LeaderNotAvailable, $"{wanted.First().Key} has no leader");
-        var connection = await client.BrokerAsync(leader, Purpose.General, cancellation);
-        var response = await connection.SendAsync(
-            new ListOffsetsRequest
-            {
-                IsolationLevel = isolation,
-                TimeoutMs = (int)client.Options.RequestTimeout.TotalMilliseconds,
-                Topics = [.. wanted.GroupBy(w => w.Key.Topic).Select(topic => new ListOffsetsRequest.Topic(
-                    topic.Key, [.. topic.Select(w => new ListOffsetsRequest.Partition(w.Key.Partition, Epoch.None, w.Value))]))],
-            },
-            cancellation);
         var offsets = new Dictionary<TopicPartition, Offset>();
-        foreach (var topic in response.Topics)
-            foreach (var partition in topic.Partitions)
-            {
-                KafkaException.ThrowIfError(
-                    partition.ErrorCode, $"{topic.Name}-{partition.Index}: {ErrorTexts.SentenceOf(partition.ErrorCode)}");
-                offsets[new(topic.Name, partition.Index)] = partition.Offset;
-            }
+        foreach (var (id, answer) in await AtLeaderAsync(client, leader, wanted, cancellation, isolation))
+        {
+            KafkaException.ThrowIfError(answer.ErrorCode, $"{id}: {ErrorTexts.SentenceOf(answer.ErrorCode)}");
+            offsets[id] = answer.Offset;
+        }
         return offsets;
     }
 }

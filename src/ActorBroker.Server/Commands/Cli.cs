@@ -18,11 +18,14 @@ internal static class Cli
     public static async Task<int> RunAsync(string[] args, CommandIo io, CancellationToken cancellation)
     {
         args = KafkaScripts.Normalize(args);
-        var root = args is ["serve", ..] ? Root(ServeCommand.Create(io)) : Commands(io); // A broker starts a little faster without the others.
+        // A broker starts a little faster without the others.
+        var root = args is ["serve", ..] ? Root(ServeCommand.Create(io)) : Commands(io);
         var parsed = root.Parse(args);
-        var isSuggest = args is [var first, ..] && first.StartsWith("[suggest", StringComparison.Ordinal); // A shell asks for completions of an unfinished command line.
+        // A shell asks for completions of an unfinished command line.
+        var isSuggest = args is [var first, ..] && first.StartsWith("[suggest", StringComparison.Ordinal);
         // `actorbroker` and `actorbroker topics` do nothing by themselves: show their help.
-        if (args is not ["--version"] && !isSuggest && parsed is { CommandResult.Command: { Action: null, Subcommands.Count: > 0 }, UnmatchedTokens.Count: 0 })
+        if (args is not ["--version"] && !isSuggest
+            && parsed is { CommandResult.Command: { Action: null, Subcommands.Count: > 0 }, UnmatchedTokens.Count: 0 })
             parsed = root.Parse([.. args, "--help"]);
         if (parsed.Errors.Count > 0 && !isSuggest)
         {
@@ -74,15 +77,15 @@ internal static class Cli
         ServeCommand.Create(io),
         new("topics", "Create, list, describe, alter, reassign, copy and delete topics")
         {
-            TopicsCreate.Create(io), TopicsList.Create(io), TopicsDescribe.Create(io), TopicsAlter.Create(io),
-            TopicsReassign.Create(io), TopicsElectLeaders.Create(io), TopicsCopy.Create(io), TopicsDelete.Create(io),
+            TopicsCreate.Create(io), TopicsCommands.List(io), TopicsDescribe.Create(io), TopicsCommands.Alter(io),
+            TopicsReassign.Create(io), TopicsElectLeaders.Create(io), TopicsCopy.Create(io), TopicsCommands.Delete(io),
         },
         ProduceCommand.Create(io),
         ConsumeCommand.Create(io),
         new("groups", "List, describe, alter, reset and delete consumer groups and share groups, show why they rebalanced")
         {
-            GroupsList.Create(io), GroupsDescribe.Create(io), GroupsHistory.Create(io), GroupsAlter.Create(io),
-            GroupsResetOffsets.Create(io), GroupsDeleteOffsets.Create(io), GroupsDelete.Create(io),
+            GroupsList.Create(io), GroupsDescribe.Create(io), GroupsCommands.History(io), GroupsCommands.Alter(io),
+            GroupsResetOffsets.Create(io), GroupsDeleteOffsets.Create(io), GroupsCommands.Delete(io),
         },
         new("dlq", "List and show dead letters, and send them back to their topics")
         {
@@ -93,7 +96,8 @@ internal static class Cli
             ExchangesCommands.Create(io), ExchangesCommands.List(io), ExchangesCommands.Bind(io), ExchangesCommands.Unbind(io),
             ExchangesCommands.Delete(io),
         },
-        new("configs", "Describe and alter the configs of topics, brokers and groups") { ConfigsDescribe.Create(io), ConfigsAlter.Create(io) },
+        new("configs",
+            "Describe and alter the configs of topics, brokers and groups") { ConfigsDescribe.Create(io), ConfigsAlter.Create(io) },
         new("acls", "List, add and remove ACLs, the rights of users")
         {
             AclsCommands.List(io), AclsCommands.Add(io), AclsCommands.Remove(io),
@@ -110,10 +114,10 @@ internal static class Cli
         },
         new("cluster", "Show the state of the cluster and its brokers, balance replicas, remove a broker")
         {
-            ClusterStatus.Create(io), ClusterBrokers.Create(io), ClusterIds.Create(io), ClusterDecommission.Create(io),
+            ClusterStatus.Create(io), BrokerCommands.List(io), BrokerCommands.Ids(io), BrokerCommands.Decommission(io),
             ClusterFeatures.Describe(io), ClusterFeatures.Upgrade(io),
             ClusterVoters.List(io), ClusterVoters.Add(io), ClusterVoters.Remove(io), ClusterRecover.Create(io),
-            ClusterUnregister.Create(io), ClusterBalance.Create(io), ClusterIdCommand.Create(io),
+            BrokerCommands.Unregister(io), ClusterBalance.Create(io), BrokerCommands.ClusterId(io),
         },
         TopCommand.Create(io),
         LogDirsCommand.Create(io),
@@ -124,7 +128,8 @@ internal static class Cli
     {
         var root = new RootCommand("ActorBroker: a distributed log broker that speaks Kafka's protocol");
         foreach (var command in commands) root.Add(command);
-        foreach (var alias in (string[])["-?", "/?", "/h"]) root.Options.OfType<HelpOption>().Single().Aliases.Remove(alias); // Completion would offer them.
+        // Completion would offer them.
+        foreach (var alias in (string[])["-?", "/?", "/h"]) root.Options.OfType<HelpOption>().Single().Aliases.Remove(alias);
         return root;
     }
 

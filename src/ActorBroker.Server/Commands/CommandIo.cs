@@ -42,12 +42,13 @@ internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error
 
     public void Fail(string message) => WriteError("error:", "31", message);
 
-    /// <summary>A process can start without standard input (<c>&lt;&amp;-</c>). Then .NET has opened a pipe of its own as file 0, and reading would never end. Its
-    /// flag close-on-exec, which no inherited file has, tells them apart.</summary>
+    /// <summary>A process can start without standard input (<c>&lt;&amp;-</c>). Then .NET has opened a pipe of its own as file 0, and
+    /// reading would never end. Its flag close-on-exec, which no inherited file has, tells them apart.</summary>
     private static Stream OpenInput() =>
         OperatingSystem.IsWindows() || FileControl(0, GetFlags) == 0 ? Console.OpenStandardInput() : Stream.Null;
 
-    /// <summary>.NET's stream of standard output does not report that the reader of a pipe has ended, so <c>consume | head</c> would never end.</summary>
+    /// <summary>.NET's stream of standard output does not report that the reader of a pipe has ended, so <c>consume | head</c> would never
+    /// end.</summary>
     private static Stream OpenOutput()
     {
         if (!Console.IsOutputRedirected || OperatingSystem.IsWindows()) return Console.OpenStandardOutput();

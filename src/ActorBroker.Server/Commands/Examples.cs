@@ -7,8 +7,10 @@ internal static class Examples
 {
     private static readonly Dictionary<string, string[]> All = new()
     {
-        ["serve"] = ["serve", "serve --config server.properties --set num.partitions=3", "serve --listen 0.0.0.0:9092 --data /var/lib/actorbroker"],
-        ["topics create"] = ["topics create orders --partitions 3", "topics create prices --config cleanup.policy=compact", "topics create topic --delays"],
+        ["serve"] =
+            ["serve", "serve --config server.properties --set num.partitions=3", "serve --listen 0.0.0.0:9092 --data /var/lib/actorbroker"],
+        ["topics create"] =
+            ["topics create orders --partitions 3", "topics create prices --config cleanup.policy=compact", "topics create topic --delays"],
         ["topics list"] = ["topics list --bootstrap-server broker1:9092,broker2:9092"],
         ["topics describe"] = ["topics describe orders", "topics describe --under-replicated-partitions"],
         ["topics alter"] = ["topics alter orders --partitions 6", "topics alter orders --config retention.ms=86400000"],
@@ -35,7 +37,8 @@ internal static class Examples
         ["groups alter"] = ["groups alter readers --config consumer.session.timeout.ms=50000"],
         ["groups reset-offsets"] =
         [
-            "groups reset-offsets readers --topic orders --to-earliest", "groups reset-offsets readers --all-topics --by-duration PT1H --execute",
+            "groups reset-offsets readers --topic orders --to-earliest",
+            "groups reset-offsets readers --all-topics --by-duration PT1H --execute",
         ],
         ["groups delete-offsets"] = ["groups delete-offsets readers --topic orders:2"],
         ["groups delete"] = ["groups delete readers"],
@@ -44,13 +47,15 @@ internal static class Examples
         ["dlq redrive"] = ["dlq redrive dlq.orders --dry-run", "dlq redrive dlq.orders --to orders"],
         ["exchanges create"] = ["exchanges create orders --type topic", "exchanges create mails --type fanout --alternate unrouted"],
         ["exchanges list"] = ["exchanges list"],
-        ["exchanges bind"] = ["exchanges bind orders invoices --key '*.paid'", "exchanges bind files reports --header format=pdf --header type=report"],
+        ["exchanges bind"] =
+            ["exchanges bind orders invoices --key '*.paid'", "exchanges bind files reports --header format=pdf --header type=report"],
         ["exchanges unbind"] = ["exchanges unbind orders invoices --key '*.paid'"],
         ["exchanges delete"] = ["exchanges delete orders"],
         ["configs describe"] = ["configs describe topic orders", "configs describe broker 1 --all", "configs describe groups --json"],
         ["configs alter"] =
         [
-            "configs alter topic orders --add retention.ms=86400000 --delete segment.ms", "configs alter broker --add log.retention.ms=86400000",
+            "configs alter topic orders --add retention.ms=86400000 --delete segment.ms",
+            "configs alter broker --add log.retention.ms=86400000",
             "configs alter group readers --add consumer.session.timeout.ms=50000",
         ],
         ["acls list"] = ["acls list", "acls list --topic orders --resource-pattern-type match"],
@@ -109,5 +114,6 @@ internal static class Examples
     }
 
     private static string PathOf(Command command) =>
-        string.Join(' ', new[] { command.Parents.OfType<Command>().FirstOrDefault(p => p is not RootCommand)?.Name, command.Name }.OfType<string>());
+        string.Join(' ',
+            new[] { command.Parents.OfType<Command>().FirstOrDefault(p => p is not RootCommand)?.Name, command.Name }.OfType<string>());
 }

@@ -33,16 +33,17 @@ internal static class KafkaScripts
     };
 
     /// <summary>kafka-transactions has verbs, not flags, but other flags may come before them.</summary>
-    private static readonly string[] TransactionVerbs = ["list", "describe", "describe-producers", "find-hanging", "abort", "forceTerminateTransaction"];
+    private static readonly string[] TransactionVerbs =
+        ["list", "describe", "describe-producers", "find-hanging", "abort", "forceTerminateTransaction"];
 
     /// <summary>The hidden flag of <c>describe</c> for programs that read the output of Kafka's scripts.</summary>
-    public static Option<bool> Lines() => new("--kafka-lines") { Description = "Write the lines of Kafka's script", Hidden = true };
+    public static Flag<bool> Lines(Verb command) => command.Switch("--kafka-lines", "Write the lines of Kafka's script", hidden: true);
 
     /// <summary>The hidden flag by which kafka-share-groups leaves other groups alone.</summary>
-    public static Option<bool> OnlyShare() => new("--share") { Description = "Only share groups", Hidden = true };
+    public static Flag<bool> OnlyShare(Verb command) => command.Switch("--share", "Only share groups", hidden: true);
 
     /// <summary>The hidden flag by which kafka-consumer-groups omits share groups.</summary>
-    public static Option<bool> NoShare() => new("--no-share") { Description = "No share groups", Hidden = true };
+    public static Flag<bool> NoShare(Verb command) => command.Switch("--no-share", "No share groups", hidden: true);
 
     public static string[] Normalize(string[] args)
     {
@@ -69,7 +70,9 @@ internal static class KafkaScripts
         args = VerbFirst([command, .. args[1..]]);
         if (script == "kafka-share-groups" && args is [_, "list" or "delete", ..]) return [.. args[..2], "--share", .. args[2..]];
         if (script == "kafka-consumer-groups" && args is [_, "list", ..]) return [.. args[..2], "--no-share", .. args[2..]];
-        return args is ["topics" or "configs", "describe", ..] or ["acls", "list", ..] ? [.. args[..2], "--kafka-lines", .. args[2..]] : args;
+        return args is ["topics" or "configs", "describe", ..] or ["acls", "list", ..]
+            ? [.. args[..2], "--kafka-lines", .. args[2..]]
+            : args;
     }
 
     /// <summary>The script in <c>ops/bin</c> has removed <c>-daemon</c>. Any other word with one dash is taken for the file, as Kafka does;
@@ -114,7 +117,8 @@ internal static class KafkaScripts
         };
     }
 
-    /// <summary>Quotas have a command of their own: <c>configs --entity-type users --entity-name alice</c> is <c>quotas --user alice</c>.</summary>
+    /// <summary>Quotas have a command of their own: <c>configs --entity-type users --entity-name alice</c> is <c>quotas --user
+    /// alice</c>.</summary>
     private static string[] QuotasOf(string[] args)
     {
         if (!args.Where((arg, i) => args[Math.Max(0, i - 1)] == "--entity-type"

@@ -10,7 +10,8 @@ using OpenTelemetry.Resources;
 
 namespace ActorBroker.Server.Serving;
 
-/// <summary>Sends the broker's metrics to a collector by OTLP. OpenTelemetry's environment variables say where, how and how often.</summary>
+/// <summary>Sends the broker's metrics to a collector by OTLP. OpenTelemetry's environment variables say where, how and how
+/// often.</summary>
 internal sealed class OtlpExport : IAsyncDisposable
 {
     /// <summary>For each metric. OpenTelemetry reserves memory for them, and keeps those of deleted topics and groups.</summary>
@@ -74,7 +75,8 @@ internal sealed class OtlpExport : IAsyncDisposable
             {
                 await _groups.RefreshAsync(_stopping.Token);
                 // On a thread of its own, which waits for the collector. The threads of the pool serve clients.
-                await Task.Factory.StartNew(() => _provider.ForceFlush(), _stopping.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+                await Task.Factory.StartNew(
+                    () => _provider.ForceFlush(), _stopping.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             }
             catch (Exception e) when (!_stopping.IsCancellationRequested) // Of any type: the next export may succeed.
             {

@@ -9,7 +9,8 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.Server.Web;
 
-/// <summary>Closes a connection if the broker needs its file handle, or if its address has more than <c>max.connections.per.ip</c>, as for Kafka clients.</summary>
+/// <summary>Closes a connection if the broker needs its file handle, or if its address has more than <c>max.connections.per.ip</c>, as for
+/// Kafka clients.</summary>
 internal sealed class ConnectionLimits(EmbeddedBroker broker)
 {
     private readonly ConnectionCounts _open = new();
@@ -32,5 +33,6 @@ internal sealed class ConnectionLimits(EmbeddedBroker broker)
 
     /// <summary>It can change while the broker runs.</summary>
     private long MaxPerAddress() =>
-        ConfigLayers.NumberOfBroker("max.connections.per.ip", broker.Host.Metadata.Current, broker.Host.Options.Id, broker.Host.Options.Settings);
+        ConfigLayers.NumberOfBroker(
+            "max.connections.per.ip", broker.Host.Metadata.Current, broker.Host.Options.Id, broker.Host.Options.Settings);
 }

@@ -12,11 +12,13 @@ namespace ActorBroker.Server.Web;
 internal static class Problems
 {
     public static ProblemHttpResult Of(int status, string detail, string? kafkaError = null) => TypedResults.Problem(
-        detail, statusCode: status, extensions: kafkaError is null ? null : new Dictionary<string, object?> { ["kafkaError"] = kafkaError });
+        detail, statusCode: status,
+        extensions: kafkaError is null ? null : new Dictionary<string, object?> { ["kafkaError"] = kafkaError });
 
     public static ProblemHttpResult Of(KafkaException error) => Of(StatusOf(error), error.Message, ErrorTexts.NameOf(error.Code));
 
-    /// <summary>Answers the requests whose handler has failed. When the server stops, it ends those that wait, such as open dashboards.</summary>
+    /// <summary>Answers the requests whose handler has failed. When the server stops, it ends those that wait, such as open
+    /// dashboards.</summary>
     public static async Task HandleAsync(HttpContext context, RequestDelegate next)
     {
         var disconnected = context.RequestAborted;
@@ -58,7 +60,8 @@ internal static class Problems
     {
         ErrorCode.UnknownTopicOrPartition or ErrorCode.GroupIdNotFound or ErrorCode.UnknownTopicId => StatusCodes.Status404NotFound,
         ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.ClusterAuthorizationFailed
-            or ErrorCode.TransactionalIdAuthorizationFailed or ErrorCode.SaslAuthenticationFailed or ErrorCode.SecurityDisabled => StatusCodes.Status403Forbidden,
+            or ErrorCode.TransactionalIdAuthorizationFailed or ErrorCode.SaslAuthenticationFailed or ErrorCode.SecurityDisabled =>
+                StatusCodes.Status403Forbidden,
         ErrorCode.TopicAlreadyExists or ErrorCode.NonEmptyGroup or ErrorCode.GroupSubscribedToTopic => StatusCodes.Status409Conflict,
         ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge => StatusCodes.Status413PayloadTooLarge,
         _ when error.IsRetriable => StatusCodes.Status503ServiceUnavailable,

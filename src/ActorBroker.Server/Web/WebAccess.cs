@@ -4,8 +4,8 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace ActorBroker.Server.Web;
 
-/// <summary>Which requests are allowed. Without a login: all of them on this machine, but only reading ones from other machines, and only monitoring if
-/// HTTP should have a login.</summary>
+/// <summary>Which requests are allowed. Without a login: all of them on this machine, but only reading ones from other machines, and only
+/// monitoring if HTTP should have a login.</summary>
 /// <param name="host">The host at which the server listens.</param>
 /// <param name="login">Null: there is no login.</param>
 /// <param name="whyLogin">Why HTTP should have a login; null: it need not.</param>
@@ -18,7 +18,8 @@ internal sealed class WebAccess(string host, WebLogin? login = null, string? why
         var request = context.Request;
         if (login is null)
             return Refuse(request) ?? (whyLogin is not null && !IsMonitoring(request)
-                ? Problems.Of(StatusCodes.Status403Forbidden, $"{whyLogin}, so HTTP needs a login: listener.security.protocol.map = \"HTTP:SASL_SSL\", or HTTP:SASL_PLAINTEXT without TLS.")
+                ? Problems.Of(StatusCodes.Status403Forbidden, $"{whyLogin}, so HTTP needs a login: listener.security.protocol.map = "
+                    + $"\"HTTP:SASL_SSL\", or HTTP:SASL_PLAINTEXT without TLS.")
                 : null);
         // Load balancers ask for the health without a login.
         if (request.Path.StartsWithSegments("/healthz")) return null;
@@ -31,7 +32,8 @@ internal sealed class WebAccess(string host, WebLogin? login = null, string? why
         // A web page of another site could reach this server by a name of its own that leads here (DNS rebinding).
         if (!IsAddress(request.Host.Host) && !(names ?? []).Append(host).Contains(request.Host.Host, StringComparer.OrdinalIgnoreCase)
             && !(IsMonitoring(request) && ServesOtherMachines))
-            return Problems.Of(StatusCodes.Status403Forbidden, $"This server has no name '{request.Host.Host}'. Use its IP address, or add the name to advertised.listeners.");
+            return Problems.Of(StatusCodes.Status403Forbidden,
+                $"This server has no name '{request.Host.Host}'. Use its IP address, or add the name to advertised.listeners.");
         if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) return null;
         if (!IsLocal(request))
             return Problems.Of(StatusCodes.Status403Forbidden, "Only programs on the broker's machine may change something.");
@@ -47,16 +49,18 @@ internal sealed class WebAccess(string host, WebLogin? login = null, string? why
             : null;
     }
 
-    /// <summary>A Prometheus or a load balancer on another machine may know the broker by any name. Metrics and health checks have no records.</summary>
+    /// <summary>A Prometheus or a load balancer on another machine may know the broker by any name. Metrics and health checks have no
+    /// records.</summary>
     private static bool IsMonitoring(HttpRequest request) => request.Path == "/metrics" || request.Path.StartsWithSegments("/healthz");
 
-    private bool ServesOtherMachines => host != "localhost" && !(IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+    private bool ServesOtherMachines =>
+        host != "localhost" && !(IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
     private static bool IsAddress(string name) =>
         name.Equals("localhost", StringComparison.OrdinalIgnoreCase) || IPAddress.TryParse(name, out _);
 
-    /// <summary>A proxy on this machine forwards requests of others. Most proxies add one of these headers; nginx does so only if its configuration says it, as
-    /// <c>docs/how-to/security.md</c> explains.</summary>
+    /// <summary>A proxy on this machine forwards requests of others. Most proxies add one of these headers; nginx does so only if its
+    /// configuration says it, as <c>docs/how-to/security.md</c> explains.</summary>
     private static bool IsLocal(HttpRequest request) =>
         request.HttpContext.Connection.RemoteIpAddress is { } client && IPAddress.IsLoopback(client)
         && !request.Headers.ContainsKey("X-Forwarded-For") && !request.Headers.ContainsKey("Forwarded");

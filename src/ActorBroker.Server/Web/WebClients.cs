@@ -9,7 +9,8 @@ namespace ActorBroker.Server.Web;
 /// <summary>Clients of the server, in the broker's process.</summary>
 internal static class WebClients
 {
-    /// <param name="user">The client has the rights of this user. Null: it has all rights, so <see cref="WebAccess"/> must check each request.</param>
+    /// <param name="user">The client has the rights of this user. Null: it has all rights, so <see cref="WebAccess"/> must check each
+    /// request.</param>
     public static KafkaClient Connect(EmbeddedBroker broker, WebUser? user = null)
     {
         var options = broker.Host.Options;
@@ -36,5 +37,6 @@ internal static class WebClients
     private static Task<Protocol.Connections.DuplexStream> Refuse(HostAndPort address, CancellationToken cancellation) =>
         throw new KafkaException(
         ErrorCode.SecurityDisabled,
-        $"The broker at {address} can't be asked for a user of HTTP, because the listener between brokers has no login by password (SASL). Use super.users.");
+        $"The broker at {address} can't be asked for a user of HTTP, because the listener between brokers has no login by password (SASL). "
+        + "Use super.users.");
 }

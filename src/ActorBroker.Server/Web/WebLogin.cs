@@ -17,7 +17,8 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
 {
     private const string Scheme = "Basic ";
 
-    /// <summary>Checking a new password takes milliseconds. More requests wait, so that strangers can't take the broker's processors.</summary>
+    /// <summary>Checking a new password takes milliseconds. More requests wait, so that strangers can't take the broker's
+    /// processors.</summary>
     private readonly SemaphoreSlim _checks = new(2);
 
     private readonly RepeatedEvent _failed = new(time);
@@ -33,7 +34,8 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
             : null;
     }
 
-    /// <summary>Returns null if the password is right. If ACLs limit the user's rights, the request then has a <see cref="WebUser"/>.</summary>
+    /// <summary>Returns null if the password is right. If ACLs limit the user's rights, the request then has a
+    /// <see cref="WebUser"/>.</summary>
     public async Task<ProblemHttpResult?> RefuseAsync(HttpContext context)
     {
         var (isKnown, address) = (false, AddressText.Of(context.Connection.RemoteIpAddress ?? IPAddress.None));
@@ -71,7 +73,8 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
         }
     }
 
-    /// <summary>Otherwise a deleted user could follow an open dashboard for any time. The browser connects again, with the password.</summary>
+    /// <summary>Otherwise a deleted user could follow an open dashboard for any time. The browser connects again, with the
+    /// password.</summary>
     private static void EndAfter(TimeSpan session, HttpContext context)
     {
         var limit = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);

@@ -19,7 +19,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Server.Web;
 
 /// <summary>Serves the dashboard, metrics, health checks and the REST API of a broker over HTTP.</summary>
-/// <remarks>It is a client in the broker's process, with the same requests as the commands. So it has the same view of the cluster at each broker.</remarks>
+/// <remarks>It is a client in the broker's process, with the same requests as the commands. So it has the same view of the cluster at each
+/// broker.</remarks>
 internal sealed class WebServer : IAsyncDisposable
 {
     /// <summary>More clients are disconnected at once, so that they can't use up the broker's memory.</summary>
@@ -33,7 +34,8 @@ internal sealed class WebServer : IAsyncDisposable
     private WebServer(EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging) =>
         _started = Task.Run(() => StartAsync(broker, groups, address, logging));
 
-    /// <summary>Starts in the background, because the broker serves its clients already. Without its port the broker runs on, and the log says why.</summary>
+    /// <summary>Starts in the background, because the broker serves its clients already. Without its port the broker runs on, and the log
+    /// says why.</summary>
     public static WebServer Start(EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging) =>
         new(broker, groups, address, logging);
 
@@ -47,7 +49,8 @@ internal sealed class WebServer : IAsyncDisposable
         await app.DisposeAsync();
     }
 
-    private static async Task<WebApplication?> StartAsync(EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging)
+    private static async Task<WebApplication?> StartAsync(
+        EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging)
     {
         var log = logging.CreateLogger<WebServer>();
         WebApplication? app = null;
@@ -76,7 +79,8 @@ internal sealed class WebServer : IAsyncDisposable
             ? null
             : new TlsCertificates(tls.Settings, TimeProvider.System, e => Log.CertificatesNotRead(logging.CreateLogger<WebServer>(), e));
         var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders().AddProvider(new BrokerLogging(logging)).SetMinimumLevel(LogLevel.Warning) // No line for each request.
+        // No line for each request.
+        builder.Logging.ClearProviders().AddProvider(new BrokerLogging(logging)).SetMinimumLevel(LogLevel.Warning)
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None); // StartAsync logs why it can't start.
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
@@ -93,7 +97,8 @@ internal sealed class WebServer : IAsyncDisposable
                         });
                 });
         });
-        builder.Services.AddSingleton(broker).AddSingleton(groups).AddSingleton(TimeProvider.System).AddSingleton<WebUsers>().AddScoped<WebUsers.Identity>()
+        builder.Services.AddSingleton(broker).AddSingleton(groups).AddSingleton(TimeProvider.System).AddSingleton<WebUsers>()
+            .AddScoped<WebUsers.Identity>()
             .AddScoped(provider => WebClients.Connect(broker, provider.GetRequiredService<WebUsers.Identity>().User));
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.Services.AddRest();
@@ -105,7 +110,8 @@ internal sealed class WebServer : IAsyncDisposable
         var access = new WebAccess(
             address.Host, WebLogin.Of(broker, logging), WhyLogin(broker.Host.Options),
             names: broker.Host.Options.Listeners.Select(listener => listener.Advertised?.Host ?? listener.Host));
-        app.Use(async (context, next) => await (await access.RefuseAsync(context) is { } problem ? problem.ExecuteAsync(context) : next(context)));
+        app.Use(async (context, next) =>
+            await (await access.RefuseAsync(context) is { } problem ? problem.ExecuteAsync(context) : next(context)));
         app.Use(app.Services.GetRequiredService<WebUsers>().ServeAsync);
         app.Use(Problems.HandleAsync);
         app.Use((context, next) =>

@@ -10,8 +10,8 @@ internal sealed record WebUser(string Name, string Password, string Address)
     public override string ToString() => $"{Name} at {Address}"; // Without the password.
 }
 
-/// <summary>Gives each user a scope of services: a client that acts as this user, and all services that use it. So the broker decides by ACLs what the user
-/// sees and changes, as it does for Kafka clients. Users with all rights share a scope.</summary>
+/// <summary>Gives each user a scope of services: a client that acts as this user, and all services that use it. So the broker decides by
+/// ACLs what the user sees and changes, as it does for Kafka clients. Users with all rights share a scope.</summary>
 internal sealed class WebUsers : IAsyncDisposable
 {
     private const int MaxUsers = 100;
@@ -19,7 +19,8 @@ internal sealed class WebUsers : IAsyncDisposable
     /// <summary>Of one user at a time, open dashboards included. So one user can't keep out others.</summary>
     private const int MaxRequests = 50;
 
-    /// <summary>Longer than the services need: members of groups leave after a minute, and the dashboard's history ends after five.</summary>
+    /// <summary>Longer than the services need: members of groups leave after a minute, and the dashboard's history ends after
+    /// five.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(10);
 
     private readonly IServiceScopeFactory _scopes;
@@ -42,7 +43,8 @@ internal sealed class WebUsers : IAsyncDisposable
         if (session is null)
         {
             await Problems.Of(
-                StatusCodes.Status503ServiceUnavailable, $"{MaxUsers} users, or {MaxRequests} requests of this user, are in progress.").ExecuteAsync(context);
+                StatusCodes.Status503ServiceUnavailable, $"{MaxUsers} users, or {MaxRequests} requests of this user, are in progress.")
+                    .ExecuteAsync(context);
             return;
         }
         context.RequestServices = session.Scope.ServiceProvider;
@@ -86,7 +88,8 @@ internal sealed class WebUsers : IAsyncDisposable
     private void RemoveIdle()
     {
         lock (_sessions)
-            foreach (var (user, _) in _sessions.Where(s => s.Value.Requests == 0 && _time.GetElapsedTime(s.Value.UsedAt) > IdleTimeout).ToList())
+            foreach (var (user, _) in _sessions.Where(
+                s => s.Value.Requests == 0 && _time.GetElapsedTime(s.Value.UsedAt) > IdleTimeout).ToList())
                 Remove(user);
     }
 

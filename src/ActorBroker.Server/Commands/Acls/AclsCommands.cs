@@ -13,61 +13,46 @@ internal static class AclsCommands
 
     public static Command List(CommandIo io)
     {
-        var (cluster, flags, kafkaLines) = (new ClusterFlags(), new AclFlags(), KafkaScripts.Lines());
-        var command = new Command("list", "List the ACLs of resources and principals, or all") { kafkaLines };
-        flags.AddResourcesTo(command);
-        flags.AddPrincipalsTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(io, "list", "List the ACLs of resources and principals, or all");
+        var kafkaLines = KafkaScripts.Lines(command);
+        var resources = new AclResources(command);
+        var principals = command.Flag<string[]>("--principal", "Only the ACLs of these principals", "PRINCIPAL");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            var filters = flags.Filters(parsed);
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var acls = new List<Acl>();
-            foreach (var filter in filters) acls.AddRange(await new AclAdmin(client).ListAsync(filter, cancellation));
-            Write(cluster.Output(parsed, io), [.. acls.Distinct()], parsed.GetValue(kafkaLines));
-            return ExitCode.Ok;
+            foreach (var filter in resources.Filters(principals.Value))
+                acls.AddRange(await new AclAdmin(client).ListAsync(filter, cancellation));
+            Write(output, [.. acls.Distinct()], kafkaLines.Value);
         });
-        return command;
     }
 
     public static Command Add(CommandIo io)
     {
-        var (cluster, flags) = (new ClusterFlags(), new AclFlags());
-        var command = new Command("add", "Allow or deny operations on resources");
-        flags.AddResourcesTo(command);
-        flags.AddRightsTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(io, "add", "Allow or deny operations on resources");
+        var resources = new AclResources(command);
+        var rights = new AclRights(command, resources);
+        return command.Runs(async (client, output, cancellation) =>
         {
-            var acls = flags.Acls(parsed);
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
+            var acls = rights.Acls();
             await new AclAdmin(client).CreateAsync(acls, cancellation);
             foreach (var doubt in acls.SelectMany(DoubtsAbout).Distinct()) io.Warn(doubt);
-            Write(cluster.Output(parsed, io), acls, kafkaLines: false);
-            return ExitCode.Ok;
+            Write(output, acls, kafkaLines: false);
         });
-        return command;
     }
 
     public static Command Remove(CommandIo io)
     {
-        var (cluster, flags) = (new ClusterFlags(), new AclFlags());
-        var command = new Command("remove", "Delete ACLs: those that add creates with the same flags, or without principals all of the resources")
+        var command = new ClusterVerb(
+            io, "remove", "Delete ACLs: those that add creates with the same flags, or without principals all of the resources");
+        command.Switch("--force", "Has no effect: the command does not ask", hidden: true);
+        var resources = new AclResources(command);
+        var rights = new AclRights(command, resources);
+        return command.Runs(async (client, output, cancellation) =>
         {
-            new Option<bool>("--force") { Description = "Has no effect: the command does not ask", Hidden = true },
-        };
-        flags.AddResourcesTo(command);
-        flags.AddRightsTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var filters = flags.HasClients(parsed) ? flags.Acls(parsed).ConvertAll(FilterOf) : flags.Filters(parsed);
+            var filters = rights.HasClients ? rights.Acls().ConvertAll(FilterOf) : resources.Filters();
             if (filters.Contains(AclFilter.All)) throw new UsageException("Give a resource, such as --topic");
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            Write(cluster.Output(parsed, io), await new AclAdmin(client).DeleteAsync(filters, cancellation), kafkaLines: false);
-            return ExitCode.Ok;
+            Write(output, await new AclAdmin(client).DeleteAsync(filters, cancellation), kafkaLines: false);
         });
-        return command;
     }
 
     /// <summary>Kafka stores such ACLs too, but they probably match no request.</summary>
@@ -75,8 +60,10 @@ internal static class AclsCommands
     {
         if (!acl.Principal.StartsWith($"{KafkaPrincipal.User}:", StringComparison.Ordinal))
             yield return $"No client is {acl.Principal}: principals begin with {KafkaPrincipal.User}:";
-        if (acl.ResourceName.Contains('*', StringComparison.Ordinal) && acl is not { ResourceName: AclMatching.Any, PatternType: AclPatternType.Literal })
-            yield return $"The * in {acl.ResourceName} is no wildcard. Give only the start of the names, and --resource-pattern-type prefixed";
+        if (acl.ResourceName.Contains('*', StringComparison.Ordinal)
+            && acl is not { ResourceName: AclMatching.Any, PatternType: AclPatternType.Literal })
+            yield return $"The * in {acl.ResourceName} is no wildcard. Give only the start of the names, "
+                + $"and --resource-pattern-type prefixed";
     }
 
     private static AclFilter FilterOf(Acl acl) =>
@@ -84,9 +71,9 @@ internal static class AclsCommands
 
     private static void Write(Output output, List<Acl> acls, bool kafkaLines)
     {
-        if (output.IsJson)
+        if (output.IsJson || !kafkaLines)
         {
-            output.Json(acls.Select(acl => new
+            output.Objects(Columns, acls.Select(acl => new
             {
                 principal = acl.Principal,
                 permission = $"{acl.PermissionType}",
@@ -95,14 +82,6 @@ internal static class AclsCommands
                 name = acl.ResourceName,
                 patternType = $"{acl.PatternType}",
                 host = acl.Host,
-            }));
-            return;
-        }
-        if (!kafkaLines)
-        {
-            output.Table(Columns, acls.Select(acl => new[]
-            {
-                acl.Principal, $"{acl.PermissionType}", $"{acl.Operation}", $"{acl.ResourceType}", acl.ResourceName, $"{acl.PatternType}", acl.Host,
             }));
             return;
         }

@@ -19,19 +19,14 @@ internal static class ClusterBalance
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var execute = new Option<bool>("--execute") { Description = "Move the replicas, show the progress, and elect the new leaders" };
-        var throttle = Reassignments.Throttle($"Bytes per second that each broker may send, and receive; default: {DefaultBytesPerSecond}");
-        var command = new Command("balance", "Show how replicas would be spread evenly over racks and brokers, or move them")
+        var command = new ClusterVerb(io, "balance", "Show how replicas would be spread evenly over racks and brokers, or move them");
+        var execute = command.Switch("--execute", "Move the replicas, show the progress, and elect the new leaders");
+        var throttle = Reassignments.Throttle(
+            command, $"Bytes per second that each broker may send, and receive; default: {DefaultBytesPerSecond}");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            execute, throttle,
-        };
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            if (parsed.GetValue(throttle) is not null && !parsed.GetValue(execute)) throw new UsageException("--throttle needs --execute");
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var (reassignments, output) = (new Reassignments(io, client), cluster.Output(parsed, io));
+            if (throttle.Value is not null && !execute.Value) throw new UsageException("--throttle needs --execute");
+            var reassignments = new Reassignments(io, client);
             if (await reassignments.MovingAsync(cancellation) is { Count: > 0 and var moving })
                 throw new KafkaException(
                     ErrorCode.ReassignmentInProgress,
@@ -44,10 +39,10 @@ internal static class ClusterBalance
             }
             var moves = ReplicaBalance.Plan(load);
             if (output.IsJson) output.Json(ReassignmentJson.Of(moves));
-            else Write(output, load, moves, parsed.GetValue(execute));
-            if (moves.IsEmpty || !parsed.GetValue(execute)) return ExitCode.Ok;
+            else Write(output, load, moves, execute.Value);
+            if (moves.IsEmpty || !execute.Value) return ExitCode.Ok;
 
-            var outcomes = await reassignments.StartAsync(moves, parsed.GetValue(throttle) ?? DefaultBytesPerSecond, cancellation);
+            var outcomes = await reassignments.StartAsync(moves, throttle.Value ?? DefaultBytesPerSecond, cancellation);
             if (outcomes.FindAll(o => o.Error != ErrorCode.None) is { Count: > 0 } refused)
                 return PartitionOutcomes.Write(output, refused, done: "");
             await reassignments.WaitAsync(moves, cancellation);
@@ -61,13 +56,12 @@ internal static class ClusterBalance
             if (!output.IsJson) output.Line("The cluster is balanced.");
             return ExitCode.Ok;
         });
-        return command;
     }
 
     private static async Task<ClusterLoad> ReadAsync(KafkaClient client, Reassignments reassignments, CancellationToken cancellation)
     {
         var brokers = (await new ClusterAdmin(client).DescribeAsync(cancellation)).Brokers;
-        var topics = (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics;
+        var topics = await new TopicAdmin(client).AllAsync(cancellation);
         var sizes = await reassignments.SizesAsync(null, cancellation);
         return new(
             [.. brokers.Select(b => new ClusterLoad.Broker(

@@ -12,18 +12,13 @@ internal static class ClusterFeatures
 {
     public static Command Describe(CommandIo io)
     {
-        var (cluster, lines) = (new ClusterFlags(), KafkaScripts.Lines());
-        var command = new Command(
-            "features", "Show the cluster's metadata.version and other features, and the levels that a broker supports")
+        var command = new ClusterVerb(
+            io, "features", "Show the cluster's metadata.version and other features, and the levels that a broker supports");
+        var lines = KafkaScripts.Lines(command);
+        return command.Runs(async (client, output, cancellation) =>
         {
-            lines,
-        };
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var (features, output) = (await new FeatureAdmin(client).DescribeAsync(cancellation), cluster.Output(parsed, io));
-            if (!parsed.GetValue(lines))
+            var features = await new FeatureAdmin(client).DescribeAsync(cancellation);
+            if (!lines.Value)
                 output.Rows(["Feature", "Level", "SupportedMin", "SupportedMax"],
                     features.Select(f => new object?[] { f.Name, f.Level, f.Min, f.Max }));
             else
@@ -31,46 +26,32 @@ internal static class ClusterFeatures
                     output.Line(
                         $"Feature: {f.Name}\tSupportedMinVersion: {f.Min}\tSupportedMaxVersion: {f.Max}\tFinalizedVersionLevel: {f.Level}\t"
                         + $"Epoch: {f.Epoch}");
-            return ExitCode.Ok;
         });
-        return command;
     }
 
     public static Command Upgrade(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var level = new Option<short?>("--metadata")
+        var command = new ClusterVerb(
+            io, "upgrade", "Finalize an upgrade: raise metadata.version. Afterwards no broker of an older release can start");
+        var level = command.Flag<short?>("--metadata", "The new metadata.version; default: the highest that the broker supports", "LEVEL");
+        var features = command.Flag<string[]>("--feature", "The same, as kafka-features writes it", "NAME=LEVEL");
+        var dryRun = command.Switch("--dry-run", "Only check that all brokers support the level");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            Description = "The new metadata.version; default: the highest that the broker supports",
-            HelpName = "LEVEL",
-        };
-        var features = new Option<string[]>("--feature") { Description = "The same, as kafka-features writes it", HelpName = "NAME=LEVEL" };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only check that all brokers support the level" };
-        var command = new Command(
-            "upgrade", "Finalize an upgrade: raise metadata.version. Afterwards no broker of an older release can start")
-        {
-            level, features, dryRun,
-        };
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            List<UpdateFeaturesRequest.Update> updates = [.. KeyValues.Parse(features.Name, parsed.GetValue(features)).Select(UpdateOf)];
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
+            List<UpdateFeaturesRequest.Update> updates = [.. KeyValues.Of(features).Select(UpdateOf)];
             var admin = new FeatureAdmin(client);
             var version = await admin.MetadataVersionAsync(cancellation) ?? throw new KafkaException(
                 ErrorCode.UnsupportedVersion,
                 "The broker runs a release without metadata.version. Start each broker with the new release first.");
-            if (updates.Count == 0 || parsed.GetValue(level) is not null)
-                updates.Add(new(version.Name, parsed.GetValue(level) ?? version.Max));
-            var isDry = parsed.GetValue(dryRun);
+            if (updates.Count == 0 || level.Value is not null)
+                updates.Add(new(version.Name, level.Value ?? version.Max));
+            var isDry = dryRun.Value;
             await admin.UpdateAsync([.. updates], isDry, cancellation);
             foreach (var update in updates)
-                cluster.Output(parsed, io).Result(
+                output.Result(
                     new { feature = update.Feature, level = update.Level, dryRun = isDry },
                     $"{update.Feature} {(isDry ? "can be" : "was")} upgraded to {update.Level}.");
-            return ExitCode.Ok;
         });
-        return command;
     }
 
     /// <summary>The line of <c>cluster status</c>. An upgrade in progress is no problem, because scripts wait for that status between

@@ -23,7 +23,8 @@ internal sealed record ClusterHealth(
 
     /// <inheritdoc cref="Of"/>
     public static async Task<ClusterHealth> ReadAsync(
-        ClusterAdmin admin, DescribeClusterResponse cluster, BrokerId[] silent, MetadataResponse.Topic[] topics, Dictionary<string, int> minimum,
+        ClusterAdmin admin, DescribeClusterResponse cluster, BrokerId[] silent, MetadataResponse.Topic[] topics,
+        Dictionary<string, int> minimum,
         CancellationToken cancellation)
     {
         var (quorum, isSilent) = cluster.ControllerId.IsNone ? default : await admin.Quorum.TryDescribeAsync(cancellation);
@@ -91,7 +92,9 @@ internal sealed record ClusterHealth(
         {
             yield return "There is no controller: no partition gets a new leader, and no topic can be created or changed. A majority of "
                 + "controller.quorum.voters must run"
-                + (missing.Length > 0 ? $": start the brokers that do not answer ({missing})." : "; the logs of the brokers name the missing ones.");
+                + (missing.Length > 0
+                    ? $": start the brokers that do not answer ({missing})."
+                    : "; the logs of the brokers name the missing ones.");
             yield break; // All other problems follow from this one.
         }
         if (missing.Length > 0) yield return $"Unreachable: broker {missing}. Start it, or read in its log why it does not serve clients.";
@@ -106,7 +109,8 @@ internal sealed record ClusterHealth(
             yield return "Some partitions refuse writes with acks=all, as fewer than min.insync.replicas are in sync: "
                 + "actorbroker topics describe --under-min-isr-partitions";
         if (isBehind && missing.Length == 0)
-            yield return "Some replicas are not in sync, although all brokers run. They are catching up, or their broker's log says why not: "
+            yield return "Some replicas are not in sync, although all brokers run. They are catching up, "
+                + "or their broker's log says why not: "
                 + "actorbroker topics describe --under-replicated-partitions";
     }
 
@@ -136,8 +140,10 @@ internal sealed record ClusterHealth(
         if (MetadataVersion is { } version) yield return ClusterFeatures.StatusOf(version);
     }
 
-    /// <summary>The replicas that must be in sync for writes with <c>acks=all</c>: <c>min.insync.replicas</c>, or all if there are fewer.</summary>
-    public static int MinInSync(MetadataResponse.Partition partition, int configured) => Math.Min(configured, partition.ReplicaNodes.Length);
+    /// <summary>The replicas that must be in sync for writes with <c>acks=all</c>: <c>min.insync.replicas</c>, or all if there are
+    /// fewer.</summary>
+    public static int MinInSync(MetadataResponse.Partition partition, int configured) =>
+        Math.Min(configured, partition.ReplicaNodes.Length);
 
     private static int CountInSync(
         MetadataResponse.Topic[] topics, Dictionary<string, int> minimum, Func<int, int, bool> isCounted) =>

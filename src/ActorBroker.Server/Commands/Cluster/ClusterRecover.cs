@@ -19,26 +19,19 @@ internal static class ClusterRecover
 
     public static Command Create(CommandIo io)
     {
-        var data = new Option<string?>("--data", "-d")
+        var command = new Verb("recover", "Make a cluster of the last intact disk, after a majority of the voters is lost for good");
+        var data = command.Flag<string?>(
+            "--data, -d", "The data directories (log.dirs) of the stopped voter whose disk is intact, separated by commas", "DIR");
+        var intact = command.Flag<int[]>(
+            "--intact",
+            "Another voter that still has its partitions; may be repeated. The partitions of all other voters count as lost",
+            "ID");
+        var execute = command.Switch("--execute", "Recover; without it, only show what may be lost");
+        return command.Runs(async cancellation =>
         {
-            Description = "The data directories (log.dirs) of the stopped voter whose disk is intact, separated by commas",
-            HelpName = "DIR",
-        };
-        var intact = new Option<int[]>("--intact")
-        {
-            Description = "Another voter that still has its partitions; may be repeated. The partitions of all other voters count as lost",
-            HelpName = "ID",
-        };
-        var execute = new Option<bool>("--execute") { Description = "Recover; without it, only show what may be lost" };
-        var command = new Command("recover", "Make a cluster of the last intact disk, after a majority of the voters is lost for good")
-        {
-            data, intact, execute,
-        };
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var directories = parsed.GetValue(data)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            var directories = data.Value?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
                 ?? throw new UsageException($"Give the voter's data directories by {data.Name}");
-            var others = Array.ConvertAll(parsed.GetValue(intact) ?? [], id => new BrokerId(id));
+            var others = Array.ConvertAll(intact.Value, id => new BrokerId(id));
             using var journal = OfflineJournal.Open(PhysicalFileSystem.Instance, directories, others, TimeProvider.System);
             var voters = journal.Voter.Voters!.Disks.Keys.ToList();
             if (others.Except(voters).ToList() is [var stranger, ..])
@@ -52,7 +45,7 @@ internal static class ClusterRecover
                     + "voters has its disks, the cluster needs no recovery. Otherwise stop all brokers first.");
                 return ExitCode.Failed;
             }
-            if (!parsed.GetValue(execute))
+            if (!execute.Value)
             {
                 output.Line($"Nothing was changed. To recover, copy the data directories to a safe place, and add {execute.Name}.");
                 return ExitCode.Ok;
@@ -63,7 +56,6 @@ internal static class ClusterRecover
                 + (journal.Recovery.Image.Allows(MetadataVersion.V2) ? "." : " after: actorbroker cluster upgrade"));
             return ExitCode.Ok;
         });
-        return command;
     }
 
     private static IEnumerable<string> Report(OfflineJournal journal, List<BrokerId> voters)

@@ -10,22 +10,14 @@ internal static class ClusterStatus
 {
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var canStop = new Option<int?>("--can-stop")
+        var command = new ClusterVerb(io, "status", "Show problems of the cluster and how to solve them; ends with 1 if there are any");
+        var canStop = command.Flag<int?>(
+            "--can-stop",
+            "Fail if this broker can't be stopped now: a partition would have fewer than min.insync.replicas, or the cluster no controller",
+            "ID");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            Description = "Fail if this broker can't be stopped now: a partition would have fewer than min.insync.replicas, or the cluster no controller",
-            HelpName = "ID",
-        };
-        var command = new Command("status", "Show problems of the cluster and how to solve them; ends with 1 if there are any")
-        {
-            canStop,
-        };
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var output = cluster.Output(parsed, io);
-            if (parsed.GetValue(canStop) is { } stopping)
+            if (canStop.Value is { } stopping)
             {
                 var check = await StopCheck.ReadAsync(client, new BrokerId(stopping), cancellation);
                 output.Result(
@@ -35,7 +27,7 @@ internal static class ClusterStatus
             }
 
             var admin = new ClusterAdmin(client);
-            var topics = (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics;
+            var topics = await new TopicAdmin(client).AllAsync(cancellation);
             var minimum = await admin.MinInSyncAsync(topics.Select(t => t.Name!), cancellation);
             var described = await admin.DescribeAsync(cancellation);
             var silent = await admin.SilentAsync(described.Brokers, cancellation);
@@ -47,6 +39,5 @@ internal static class ClusterStatus
             else foreach (var line in health.Lines().Concat(health.Problems)) output.Line(line);
             return health.Problems.Length == 0 ? ExitCode.Ok : ExitCode.Failed;
         });
-        return command;
     }
 }

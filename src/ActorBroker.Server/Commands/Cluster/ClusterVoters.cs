@@ -16,74 +16,50 @@ internal static class ClusterVoters
 
     public static Command List(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var status = new Option<bool>("--status") { Description = "Write the summary of Kafka's script", Hidden = true };
-        var replication = new Option<bool>("--replication") { Description = "Write the table of Kafka's script", Hidden = true };
-        var command = new Command("voters", "List the brokers that store the controller's journal, and whether their votes count")
+        var command = new ClusterVerb(io, "voters", "List the brokers that store the controller's journal, and whether their votes count");
+        var status = command.Switch("--status", "Write the summary of Kafka's script", hidden: true);
+        var replication = command.Switch("--replication", "Write the table of Kafka's script", hidden: true);
+        return command.Runs(async (client, output, cancellation) =>
         {
-            status, replication,
-        };
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var (quorum, output) = (await new QuorumAdmin(client).DescribeAsync(cancellation), cluster.Output(parsed, io));
-            if (parsed.GetValue(status))
+            var quorum = await new QuorumAdmin(client).DescribeAsync(cancellation);
+            if (status.Value)
                 WriteStatus(output, (await new ClusterAdmin(client).DescribeAsync(cancellation)).ClusterId, quorum);
-            else if (parsed.GetValue(replication)) WriteReplication(output, quorum.Journal);
+            else if (replication.Value) WriteReplication(output, quorum.Journal);
             else Write(output, quorum);
-            return ExitCode.Ok;
         });
-        return command;
     }
 
     public static Command Add(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var id = new Argument<int?>("ID") { Description = "The id of a broker that serves", Arity = ArgumentArity.ZeroOrOne };
-        var config =
-            new Option<string?>("--config") { Description = "The broker's configuration file, instead of its id", HelpName = "FILE" };
-        var command = new Command("add-voter", "Make a broker a voter; ends when it has the controller's journal") { id, config };
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(io, "add-voter", "Make a broker a voter; ends when it has the controller's journal");
+        var id = command.Argument<int?>("ID", "The id of a broker that serves", arity: ArgumentArity.ZeroOrOne);
+        var config = command.Flag<string?>("--config", "The broker's configuration file, instead of its id", "FILE");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            var broker = (parsed.GetValue(id), parsed.GetValue(config)) switch
+            var broker = (id.Value, config.Value) switch
             {
                 ({ } given, null) => new BrokerId(given),
                 (null, { } file) => OptionsOf(file).Id,
                 _ => throw new UsageException("Give either the broker's id or --config"),
             };
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             await new QuorumAdmin(client).AddAsync(broker, cancellation);
-            cluster.Output(parsed, io).Result(new { added = broker.Value }, $"Broker {broker} is a voter.");
-            return ExitCode.Ok;
+            output.Result(new { added = broker.Value }, $"Broker {broker} is a voter.");
         });
-        return command;
     }
 
     public static Command Remove(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var id = new Argument<int>("ID") { Description = "The voter's id" };
-        var directory = new Option<string?>("--controller-directory-id", "-d")
+        var command = new ClusterVerb(io, "remove-voter", "Remove a running or dead broker from the voters; it keeps its partitions");
+        var id = command.Argument<int>("ID", "The voter's id");
+        var directory = command.Flag<string?>("--controller-directory-id, -d", "Remove the voter only if it has this directory id", "ID");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            Description = "Remove the voter only if it has this directory id",
-            HelpName = "ID",
-        };
-        var command =
-            new Command("remove-voter", "Remove a running or dead broker from the voters; it keeps its partitions") { id, directory };
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var (broker, disk) = (new BrokerId(parsed.GetValue(id)), TopicId.None);
-            if (parsed.GetValue(directory) is { } text && !TopicId.TryParse(text, out disk))
+            var (broker, disk) = (new BrokerId(id.Value), TopicId.None);
+            if (directory.Value is { } text && !TopicId.TryParse(text, out disk))
                 throw new UsageException($"{directory.Name}: '{text}' is no id of a directory; `cluster voters` shows them");
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             await new QuorumAdmin(client).RemoveAsync(broker, disk, cancellation);
-            cluster.Output(parsed, io).Result(new { removed = broker.Value }, $"Broker {broker} is no voter any more.");
-            return ExitCode.Ok;
+            output.Result(new { removed = broker.Value }, $"Broker {broker} is no voter any more.");
         });
-        return command;
     }
 
     /// <exception cref="UsageException">The file can't be read, or is no configuration of a broker.</exception>
@@ -102,7 +78,7 @@ internal static class ClusterVoters
     private static void Write(Output output, Quorum quorum)
     {
         var journal = quorum.Journal;
-        var rows = journal.CurrentVoters.Select(voter => new
+        output.Objects(Columns, journal.CurrentVoters.Select(voter => new
         {
             id = voter.Id.Value,
             address = quorum.AddressOf(voter.Id),
@@ -110,9 +86,7 @@ internal static class ClusterVoters
             endOffset = voter.LogEndOffset.Value,
             lag = LagOf(journal, voter),
             state = quorum.NotCounting.Contains(voter.Id) ? "not-counting" : voter.Id == journal.LeaderId ? "controller" : "voting",
-        }).ToList();
-        if (output.IsJson) output.Json(rows);
-        else output.Table(Columns, rows.Select(r => new object?[] { r.id, r.address, r.directoryId, r.endOffset, r.lag, r.state }));
+        }));
     }
 
     private static void WriteReplication(Output output, DescribeQuorumResponse.Partition journal) => output.Rows(

@@ -36,7 +36,7 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
         if (cluster.Brokers.All(b => b.BrokerId != broker) && !cluster.ControllerId.IsNone && !isSilent
             && quorum?.Journal.CurrentVoters.Concat(quorum.Journal.Observers).Any(node => node.Id == broker) != true)
             throw new KafkaException(ErrorCode.BrokerIdNotRegistered, $"There is no broker {broker}");
-        var topics = (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics;
+        var topics = await new TopicAdmin(client).AllAsync(cancellation);
         var minimum = await admin.MinInSyncAsync(topics.Select(t => t.Name!), cancellation);
         if (cluster.ControllerId.IsNone) return Of(broker, cluster, [], [], topics, minimum);
         var voters = cluster.Brokers.Any(b => b.BrokerId == broker && b.IsFenced) ? []
@@ -64,8 +64,8 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
             [.. voters.Where(voter => !voter.Counts || !image.IsServing(voter.Address.Id)).Select(voter => voter.Address.Id)], [], []);
     }
 
-    /// <summary>A partition that needs all of its replicas does not count, nor does a quorum that needs all of its voters. Otherwise their brokers
-    /// could never be stopped.</summary>
+    /// <summary>A partition that needs all of its replicas does not count, nor does a quorum that needs all of its voters. Otherwise their
+    /// brokers could never be stopped.</summary>
     /// <param name="notCounting">The voters whose votes do not count now.</param>
     /// <param name="minimum">min.insync.replicas by topic.</param>
     public static StopCheck Of(
@@ -90,6 +90,7 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
     {
         var configs = await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Broker, $"{broker}", cancellation);
         var voters = Array.Find(configs, c => c.Name == VotersKey)?.Value ?? "";
-        return [.. voters.Split(',').Select(text => VoterAddress.TryParse(text.Trim(), out var voter) ? voter.Id : BrokerId.None).Where(id => !id.IsNone)];
+        return [.. voters.Split(',').Select(text => VoterAddress.TryParse(text.Trim(), out var voter) ? voter.Id : BrokerId.None)
+            .Where(id => !id.IsNone)];
     }
 }

@@ -33,15 +33,14 @@ internal static class CompletionCommand
 
     public static Command Create(CommandIo io)
     {
-        var shell = new Argument<string>("SHELL") { Description = "bash, zsh or fish" };
+        var command = new Verb("completion", "Print the script that completes command lines in your shell");
+        var shell = command.Argument<string>("SHELL", "bash, zsh or fish");
         shell.AcceptOnlyFromAmong([.. Scripts.Keys]);
-        var command = new Command("completion", "Print the script that completes command lines in your shell") { shell };
-        command.SetAction(parsed =>
+        return command.Runs(() =>
         {
             var output = new Output(io, json: false);
-            foreach (var line in Scripts[parsed.GetValue(shell)!].Split('\n')) output.Line(line);
+            foreach (var line in Scripts[shell.Value].Split('\n')) output.Line(line);
             return ExitCode.Ok;
         });
-        return command;
     }
 }

@@ -31,7 +31,8 @@ internal static class NameCompletion
     }
 
     private static IEnumerable<CompletionItem> Complete(
-        CompletionContext context, Func<ParseResult, KafkaClient> connect, Func<KafkaClient, CancellationToken, Task<IEnumerable<string>>> namesOf)
+        CompletionContext context, Func<ParseResult, KafkaClient> connect,
+        Func<KafkaClient, CancellationToken, Task<IEnumerable<string>>> namesOf)
     {
         if (context.WordToComplete.StartsWith('-')) return []; // An option.
         try
@@ -45,7 +46,8 @@ internal static class NameCompletion
             return names.Where(name => name.StartsWith(context.WordToComplete, StringComparison.Ordinal) && IsPlainWord(name))
                 .Select(name => new CompletionItem(name));
         }
-        catch (Exception e) when (e is IOException or TimeoutException or OperationCanceledException or KafkaException or UsageException or ClientConfigException)
+        catch (Exception e) when (e is IOException or TimeoutException or OperationCanceledException or KafkaException or UsageException
+            or ClientConfigException)
         {
             return []; // A message would spoil the command line that the user types.
         }
@@ -57,7 +59,7 @@ internal static class NameCompletion
         name is [not ('-' or '@'), ..] && name.All(c => char.IsLetterOrDigit(c) || "._-:/@+=,%".Contains(c, StringComparison.Ordinal));
 
     private static async Task<IEnumerable<string>> TopicsAsync(KafkaClient client, CancellationToken cancellation) =>
-        (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics.Select(topic => topic.Name).OfType<string>();
+        (await new TopicAdmin(client).AllAsync(cancellation)).Select(topic => topic.Name).OfType<string>();
 
     private static async Task<IEnumerable<string>> GroupsAsync(KafkaClient client, CancellationToken cancellation) =>
         (await new GroupAdmin(client).ListAsync(cancellation)).Select(group => group.GroupId);

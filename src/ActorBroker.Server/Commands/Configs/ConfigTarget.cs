@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>Whose configs a command is about: <c>topic orders</c>, or the flags of kafka-configs.</summary>
-internal sealed class ConfigTarget
+internal sealed class ConfigTarget(Verb command)
 {
     private static readonly Dictionary<string, ConfigResourceType> Types = new()
     {
@@ -17,51 +17,32 @@ internal sealed class ConfigTarget
         ["client-metrics"] = ConfigResourceType.ClientMetrics,
     };
 
-    private readonly Argument<string?> _type = new("TYPE")
-    {
-        Arity = ArgumentArity.ZeroOrOne,
-        HelpName = "TYPE",
-        Description = "topic, broker, group or broker-logger",
-    };
+    private readonly Operand<string?> _type = TypeOf(command);
 
-    private readonly Argument<string?> _name = new("NAME")
-    {
-        Arity = ArgumentArity.ZeroOrOne,
-        Description = "The topic, the group or the broker's id; for brokers the default is their common configuration",
-    };
+    private readonly Operand<string?> _name = command.Argument<string?>(
+        "NAME",
+        "The topic, the group or the broker's id; for brokers the default is their common configuration",
+        arity: ArgumentArity.ZeroOrOne);
 
-    private readonly Option<string?> _entityType = new("--entity-type") { Description = "The same as TYPE, as in Kafka's script" };
-    private readonly Option<string?> _entityName = new("--entity-name") { Description = "The same as NAME, as in Kafka's script" };
-    private readonly Option<bool> _entityDefault = new("--entity-default", "--broker-defaults")
-    {
-        Description = "The common configuration of all brokers",
-    };
+    private readonly Flag<string?> _entityType = command.Flag<string?>("--entity-type", "The same as TYPE, as in Kafka's script");
+    private readonly Flag<string?> _entityName = command.Flag<string?>("--entity-name", "The same as NAME, as in Kafka's script");
+    private readonly Flag<bool> _entityDefault = command.Switch(
+        "--entity-default, --broker-defaults", "The common configuration of all brokers");
 
-    private readonly Option<string?>[] _short =
-        [.. Types.Keys.Select(type => new Option<string?>("--" + type) { Description = $"The same as {type} NAME", Hidden = true })];
-
-    public void AddTo(Command command)
-    {
-        _type.CompletionSources.Add([.. Types.Keys]);
-        command.Add(_type);
-        command.Add(_name);
-        command.Add(_entityType);
-        command.Add(_entityName);
-        command.Add(_entityDefault);
-        foreach (var option in _short) command.Add(option);
-    }
+    private readonly Flag<string?>[] _short =
+        [.. Types.Keys.Select(type => command.Flag<string?>("--" + type, $"The same as {type} NAME", hidden: true))];
 
     /// <returns>The name is null if none is given, and empty for the common configuration of the brokers.</returns>
     /// <exception cref="UsageException">The type is missing or unknown.</exception>
-    public (ConfigResourceType Type, string? Name) Parse(ParseResult parsed)
+    public (ConfigResourceType Type, string? Name) Parse()
     {
-        var isDefault = parsed.GetValue(_entityDefault);
-        if (_short.FirstOrDefault(o => parsed.GetValue(o) is not null) is { } option)
-            return (Types[option.Name[2..]], parsed.GetValue(option));
-        var text = parsed.GetValue(_type) ?? parsed.GetValue(_entityType) ?? (isDefault ? "broker" : null);
+        var isDefault = _entityDefault.Value;
+        if (_short.FirstOrDefault(o => o.Value is not null) is { } option)
+            return (Types[option.Name[2..]], option.Value);
+        var text = _type.Value ?? _entityType.Value ?? (isDefault ? "broker" : null);
         if (text is null) throw new UsageException($"Give the type: {string.Join(", ", Types.Keys)}");
         return Types.TryGetValue(text, out var type) || Types.TryGetValue(text.TrimEnd('s'), out type)
-            ? (type, isDefault ? "" : parsed.GetValue(_name) ?? parsed.GetValue(_entityName))
+            ? (type, isDefault ? "" : _name.Value ?? _entityName.Value)
             : throw new UsageException($"'{text}' has no configs; the types are {string.Join(", ", Types.Keys)}");
     }
 
@@ -70,10 +51,19 @@ internal sealed class ConfigTarget
     {
         if (type == ConfigResourceType.Group) return [.. (await new GroupAdmin(client).ListAsync(cancellation)).Select(g => g.GroupId)];
         if (type == ConfigResourceType.Topic)
-            return [.. (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics.Select(t => t.Name!)];
-        var brokers = (await new ClusterAdmin(client).DescribeAsync(cancellation)).Brokers.Where(b => !b.IsFenced).Select(b => $"{b.BrokerId}");
+            return [.. (await new TopicAdmin(client).AllAsync(cancellation)).Select(t => t.Name!)];
+        var brokers = (await new ClusterAdmin(client).DescribeAsync(cancellation)).Brokers.Where(b => !b.IsFenced)
+            .Select(b => $"{b.BrokerId}");
         return type == ConfigResourceType.Broker ? ["", .. brokers] : [.. brokers];
     }
 
     public static string NameOf(ConfigResourceType type) => Types.First(t => t.Value == type).Key;
+
+    private static Operand<string?> TypeOf(Verb command)
+    {
+        var type = command.Argument<string?>("TYPE", "topic, broker, group or broker-logger", ArgumentArity.ZeroOrOne);
+        type.HelpName = type.Name; // Otherwise the help would list the completions.
+        type.CompletionSources.Add([.. Types.Keys]);
+        return type;
+    }
 }

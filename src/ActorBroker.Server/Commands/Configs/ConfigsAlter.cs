@@ -9,49 +9,37 @@ internal static class ConfigsAlter
 {
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var target = new ConfigTarget();
-        var add = new Option<string[]>("--add", "--add-config", "--config")
+        var command = new ClusterVerb(io, "alter", "Change configs of a topic, a broker or a group");
+        var add = command.Flag<string[]>(
+            "--add, --add-config, --config", "Configs to set, separated by commas; may be repeated", "KEY=VALUE,...");
+        var file = command.Flag<string?>("--add-config-file", "A file of configs to set, KEY=VALUE", "FILE");
+        var delete = command.Flag<string[]>(
+            "--delete, --delete-config", "Configs to reset to their defaults, separated by commas; may be repeated", "KEY,...");
+        var target = new ConfigTarget(command);
+        return command.Runs(async (client, output, cancellation) =>
         {
-            Description = "Configs to set, separated by commas; may be repeated",
-            HelpName = "KEY=VALUE,...",
-        };
-        var file = new Option<string?>("--add-config-file") { Description = "A file of configs to set, KEY=VALUE", HelpName = "FILE" };
-        var delete = new Option<string[]>("--delete", "--delete-config")
-        {
-            Description = "Configs to reset to their defaults, separated by commas; may be repeated",
-            HelpName = "KEY,...",
-        };
-        var command = new Command("alter", "Change configs of a topic, a broker or a group") { add, file, delete };
-        target.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var (type, name) = target.Parse(parsed);
-            if (name is null && type != ConfigResourceType.Broker) throw new UsageException($"Give the name of the {ConfigTarget.NameOf(type)}");
+            var (type, name) = target.Parse();
+            if (name is null && type != ConfigResourceType.Broker)
+                throw new UsageException($"Give the name of the {ConfigTarget.NameOf(type)}");
             name ??= "";
-            var set = (parsed.GetValue(file) is { } path ? KeyValues.ReadFile(path) : [])
-                .Concat(KeyValues.Parse(add.Name, (parsed.GetValue(add) ?? []).SelectMany(SplitConfigs)));
+            var set = KeyValues.ReadFile(file.Value).Concat(KeyValues.Parse(add.Name, add.Value.SelectMany(SplitConfigs)));
             IncrementalAlterConfigsRequest.Config[] changes =
             [
                 .. set.Select(c => new IncrementalAlterConfigsRequest.Config(c.Key, ConfigOperation.Set, c.Value)),
-                .. (parsed.GetValue(delete) ?? []).SelectMany(keys => keys.Split(','))
+                .. delete.Value.SelectMany(keys => keys.Split(','))
                     .Select(key => new IncrementalAlterConfigsRequest.Config(key.Trim(), ConfigOperation.Delete, null)),
             ];
             if (changes.Length == 0) throw new UsageException($"Give {add.Name} or {delete.Name}");
 
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             await new ConfigAdmin(client).AlterAsync(type, name, changes, cancellation);
             var whose = name.Length == 0 ? "all brokers" : $"{ConfigTarget.NameOf(type)} {name}";
-            cluster.Output(parsed, io).Result(
+            output.Result(
                 new { type = ConfigTarget.NameOf(type), name, altered = true }, $"Completed updating config for {whose}.");
-            return ExitCode.Ok;
         });
-        return command;
     }
 
-    /// <summary>Splits <c>a=1,b=[x,y],c=x,y</c> into <c>a=1</c>, <c>b=x,y</c> and <c>c=x,y</c>. Kafka's script needs the brackets around a list; here
-    /// a part without <c>=</c> continues the value before it, and within brackets each part does.</summary>
+    /// <summary>Splits <c>a=1,b=[x,y],c=x,y</c> into <c>a=1</c>, <c>b=x,y</c> and <c>c=x,y</c>. Kafka's script needs the brackets around a
+    /// list; here a part without <c>=</c> continues the value before it, and within brackets each part does.</summary>
     internal static List<string> SplitConfigs(string text)
     {
         var configs = new List<string>();
@@ -59,7 +47,9 @@ internal static class ConfigsAlter
             if (configs.Count > 0 && (!part.Contains('=', StringComparison.Ordinal) || IsOpen(configs[^1]))) configs[^1] += "," + part;
             else configs.Add(part);
         return configs.ConvertAll(config =>
-            config.IndexOf("=[", StringComparison.Ordinal) is > 0 and var at && config[^1] == ']' ? config[..(at + 1)] + config[(at + 2)..^1] : config);
+            config.IndexOf("=[", StringComparison.Ordinal) is > 0 and var at && config[^1] == ']'
+                ? config[..(at + 1)] + config[(at + 2)..^1]
+                : config);
 
         static bool IsOpen(string config) => config.Contains("=[", StringComparison.Ordinal) && config[^1] != ']';
     }

@@ -11,29 +11,22 @@ internal static class ConfigsDescribe
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var target = new ConfigTarget();
-        var all = new Option<bool>("--all") { Description = "Also configs that are not set for NAME itself, with their defaults" };
-        var kafkaLines = KafkaScripts.Lines();
-        var command = new Command("describe", "Show the configs that are set for a topic, a broker or a group, or for all of them");
-        target.AddTo(command);
-        command.Add(all);
-        command.Add(kafkaLines);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(io, "describe", "Show the configs that are set for a topic, a broker or a group, or for all of them");
+        var target = new ConfigTarget(command);
+        var all = command.Switch("--all", "Also configs that are not set for NAME itself, with their defaults");
+        var kafkaLines = KafkaScripts.Lines(command);
+        return command.Runs(async (client, output, cancellation) =>
         {
-            var (type, wanted) = target.Parse(parsed);
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
+            var (type, wanted) = target.Parse();
             var admin = new ConfigAdmin(client);
             var rows = new List<(string Name, DescribeConfigsResponse.Config Config)>();
-            var output = cluster.Output(parsed, io);
             foreach (var name in wanted is null ? await ConfigTarget.AllAsync(client, type, cancellation) : [wanted])
             {
-                var configs = (await admin.DescribeAsync(type, name, cancellation)).Where(c => parsed.GetValue(all) || IsOwn(type, name, c))
+                var configs = (await admin.DescribeAsync(type, name, cancellation)).Where(c => all.Value || IsOwn(type, name, c))
                     .ToList();
                 rows.AddRange(configs.Select(c => (name, c)));
-                if (!parsed.GetValue(kafkaLines) || output.IsJson) continue;
-                output.Line($"{(parsed.GetValue(all) ? "All" : "Dynamic")} configs for "
+                if (!kafkaLines.Value || output.IsJson) continue;
+                output.Line($"{(all.Value ? "All" : "Dynamic")} configs for "
                     + (name.Length == 0 ? "the default broker are:" : $"{ConfigTarget.NameOf(type)} {name} are:"));
                 foreach (var c in configs)
                     output.Line($"  {c.Name}={c.Value ?? "null"} sensitive={(c.IsSensitive ? "true" : "false")} "
@@ -50,11 +43,9 @@ internal static class ConfigsDescribe
                     isReadOnly = r.Config.ReadOnly,
                     documentation = r.Config.Documentation,
                 }));
-            else if (!parsed.GetValue(kafkaLines))
+            else if (!kafkaLines.Value)
                 output.Table(Columns, rows.Select(r => new[] { r.Name, r.Config.Name, r.Config.Value, SourceOf(r.Config.ConfigSource) }));
-            return ExitCode.Ok;
         });
-        return command;
     }
 
     private static bool IsOwn(ConfigResourceType type, string name, DescribeConfigsResponse.Config config) => config.ConfigSource switch

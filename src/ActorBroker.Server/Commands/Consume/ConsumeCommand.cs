@@ -22,92 +22,67 @@ internal static class ConsumeCommand
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var topic = Names.Any("TOPIC", "One topic or several, also separated by commas", "-t");
-        var include = new Option<string?>("--include", "--whitelist")
+        var command = new ClusterVerb(io, "consume", "Read records from a topic");
+        var include = command.Flag<string?>(
+            "--include, --whitelist", "Read all topics whose names match this regular expression; needs a group", "REGEX");
+        var group = command.Flag<string?>("--group, -g", "Read as a member of this consumer group");
+        var shareGroup = command.Flag<string?>(
+            "--share-group", "Get records as a member of this share group: each record goes to one of them, until one accepts it", "GROUP");
+        var release = command.Switch("--release", "With --share-group: give the records back, so that they are delivered again");
+        var reject = command.Switch("--reject", "With --share-group: reject the records, so that they become dead letters");
+        var fromBeginning = command.Switch("--from-beginning", "Start with the oldest record of partitions without a committed offset");
+        var partition = command.Flag<int?>("--partition", "Read only this partition");
+        var offset = command.Flag<string?>(
+            "--offset", "Where to start: a number, earliest or latest; a negative number counts from the end");
+        var key = command.Flag<string?>("--key", "Print only records with this key; fast if the topic has key.index.enable");
+        var maxMessages = command.Flag<long?>("--max-messages", "End after this number of records");
+        var timeout = command.Flag<long?>("--timeout-ms", "End when no record arrives for this time");
+        var property = command.Flag<string[]>(
+            "--property, --formatter-property",
+            "What to print: print.key, print.value, print.timestamp, print.partition, print.offset, print.headers, "
+            + "key.separator, line.separator, headers.separator, null.literal",
+            "KEY=VALUE");
+        var consumerProperty = command.Flag<string[]>(
+            "--consumer-property", "A setting of Kafka's consumer, such as group.id=g; may be repeated", "KEY=VALUE");
+        var isolation = command.Flag<string?>(
+            "--isolation-level", "read_committed (the default, unlike Kafka's script) or read_uncommitted");
+        var topic = Names.Any(command, "TOPIC", "One topic or several, also separated by commas", "-t");
+        return command.Runs(async cancellation =>
         {
-            Description = "Read all topics whose names match this regular expression; needs a group",
-            HelpName = "REGEX",
-        };
-        var group = new Option<string?>("--group", "-g") { Description = "Read as a member of this consumer group" };
-        var shareGroup = new Option<string?>("--share-group")
-        {
-            Description = "Get records as a member of this share group: each record goes to one of them, until one accepts it",
-            HelpName = "GROUP",
-        };
-        var release = new Option<bool>("--release") { Description = "With --share-group: give the records back, so that they are delivered again" };
-        var reject = new Option<bool>("--reject") { Description = "With --share-group: reject the records, so that they become dead letters" };
-        var fromBeginning = new Option<bool>("--from-beginning")
-        {
-            Description = "Start with the oldest record of partitions without a committed offset",
-        };
-        var partition = new Option<int?>("--partition") { Description = "Read only this partition" };
-        var offset = new Option<string?>("--offset")
-        {
-            Description = "Where to start: a number, earliest or latest; a negative number counts from the end",
-        };
-        var key = new Option<string?>("--key") { Description = "Print only records with this key; fast if the topic has key.index.enable" };
-        var maxMessages = new Option<long?>("--max-messages") { Description = "End after this number of records" };
-        var timeout = new Option<long?>("--timeout-ms") { Description = "End when no record arrives for this time" };
-        var property = new Option<string[]>("--property", "--formatter-property")
-        {
-            Description =
-                "What to print: print.key, print.value, print.timestamp, print.partition, print.offset, print.headers, "
-                + "key.separator, line.separator, headers.separator, null.literal",
-            HelpName = "KEY=VALUE",
-        };
-        var consumerProperty = new Option<string[]>("--consumer-property")
-        {
-            Description = "A setting of Kafka's consumer, such as group.id=g; may be repeated",
-            HelpName = "KEY=VALUE",
-        };
-        var isolation = new Option<string?>("--isolation-level")
-        {
-            Description = "read_committed (the default, unlike Kafka's script) or read_uncommitted",
-        };
-        var command = new Command("consume", "Read records from a topic")
-        {
-            include, group, shareGroup, release, reject, fromBeginning, partition, offset, key, maxMessages, timeout, property, consumerProperty, isolation,
-        };
-        topic.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var settings = cluster.Settings(parsed, consumerProperty);
-            var sharing = parsed.GetValue(shareGroup);
-            if ((sharing ?? parsed.GetValue(group)) is { } name) settings["group.id"] = name;
-            if (parsed.GetValue(fromBeginning)) settings["auto.offset.reset"] = "earliest";
+            var settings = command.Settings(consumerProperty);
+            var sharing = shareGroup.Value;
+            if ((sharing ?? group.Value) is { } name) settings["group.id"] = name;
+            if (fromBeginning.Value) settings["auto.offset.reset"] = "earliest";
             // Kafka's console consumer shows only new records, which is what --from-beginning is for.
             else if (!settings.Given.Any(given => given.Key == "auto.offset.reset")) settings["auto.offset.reset"] = "latest";
-            if (parsed.GetValue(isolation) is { } level) settings["isolation.level"] = level;
-            var printed = new LineProperties();
-            printed.Add(KeyValues.Parse(property.Name, parsed.GetValue(property)));
+            if (isolation.Value is { } level) settings["isolation.level"] = level;
+            var printed = new LineProperties(KeyValues.Of(property));
             var request = new ConsumeRequest(
-                topic.SplitAtCommas(parsed),
-                parsed.GetValue(include), parsed.GetValue(partition), parsed.GetValue(offset),
-                parsed.GetValue(key) is { } text ? Encoding.UTF8.GetBytes(text) : null,
-                parsed.GetValue(maxMessages) ?? long.MaxValue, parsed.GetValue(timeout), new ConsumerOptions(settings));
-            if (sharing is not null && parsed.GetValue(fromBeginning))
+                topic.SplitAtCommas(),
+                include.Value, partition.Value, offset.Value,
+                key.Value is { } text ? Encoding.UTF8.GetBytes(text) : null,
+                maxMessages.Value ?? long.MaxValue, timeout.Value, new ConsumerOptions(settings));
+            if (sharing is not null && fromBeginning.Value)
                 throw new UsageException(
                     $"A share group decides itself where it starts: groups alter {sharing} --config share.auto.offset.reset=earliest");
             if (sharing is not null
-                && (parsed.GetValue(group) is not null || request is not { Include: null, Partition: null, StartAt: null, Key: null }))
+                && (group.Value is not null || request is not { Include: null, Partition: null, StartAt: null, Key: null }))
                 throw new UsageException("--share-group can't be combined with --group, --include, --partition, --offset or --key");
-            if (sharing is not null && parsed.GetValue(isolation) is { } wanted)
+            if (sharing is not null && isolation.Value is { } wanted)
                 throw new UsageException(
                     $"A share group decides itself what it reads: groups alter {sharing} --config share.isolation.level={wanted}");
-            if (sharing is null && (parsed.GetValue(release) || parsed.GetValue(reject)))
+            if (sharing is null && (release.Value || reject.Value))
                 throw new UsageException("--release and --reject need --share-group");
             request.Validate();
-            var answer = parsed.GetValue(reject) ? AcknowledgeType.Reject
-                : parsed.GetValue(release) ? AcknowledgeType.Release
+            var answer = reject.Value ? AcknowledgeType.Reject
+                : release.Value ? AcknowledgeType.Release
                 : AcknowledgeType.Accept;
 
             var buffered = new BufferedStream(io.Out, 64 << 10); // Its disposal would close standard output.
-            var output = cluster.Output(parsed, io with { Out = buffered });
+            var output = new Output(io with { Out = buffered }, command.IsJson);
             var printer = new RecordPrinter(buffered, printed);
             Action<ConsumedRecord> write = output.IsJson ? record => output.Json(RecordPrinter.ToJson(record)) : printer.Write;
-            await using var client = cluster.Connect(parsed, io, settings);
+            await using var client = command.Connect(settings);
             await FindTopicsAsync(io, client, request.Topics, cancellation);
             using var tooLate = new CancellationTokenSource();
             using var stop = cancellation.Register(() => tooLate.CancelAfter(LeaveLimit));
@@ -131,7 +106,6 @@ internal static class ConsumeCommand
                 throw new InvalidDataException($"{e.Message}. Before Kafka 4.0, a group needs {Classic}");
             }
         });
-        return command;
     }
 
     /// <summary>Lets the broker create missing topics, as Kafka's consumer does. Without a warning, a misspelt name would look like a topic

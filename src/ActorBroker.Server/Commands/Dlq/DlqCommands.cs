@@ -22,14 +22,11 @@ internal static class DlqCommands
 
     public static Command List(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var command = new Command("list", $"List the topics that have dead letters or {TopicConfigs.AcceptsDeadLetters}=true");
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(io, "list", $"List the topics that have dead letters or {TopicConfigs.AcceptsDeadLetters}=true");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var metadata = await new TopicAdmin(client).ListAsync(null, cancellation);
-            string[] names = [.. metadata.Response.Topics.Where(t => !t.IsInternal).Select(t => t.Name).OfType<string>()];
+            var topics = await new TopicAdmin(client).AllAsync(cancellation);
+            string[] names = [.. topics.Where(t => !t.IsInternal).Select(t => t.Name).OfType<string>()];
             var found = new ConcurrentBag<string>(await DeadLetterTopics.AcceptingAsync(client, names, cancellation));
             var parallel = new ParallelOptions { MaxDegreeOfParallelism = MaxParallel, CancellationToken = cancellation };
             await Parallel.ForEachAsync(names.Except(found).ToList(), parallel, async (name, token) =>
@@ -42,10 +39,8 @@ internal static class DlqCommands
                 var range = await TopicRange.OfAsync(client, name, cancellation);
                 rows.Add([name, range.Size, range.Size - (await range.AfterAsync(DlqRedrive.Group, cancellation)).Size]);
             }
-            cluster.Output(parsed, io).Rows(TopicColumns, rows);
-            return ExitCode.Ok;
+            output.Rows(TopicColumns, rows);
         });
-        return command;
 
         void Warn(string text)
         {
@@ -55,20 +50,16 @@ internal static class DlqCommands
 
     public static Command Show(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var topic = Names.One("TOPIC", "The dead-letter topic", "-t");
-        var group = new Option<string?>("--group", "-g") { Description = "Only records that this share group has given up", HelpName = "GROUP" };
-        var max = new Option<int>("--max-messages") { Description = "Show at most so many records", DefaultValueFactory = _ => 100 };
-        var command = new Command("show", "Show the records of a dead-letter topic, and why they are there") { group, max };
-        topic.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(io, "show", "Show the records of a dead-letter topic, and why they are there");
+        var group = command.Flag<string?>("--group, -g", "Only records that this share group has given up", "GROUP");
+        var max = command.Flag<int>("--max-messages", "Show at most so many records", otherwise: () => 100);
+        var topic = Names.One(command, "TOPIC", "The dead-letter topic", "-t");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var letters = new List<object?[]>();
-            await foreach (var record in (await TopicRange.OfAsync(client, topic.Single(parsed)!, cancellation)).ReadAsync(cancellation))
+            await foreach (var record in (await TopicRange.OfAsync(client, topic.Required, cancellation)).ReadAsync(cancellation))
             {
-                if (parsed.GetValue(group) is { } only && Header(DeadLetterNames.Group) != only) continue;
+                if (group.Value is { } only && Header(DeadLetterNames.Group) != only) continue;
                 letters.Add(
                 [
                     record.Partition.Partition, record.Offset.Value,
@@ -77,13 +68,11 @@ internal static class DlqCommands
                     int.TryParse(Header(DeadLetterNames.DeliveryCount), out var deliveries) ? deliveries : null,
                     ((RecordKey?)record.Key)?.ToString(), Header(DeadLetterNames.Message),
                 ]);
-                if (letters.Count >= parsed.GetValue(max)) break;
+                if (letters.Count >= max.Value) break;
 
                 string? Header(string name) => DeadLetterTopics.HeaderOf(record, name);
             }
-            cluster.Output(parsed, io).Rows(LetterColumns, letters);
-            return ExitCode.Ok;
+            output.Rows(LetterColumns, letters);
         });
-        return command;
     }
 }

@@ -23,30 +23,17 @@ internal static class DlqRedrive
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var topic = Names.One("TOPIC", "The dead-letter topic", "-t");
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only count the records for each topic" };
-        var to = new Option<string[]>("--to")
+        var command = new ClusterVerb(
+            io, "redrive",
+            $"Send records back to their topics. The group {Group} has the position, so the next run sends only new records");
+        var dryRun = command.Switch("--dry-run", "Only count the records for each topic");
+        var to = command.Flag<string[]>("--to", "A topic that may get records; may be repeated. Needed with ACLs", "TOPIC");
+        var skipOthers = command.Switch("--skip-others", "Skip for good the records that name another topic than those of --to");
+        var topic = Names.One(command, "TOPIC", "The dead-letter topic", "-t");
+        return command.Runs(async (client, _, cancellation) =>
         {
-            Description = "A topic that may get records; may be repeated. Needed with ACLs",
-            HelpName = "TOPIC",
-        };
-        var skipOthers = new Option<bool>("--skip-others")
-        {
-            Description = "Skip for good the records that name another topic than those of --to",
-        };
-        var command = new Command(
-            "redrive", $"Send records back to their topics. The group {Group} has the position, so the next run sends only new records")
-        {
-            dryRun, to, skipOthers,
-        };
-        topic.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var (name, named) = (topic.Single(parsed)!, parsed.GetValue(to) ?? []);
-            if (parsed.GetValue(skipOthers) && named.Length == 0) throw new UsageException($"{skipOthers.Name} needs {to.Name}");
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
+            var (name, named) = (topic.Required, to.Value);
+            if (skipOthers.Value && named.Length == 0) throw new UsageException($"{skipOthers.Name} needs {to.Name}");
             var range = await (await TopicRange.OfAsync(client, name, cancellation)).AfterAsync(Group, cancellation);
             var origins = await CountAsync(io, range, name, cancellation);
             var trustsAll = named.Length == 0 && !await HasAclsAsync(client, cancellation);
@@ -56,17 +43,15 @@ internal static class DlqRedrive
                 origins.Remove(other);
                 io.Error.WriteLine($"{count} records of {name} claim to come from {other}, which {to.Name} does not name");
             }
-            if (others.Count > 0 && !parsed.GetValue(skipOthers) && !parsed.GetValue(dryRun))
+            if (others.Count > 0 && !skipOthers.Value && !dryRun.Value)
                 throw new InvalidDataException(
                     $"No record was sent, because each writer of {name} can forge an origin. Name the right topics by {to.Name}, "
                     + $"and add {skipOthers.Name} to skip the other records");
-            if (!parsed.GetValue(dryRun)) await SendAsync(range, origins, cancellation);
+            if (!dryRun.Value) await SendAsync(range, origins, cancellation);
             io.Error.WriteLine(
-                $"{origins.Values.Sum()} records of {name} {(parsed.GetValue(dryRun) ? "would be" : "were")} sent back"
+                $"{origins.Values.Sum()} records of {name} {(dryRun.Value ? "would be" : "were")} sent back"
                 + string.Concat(origins.Select(origin => $"\n  {origin.Value} to {origin.Key}")));
-            return ExitCode.Ok;
         });
-        return command;
     }
 
     /// <summary>Counts the records that can go to each topic, and reports those that can go nowhere.</summary>

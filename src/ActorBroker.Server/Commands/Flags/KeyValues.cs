@@ -4,9 +4,11 @@ namespace ActorBroker.Server.Commands;
 internal static class KeyValues
 {
     /// <summary>Reads a properties file: <c>key=value</c> lines, and comments that start with <c>#</c> or <c>!</c>.</summary>
+    /// <param name="file">Null gives no values.</param>
     /// <exception cref="UsageException">The file can't be read, or a line has no <c>=</c>.</exception>
-    public static List<KeyValuePair<string, string>> ReadFile(string file)
+    public static List<KeyValuePair<string, string>> ReadFile(string? file)
     {
+        if (file is null) return [];
         try
         {
             var lines = File.ReadLines(file).Select(l => l.Trim()).Where(l => l.Length > 0 && l[0] is not ('#' or '!'));
@@ -18,10 +20,13 @@ internal static class KeyValues
         }
     }
 
+    /// <inheritdoc cref="Parse"/>
+    public static IEnumerable<KeyValuePair<string, string>> Of(Flag<string[]> flag) => Parse(flag.Name, flag.Value);
+
     /// <exception cref="UsageException">A value has no <c>=</c>.</exception>
-    public static IEnumerable<KeyValuePair<string, string>> Parse(string flag, IEnumerable<string>? values)
+    public static IEnumerable<KeyValuePair<string, string>> Parse(string flag, IEnumerable<string> values)
     {
-        foreach (var value in values ?? [])
+        foreach (var value in values)
         {
             var at = value.IndexOf('=', StringComparison.Ordinal);
             if (at <= 0) throw new UsageException($"{flag}: '{value}' is not KEY=VALUE");

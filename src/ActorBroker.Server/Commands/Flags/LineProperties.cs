@@ -1,16 +1,11 @@
 namespace ActorBroker.Server.Commands;
 
 /// <summary>How lines are parsed or printed, under the names of Kafka's tools: <c>print.key</c>, <c>key.separator</c> and so on.</summary>
-internal sealed class LineProperties
+internal sealed class LineProperties(IEnumerable<KeyValuePair<string, string>> given)
 {
-    private readonly Dictionary<string, string> _values = [];
+    private readonly ILookup<string, string> _values = given.ToLookup(each => each.Key, each => each.Value);
 
-    public void Add(IEnumerable<KeyValuePair<string, string>> values)
-    {
-        foreach (var (key, value) in values) _values[key] = value;
-    }
-
-    public string? Text(string key) => _values.GetValueOrDefault(key);
+    public string? Text(string key) => _values[key].LastOrDefault();
 
     /// <exception cref="UsageException">The value is neither true nor false.</exception>
     public bool? Flag(string key)

@@ -6,32 +6,15 @@ namespace ActorBroker.Server.Commands;
 /// scripts.</summary>
 internal sealed class Names
 {
-    private readonly Argument<string[]> _argument;
-    private readonly Option<string[]> _flag;
-    private readonly int _min;
-    private readonly int _max;
+    private readonly Operand<string[]> _argument;
+    private readonly Flag<string[]> _flag;
 
-    private Names(string kind, string description, int min, int max, string[] aliases)
+    private Names(Verb command, string kind, string description, int min, int max, string? alias)
     {
-        (_min, _max) = (min, max);
-        _argument = new(kind) { Arity = ArgumentArity.ZeroOrMore, Description = description };
-        _flag = new($"--{kind.ToLowerInvariant()}", aliases) { Description = $"The same as {kind}, as in Kafka's scripts", HelpName = kind };
-    }
-
-    public static Names One(string kind, string description, params string[] aliases) => new(kind, description, 1, 1, aliases);
-
-    public static Names OneOrNone(string kind, string description, params string[] aliases) => new(kind, description, 0, 1, aliases);
-
-    public static Names OneOrMore(string kind, string description, params string[] aliases) =>
-        new(kind, description, 1, int.MaxValue, aliases);
-
-    public static Names Any(string kind, string description, params string[] aliases) =>
-        new(kind, description, 0, int.MaxValue, aliases);
-
-    public void AddTo(Command command)
-    {
-        command.Add(_argument);
-        command.Add(_flag);
+        var noun = kind.ToLowerInvariant();
+        _argument = command.Argument<string[]>(kind, description, ArgumentArity.ZeroOrMore);
+        _flag = command.Flag<string[]>(
+            alias is null ? $"--{noun}" : $"--{noun}, {alias}", $"The same as {kind}, as in Kafka's scripts", kind);
         command.Validators.Add(result =>
         {
             // System.CommandLine takes an unknown option for an argument.
@@ -41,18 +24,32 @@ internal sealed class Names
                 return;
             }
             var count = (result.GetResult(_argument)?.Tokens.Count ?? 0) + (result.GetResult(_flag)?.Tokens.Count ?? 0);
-            if (count < _min) result.AddError($"The {_argument.Name.ToLowerInvariant()} is missing: {command.Name} {_argument.Name}");
-            if (count > _max) result.AddError($"Give only one {_argument.Name.ToLowerInvariant()}");
+            if (count < min) result.AddError($"The {noun} is missing: {command.Name} {kind}");
+            if (count > max) result.AddError($"Give only one {noun}");
         });
     }
 
-    public string[] All(ParseResult parsed) => [.. parsed.GetValue(_argument) ?? [], .. parsed.GetValue(_flag) ?? []];
+    public string[] All => [.. _argument.Value, .. _flag.Value];
 
-    /// <summary>Null if none is given.</summary>
-    public string? Single(ParseResult parsed) => All(parsed).SingleOrDefault();
+    /// <summary>The name of <see cref="One"/>.</summary>
+    public string Required => All.Single();
+
+    /// <summary>The name of <see cref="OneOrNone"/>; null if none is given.</summary>
+    public string? Optional => All.SingleOrDefault();
+
+    public static Names One(Verb command, string kind, string description, string? alias = null) =>
+        new(command, kind, description, 1, 1, alias);
+
+    public static Names OneOrNone(Verb command, string kind, string description) => new(command, kind, description, 0, 1, null);
+
+    public static Names OneOrMore(Verb command, string kind, string description, string? alias = null) =>
+        new(command, kind, description, 1, int.MaxValue, alias);
+
+    public static Names Any(Verb command, string kind, string description, string? alias = null) =>
+        new(command, kind, description, 0, int.MaxValue, alias);
 
     /// <summary>All names, where one argument may contain several of them, separated by commas. Only for topics: a group's name may
     /// contain a comma.</summary>
-    public string[] SplitAtCommas(ParseResult parsed) =>
-        [.. All(parsed).SelectMany(n => n.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))];
+    public string[] SplitAtCommas() =>
+        [.. All.SelectMany(n => n.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))];
 }

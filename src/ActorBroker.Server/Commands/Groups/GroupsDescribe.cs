@@ -16,46 +16,37 @@ internal static class GroupsDescribe
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var group = Names.Any("GROUP", "One group or several", "-g");
-        var all = new Option<bool>("--all-groups") { Description = "All groups" };
-        var offsets = new Option<bool>("--offsets") { Description = "Show offset and lag of each partition; the default" };
-        var members = new Option<bool>("--members") { Description = "Show the members and how many partitions each reads" };
-        var state = new Option<bool>("--state") { Description = "Show coordinator, assignor, state, number of members, lag and type" };
-        var verbose = new Option<bool>("--verbose")
-        {
-            Description = "With --members: show epochs, partitions, subscriptions, and whether the member uses the consumer protocol (UPGRADED); "
-                + "with --state: show epochs and the group's own configs",
-        };
-        var command = new Command("describe", "Describe consumer groups: their offsets and lag, members, or state")
-        {
-            all, offsets, members, state, verbose,
-        };
-        group.AddTo(command);
-        cluster.AddTo(command);
+        var command = new ClusterVerb(io, "describe", "Describe consumer groups: their offsets and lag, members, or state");
+        var all = command.Switch("--all-groups", "All groups");
+        var offsets = command.Switch("--offsets", "Show offset and lag of each partition; the default");
+        var members = command.Switch("--members", "Show the members and how many partitions each reads");
+        var state = command.Switch("--state", "Show coordinator, assignor, state, number of members, lag and type");
+        var verbose = command.Switch(
+            "--verbose",
+            "With --members: show epochs, partitions, subscriptions, and whether the member uses the consumer protocol (UPGRADED); "
+            + "with --state: show epochs and the group's own configs");
+        var group = Names.Any(command, "GROUP", "One group or several", "-g");
         command.Validators.Add(result =>
         {
             if (new[] { offsets, members, state }.Count(result.GetValue) > 1)
                 result.AddError("Give only one of --offsets, --members and --state");
         });
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(async (client, output, cancellation) =>
         {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var admin = new GroupAdmin(client);
-            var names = parsed.GetValue(all)
+            var names = all.Value
                 ? [.. (await admin.ListAsync(cancellation)).Select(g => g.GroupId)]
-                : group.All(parsed);
-            if (names.Length == 0 && !parsed.GetValue(all))
+                : group.All;
+            if (names.Length == 0 && !all.Value)
                 throw new UsageException("Give groups or --all-groups");
 
-            var groups = await ReadAsync(client, names, areListed: parsed.GetValue(all), needLags: !parsed.GetValue(members), cancellation);
-            var output = cluster.Output(parsed, io);
-            var tables = new GroupTables(output, parsed.GetValue(verbose));
-            if (parsed.GetValue(members)) tables.Members(groups.ConvertAll(g => g.Group));
-            else if (parsed.GetValue(state))
+            var groups = await ReadAsync(client, names, areListed: all.Value, needLags: !members.Value, cancellation);
+            var tables = new GroupTables(output, verbose.Value);
+            if (members.Value) tables.Members(groups.ConvertAll(g => g.Group));
+            else if (state.Value)
                 tables.States(
                     groups,
-                    parsed.GetValue(verbose) || output.IsJson
+                    verbose.Value || output.IsJson
                         ? await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Group, names, cancellation)
                         : []);
             else
@@ -65,9 +56,7 @@ internal static class GroupsDescribe
                         io.Warn($"Consumer group '{idle.Group.Group.GroupId}' has no active members.");
                 tables.Offsets(groups);
             }
-            return ExitCode.Ok;
         });
-        return command;
     }
 
     /// <param name="areListed">The broker has listed these groups. One that was deleted since then is left out.</param>

@@ -16,39 +16,35 @@ internal static class GroupsResetOffsets
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var target = new OffsetTarget();
-        var topic = new TopicFlag();
-        var group = Names.Any("GROUP", "One group or several, which must have no members", "-g");
-        var allGroups = new Option<bool>("--all-groups") { Description = "All groups without members" };
-        var allTopics = new Option<bool>("--all-topics") { Description = "All topics in which the group has committed offsets" };
-        var execute = new Option<bool>("--execute") { Description = "Commit the new offsets" };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only show the new offsets; the default" };
-        var export = new Option<bool>("--export") { Description = "Write the new offsets as CSV, for --from-file" };
-        var command = new Command("reset-offsets", "Change the offsets of consumer groups and share groups")
+        var command = new ClusterVerb(io, "reset-offsets", "Change the offsets of consumer groups and share groups");
+        var allGroups = command.Switch("--all-groups", "All groups without members");
+        var allTopics = command.Switch("--all-topics", "All topics in which the group has committed offsets");
+        var execute = command.Switch("--execute", "Commit the new offsets");
+        var dryRun = command.Switch("--dry-run", "Only show the new offsets; the default");
+        var export = command.Switch("--export", "Write the new offsets as CSV, for --from-file");
+        var topic = new TopicFlag(command);
+        var target = new OffsetTarget(command);
+        command.Validators.Add(result =>
         {
-            allGroups, allTopics, execute, dryRun, export,
-        };
-        topic.AddTo(command);
-        target.AddTo(command);
-        group.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+            if (target.All.Count(flag => result.GetResult(flag) is not null) != 1)
+                result.AddError($"Give exactly one of {string.Join(", ", target.All.Select(flag => flag.Name))}");
+        });
+        var group = Names.Any(command, "GROUP", "One group or several, which must have no members", "-g");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            var names = group.All(parsed);
-            if (names.Length > 0 == parsed.GetValue(allGroups)) throw new UsageException("Give groups or --all-groups");
-            if (parsed.GetValue(execute) && parsed.GetValue(dryRun))
+            var names = group.All;
+            if (names.Length > 0 == allGroups.Value) throw new UsageException("Give groups or --all-groups");
+            if (execute.Value && dryRun.Value)
                 throw new UsageException("--execute and --dry-run exclude each other");
             var onlyGroup = names.Length == 1 ? names[0] : null;
-            var file = target.ReadFile(parsed, onlyGroup);
-            if (new[] { topic.IsGiven(parsed), parsed.GetValue(allTopics), file is not null }.Count(given => given) != 1)
+            var file = target.ReadFile(onlyGroup);
+            if (new[] { topic.IsGiven, allTopics.Value, file is not null }.Count(given => given) != 1)
                 throw new UsageException("Give --topic, --all-topics or --from-file");
 
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var groups = parsed.GetValue(allGroups)
+            var groups = allGroups.Value
                 ? await WithoutMembersAsync(client, file?.Keys, io, cancellation)
                 : await RequireNoMembersAsync(client, names, io, cancellation);
-            var named = topic.IsGiven(parsed) ? await topic.PartitionsAsync(parsed, client, cancellation) : null;
+            var named = topic.IsGiven ? await topic.PartitionsAsync(client, cancellation) : null;
             var resets = new List<Reset>();
             foreach (var name in groups)
             {
@@ -59,21 +55,19 @@ internal static class GroupsResetOffsets
                     ? named ?? await CommittedAsync(coordinator, io, cancellation)
                     : await TopicFlag.RequireAsync(
                         client, "--from-file", [.. given.Keys.Select(p => (p.Topic, (int[]?)[p.Partition]))], cancellation);
-                var offsets = await target.ResolveAsync(parsed, coordinator, partitions, given, io, cancellation);
+                var offsets = await target.ResolveAsync(coordinator, partitions, given, io, cancellation);
                 resets.Add(new(coordinator, [.. offsets.OrderBy(o => o.Key.Topic, StringComparer.Ordinal).ThenBy(o => o.Key.Partition)]));
             }
 
-            if (parsed.GetValue(execute))
+            if (execute.Value)
                 foreach (var reset in resets)
                     await ShareGroupOffsets.ChangeAsync(reset.Group, reset.Offsets.ToDictionary(), cancellation);
-            else if (!parsed.GetValue(dryRun) && !parsed.GetValue(export))
+            else if (!dryRun.Value && !export.Value)
                 io.Warn("Nothing was changed. Add --execute to commit these offsets.");
-            var output = cluster.Output(parsed, io);
-            if (parsed.GetValue(export)) Export(output, resets, withGroup: onlyGroup is null);
-            else Write(output, resets);
-            return ExitCode.Ok;
+            if (export.Value) Export(output, resets, withGroup: onlyGroup is null);
+            else output.Objects(Columns, resets.SelectMany(
+                r => r.Offsets, (r, o) => new { Group = r.Group.GroupId, o.Key.Topic, o.Key.Partition, NewOffset = o.Value.Value }));
         });
-        return command;
     }
 
     private sealed record Reset(GroupCoordinator Group, List<KeyValuePair<TopicPartition, Offset>> Offsets);
@@ -113,7 +107,8 @@ internal static class GroupsResetOffsets
             if ((await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Group, group, cancellation))
                 .Any(c => c.ConfigSource is ConfigSource.GroupConfig && c.Name.StartsWith("share.", StringComparison.Ordinal)))
                 throw new KafkaException(
-                    ErrorCode.GroupIdNotFound, $"The share group {group} has no offsets before its first consumer. Set share.auto.offset.reset instead");
+                    ErrorCode.GroupIdNotFound,
+                    $"The share group {group} has no offsets before its first consumer. Set share.auto.offset.reset instead");
             io.Warn($"There is no group {group} yet. The first commit creates it.");
             return 0;
         }
@@ -136,24 +131,5 @@ internal static class GroupsResetOffsets
         foreach (var reset in resets)
             foreach (var (partition, offset) in reset.Offsets)
                 output.Line(OffsetsFile.LineOf(withGroup ? reset.Group.GroupId : null, partition, offset));
-    }
-
-    private static void Write(Output output, List<Reset> resets)
-    {
-        var rows = resets.SelectMany(r => r.Offsets, (r, o) => (Group: r.Group.GroupId, Partition: o.Key, Offset: o.Value));
-        if (output.IsJson)
-            output.Json(rows.Select(r => new
-            {
-                group = r.Group,
-                topic = r.Partition.Topic,
-                partition = r.Partition.Partition,
-                newOffset = r.Offset.Value,
-            }));
-        else output.Table(
-            Columns,
-            rows.Select(r => new object?[]
-            {
-                r.Group, r.Partition.Topic, r.Partition.Partition, r.Offset,
-            }));
     }
 }

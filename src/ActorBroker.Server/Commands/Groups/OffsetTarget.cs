@@ -10,45 +10,29 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>The new offsets of <c>reset-offsets</c>, given by exactly one of Kafka's flags.</summary>
-internal sealed class OffsetTarget
+internal sealed class OffsetTarget(Verb command)
 {
-    private readonly Option<bool> _earliest = new("--to-earliest") { Description = "To the oldest record" };
-    private readonly Option<bool> _latest = new("--to-latest") { Description = "To the end of the log" };
-    private readonly Option<bool> _current = new("--to-current") { Description = "To the committed offset" };
-    private readonly Option<long?> _offset = new("--to-offset") { Description = "To this offset" };
-    private readonly Option<string?> _datetime = new("--to-datetime")
-    {
-        Description = "To the first record at or after this time, such as 2026-01-31T12:00:00.000; UTC if no zone is given",
-    };
-    private readonly Option<string?> _duration = new("--by-duration")
-    {
-        Description = "To the first record that is not older than this, such as PT1H or P1DT2H",
-    };
-    private readonly Option<long?> _shift = new("--shift-by") { Description = "Forward by this number of records; back if negative" };
+    private readonly Flag<bool> _earliest = command.Switch("--to-earliest", "To the oldest record");
+    private readonly Flag<bool> _latest = command.Switch("--to-latest", "To the end of the log");
+    private readonly Flag<bool> _current = command.Switch("--to-current", "To the committed offset");
+    private readonly Flag<long?> _offset = command.Flag<long?>("--to-offset", "To this offset");
+    private readonly Flag<string?> _datetime = command.Flag<string?>(
+        "--to-datetime", "To the first record at or after this time, such as 2026-01-31T12:00:00.000; UTC if no zone is given");
+    private readonly Flag<string?> _duration = command.Flag<string?>(
+        "--by-duration", "To the first record that is not older than this, such as PT1H or P1DT2H");
+    private readonly Flag<long?> _shift = command.Flag<long?>("--shift-by", "Forward by this number of records; back if negative");
 
-    private readonly Option<string?> _file = new("--from-file")
-    {
-        Description = "To the offsets in this CSV file, as --export writes it",
-        HelpName = "FILE",
-    };
+    private readonly Flag<string?> _file = command.Flag<string?>(
+        "--from-file", "To the offsets in this CSV file, as --export writes it", "FILE");
 
-    public void AddTo(Command command)
-    {
-        Option[] all = [_earliest, _latest, _current, _offset, _datetime, _duration, _shift, _file];
-        foreach (var option in all) command.Add(option);
-        command.Validators.Add(result =>
-        {
-            if (all.Count(o => result.GetResult(o) is not null) != 1)
-                result.AddError($"Give exactly one of {string.Join(", ", all.Select(o => o.Name))}");
-        });
-    }
+    public Option[] All => [_earliest, _latest, _current, _offset, _datetime, _duration, _shift, _file];
 
     /// <summary>The offsets of each group in the file of <c>--from-file</c>; null without this flag.</summary>
     /// <param name="onlyGroup">The group of the command line, if it is the only one.</param>
     /// <exception cref="UsageException">A line of the file is wrong.</exception>
-    public Dictionary<string, Dictionary<TopicPartition, Offset>>? ReadFile(ParseResult parsed, string? onlyGroup)
+    public Dictionary<string, Dictionary<TopicPartition, Offset>>? ReadFile(string? onlyGroup)
     {
-        if (parsed.GetValue(_file) is not { } path) return null;
+        if (_file.Value is not { } path) return null;
         try
         {
             return OffsetsFile.Parse(File.ReadLines(path), onlyGroup);
@@ -63,7 +47,7 @@ internal sealed class OffsetTarget
     /// <param name="file">The offsets of the group in the file; null without <c>--from-file</c>.</param>
     /// <exception cref="UsageException">The time can't be parsed, or there is no committed offset to shift.</exception>
     public async Task<Dictionary<TopicPartition, Offset>> ResolveAsync(
-        ParseResult parsed, GroupCoordinator group, List<TopicPartition> partitions, Dictionary<TopicPartition, Offset>? file,
+        GroupCoordinator group, List<TopicPartition> partitions, Dictionary<TopicPartition, Offset>? file,
         CommandIo io, CancellationToken cancellation)
     {
         var client = group.Client;
@@ -71,10 +55,10 @@ internal sealed class OffsetTarget
         var end = await ListAsync(client, partitions, OffsetQueries.Latest, cancellation);
         Dictionary<TopicPartition, Offset> wanted;
         if (file is not null) wanted = file;
-        else if (parsed.GetValue(_earliest)) wanted = first;
-        else if (parsed.GetValue(_latest)) wanted = end;
-        else if (parsed.GetValue(_offset) is { } offset) wanted = partitions.ToDictionary(p => p, _ => new Offset(offset));
-        else if (TimestampMs(parsed, io.Time) is { } timestampMs)
+        else if (_earliest.Value) wanted = first;
+        else if (_latest.Value) wanted = end;
+        else if (_offset.Value is { } offset) wanted = partitions.ToDictionary(p => p, _ => new Offset(offset));
+        else if (TimestampMs(io.Time) is { } timestampMs)
         {
             // ListOffsets can't ask for a time before 1970.
             wanted = await ListAsync(client, partitions, timestampMs < 0 ? OffsetQueries.Earliest : timestampMs, cancellation);
@@ -87,7 +71,7 @@ internal sealed class OffsetTarget
         else
         {
             var current = await ShareGroupOffsets.FetchAsync(group, partitions, cancellation);
-            var shift = parsed.GetValue(_shift);
+            var shift = _shift.Value;
             if (shift is not null && partitions.FirstOrDefault(p => !current.ContainsKey(p)) is { Topic: not null } missing)
                 throw new UsageException($"{_shift.Name}: group {group.GroupId} has no committed offset in {missing}");
             wanted = partitions.ToDictionary(p => p, p => current.TryGetValue(p, out var known) ? known + (shift ?? 0) : end[p]);
@@ -107,13 +91,13 @@ internal sealed class OffsetTarget
     internal static bool TryParseTime(string text, out DateTimeOffset time) =>
         DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out time);
 
-    private long? TimestampMs(ParseResult parsed, TimeProvider time)
+    private long? TimestampMs(TimeProvider time)
     {
-        if (parsed.GetValue(_datetime) is { } text)
+        if (_datetime.Value is { } text)
             return TryParseTime(text, out var at)
                 ? at.ToUnixTimeMilliseconds()
                 : throw new UsageException($"{_datetime.Name}: '{text}' is not a time such as 2026-01-31T12:00:00.000");
-        if (parsed.GetValue(_duration) is not { } duration) return null;
+        if (_duration.Value is not { } duration) return null;
         try
         {
             return time.GetUtcNow().ToUnixTimeMilliseconds() - (long)XmlConvert.ToTimeSpan(duration).TotalMilliseconds;

@@ -8,21 +8,17 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>The flag <c>--topic</c> of commands that change single partitions: <c>orders</c>, or <c>orders:0,2</c>.</summary>
-internal sealed class TopicFlag
+internal sealed class TopicFlag(Verb command)
 {
-    private readonly Option<string[]> _option = new("--topic", "-t")
-    {
-        Description = "TOPIC, or TOPIC:0,2 for some of its partitions; may be repeated",
-    };
+    private readonly Flag<string[]> _option = command.Flag<string[]>(
+        "--topic, -t", "TOPIC, or TOPIC:0,2 for some of its partitions; may be repeated");
 
-    public void AddTo(Command command) => command.Add(_option);
-
-    public bool IsGiven(ParseResult parsed) => parsed.GetValue(_option) is { Length: > 0 };
+    public bool IsGiven => _option.Value.Length > 0;
 
     /// <exception cref="UsageException">The text is wrong, or a partition does not exist.</exception>
     /// <exception cref="KafkaException">A topic does not exist.</exception>
-    public Task<List<TopicPartition>> PartitionsAsync(ParseResult parsed, KafkaClient client, CancellationToken cancellation) =>
-        RequireAsync(client, _option.Name, [.. parsed.GetValue(_option)!.Select(Parse)], cancellation);
+    public Task<List<TopicPartition>> PartitionsAsync(KafkaClient client, CancellationToken cancellation) =>
+        RequireAsync(client, _option.Name, [.. _option.Value.Select(Parse)], cancellation);
 
     /// <summary>Checks that the partitions exist.</summary>
     /// <param name="flag">The flag that names them, for the error message.</param>

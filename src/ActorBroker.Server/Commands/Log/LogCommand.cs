@@ -10,31 +10,25 @@ internal static class LogCommand
 
     private static Command Dump(CommandIo io)
     {
-        var files = new Argument<string[]>("FILE")
+        var command = new Verb("dump", "Show the batches of a segment, or the entries of an index or a producer snapshot");
+        var files = command.Argument<string[]>(
+            "FILE", "Files that end in .log, .index, .timeindex, .txnindex or .snapshot", arity: ArgumentArity.ZeroOrMore);
+        var filesFlag = command.Flag<string?>("--files", "The same, separated by commas");
+        var deep = command.Switch("--deep-iteration", "Show each record of a batch");
+        var data = command.Switch("--print-data-log", "Show keys and values too");
+        var offsets = command.Switch("--offsets-decoder", "Decode keys and values of __consumer_offsets");
+        var json = command.Switch("--json", "Write a line of JSON for each batch, record or entry");
+        return command.Runs(() =>
         {
-            Arity = ArgumentArity.ZeroOrMore,
-            Description = "Files that end in .log, .index, .timeindex, .txnindex or .snapshot",
-        };
-        var filesFlag = new Option<string?>("--files") { Description = "The same, separated by commas" };
-        var deep = new Option<bool>("--deep-iteration") { Description = "Show each record of a batch" };
-        var data = new Option<bool>("--print-data-log") { Description = "Show keys and values too" };
-        var offsets = new Option<bool>("--offsets-decoder") { Description = "Decode keys and values of __consumer_offsets" };
-        var json = new Option<bool>("--json") { Description = "Write a line of JSON for each batch, record or entry" };
-        var command = new Command("dump", "Show the batches of a segment, or the entries of an index or a producer snapshot")
-        {
-            files, filesFlag, deep, data, offsets, json,
-        };
-        command.SetAction(parsed =>
-        {
-            var listed = parsed.GetValue(filesFlag)?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [];
-            string[] all = [.. parsed.GetValue(files) ?? [], .. listed];
+            var listed = filesFlag.Value?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [];
+            string[] all = [.. files.Value, .. listed];
             if (all.Length == 0) throw new UsageException("Give the files to dump");
             var buffered = new BufferedStream(io.Out, 64 << 10);
-            var output = new Output(io with { Out = buffered }, parsed.GetValue(json));
+            var output = new Output(io with { Out = buffered }, json.Value);
             var options = new DumpOptions(
-                Records: parsed.GetValue(deep) || parsed.GetValue(data) || parsed.GetValue(offsets),
-                Data: parsed.GetValue(data) || parsed.GetValue(offsets),
-                DecodeOffsets: parsed.GetValue(offsets));
+                Records: deep.Value || data.Value || offsets.Value,
+                Data: data.Value || offsets.Value,
+                DecodeOffsets: offsets.Value);
             var isSound = true;
             try
             {
@@ -46,7 +40,6 @@ internal static class LogCommand
             }
             return isSound ? ExitCode.Ok : ExitCode.Failed;
         });
-        return command;
     }
 
     private static bool DumpFile(Output output, string file, DumpOptions options)

@@ -16,63 +16,42 @@ internal static class LogDirsCommand
 
     private static Command Move(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var topic = Names.One("TOPIC", "The topic's name");
-        var partition = new Option<int?>("--partition") { Description = "One partition of the topic; default: all that the broker has" };
-        var broker = new Option<int>("--broker") { Description = "The broker that has the replicas", HelpName = "ID", Required = true };
-        var to = new Option<string>("--to")
+        var command = new ClusterVerb(io, "move", "Move replicas to another data directory of their broker, while they serve");
+        var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all that the broker has");
+        var broker = command.Flag<int>("--broker", "The broker that has the replicas", "ID", required: true);
+        var to = command.Flag<string>(
+            "--to", "The new data directory, as log-dirs describe shows it. The present one cancels a move", "DIR", required: true);
+        var wait = command.Switch("--wait", "Wait until the replicas are there");
+        var topic = Names.One(command, "TOPIC", "The topic's name");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            Description = "The new data directory, as log-dirs describe shows it. The present one cancels a move",
-            HelpName = "DIR",
-            Required = true,
-        };
-        var wait = new Option<bool>("--wait") { Description = "Wait until the replicas are there" };
-        var command = new Command("move", "Move replicas to another data directory of their broker, while they serve")
-        {
-            partition, broker, to, wait,
-        };
-        topic.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var (name, id, directory) = (topic.Single(parsed)!, new BrokerId(parsed.GetValue(broker)), parsed.GetValue(to)!);
+            var (name, id, directory) = (topic.Required, new BrokerId(broker.Value), to.Value);
             if (!Path.IsPathRooted(directory))
                 throw new UsageException($"--to: '{directory}' is not a whole path, as log-dirs describe shows it");
-            var moves = (await new TopicAdmin(client).ListAsync([name], cancellation)).RequireTopic(name).Partitions
-                .Where(p => p.ReplicaNodes.Contains(id) && p.Index == (parsed.GetValue(partition) ?? p.Index))
+            var moves = (await new TopicAdmin(client).RequireAsync(name, cancellation)).Partitions
+                .Where(p => p.ReplicaNodes.Contains(id) && p.Index == (partition.Value ?? p.Index))
                 .Select(p => new DirectoryMove(id, new(name, p.Index), directory)).ToList();
             if (moves.Count == 0) throw new KafkaException(ErrorCode.ReplicaNotAvailable, $"Broker {id} has no such replica of {name}.");
-            var (mover, output) = (new DirectoryMoves(io, client), cluster.Output(parsed, io));
+            var mover = new DirectoryMoves(io, client);
             var exit = PartitionOutcomes.Write(output, await mover.StartAsync(moves, cancellation), $"it moves to {directory}");
-            if (!parsed.GetValue(wait) || exit != ExitCode.Ok) return exit;
+            if (!wait.Value || exit != ExitCode.Ok) return exit;
             await mover.WaitAsync(moves, cancellation);
             output.Result(new { topic = name, moved = true }, $"The replicas are in {directory}.");
             return ExitCode.Ok;
         });
-        return command;
     }
 
     private static Command Describe(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var brokers = new Option<string?>("--brokers")
+        var command = new ClusterVerb(io, "describe", "Show state, partitions, size and free space of each data directory");
+        var brokers = command.Flag<string?>(
+            "--brokers", "Ids of brokers, separated by commas; default: all (kafka-log-dirs calls this --broker-list)", "ID,...");
+        var topics = command.Flag<string?>(
+            "--topic-list", "Count only partitions of these topics, separated by commas; default: all", "TOPIC,...");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            Description = "Ids of brokers, separated by commas; default: all (kafka-log-dirs calls this --broker-list)",
-            HelpName = "ID,...",
-        };
-        var topics = new Option<string?>("--topic-list")
-        {
-            Description = "Count only partitions of these topics, separated by commas; default: all",
-            HelpName = "TOPIC,...",
-        };
-        var command = new Command("describe", "Show state, partitions, size and free space of each data directory") { brokers, topics };
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var described = await new LogDirsAdmin(client).DescribeWithFuturesAsync(
-                Ids(parsed.GetValue(brokers)), parsed.GetValue(topics)?.Split(','), cancellation);
+                Ids(brokers.Value), topics.Value?.Split(','), cancellation);
             var rows = described.SelectMany(b => b.Directories.Select(d => new
             {
                 broker = b.Broker.Value,
@@ -89,7 +68,6 @@ internal static class LogDirsCommand
                         p => new { partition = p.PartitionIndex, bytes = p.PartitionSize, isFuture = p.IsFutureKey }),
                 }),
             })).ToList();
-            var output = cluster.Output(parsed, io);
             if (output.IsJson) output.Json(rows);
             else output.Table(Columns, rows.Select(r => new object?[]
             {
@@ -102,7 +80,6 @@ internal static class LogDirsCommand
                         $"Broker {row.broker} moves {name}-{copy.partition} to {row.logDir}: {ByteSize.Text(copy.bytes)} are copied.");
             return rows.All(r => r.state == "ok") ? ExitCode.Ok : ExitCode.Failed;
         });
-        return command;
     }
 
     private static BrokerId[]? Ids(string? text) => text?.Split(',').Select(id =>

@@ -39,15 +39,23 @@ internal sealed class Output(CommandIo io, bool json)
     /// <summary>A table, or in JSON an object for each row: the column StartOffset is the field startOffset.</summary>
     public void Rows(string[] columns, IEnumerable<object?[]> rows)
     {
-        if (IsJson) Json(rows.Select(row => columns.Zip(row).ToDictionary(cell => JsonNamingPolicy.CamelCase.ConvertName(cell.First), cell => cell.Second)));
+        if (IsJson) Json(rows.Select(
+            row => columns.Zip(row).ToDictionary(cell => JsonNamingPolicy.CamelCase.ConvertName(cell.First), cell => cell.Second)));
         else Table(columns, rows);
+    }
+
+    /// <summary>Objects as JSON, or a table whose columns have their properties, in the order of their declaration.</summary>
+    public void Objects<T>(string[] columns, IEnumerable<T> rows)
+    {
+        var properties = typeof(T).GetProperties();
+        if (IsJson) Json(rows);
+        else Table(columns, rows.Select(row => Array.ConvertAll(properties, property => property.GetValue(row))));
     }
 
     /// <summary>Columns under their names. Long cells are never wrapped, so that scripts can split the lines.</summary>
     public void Table(string[] columns, IEnumerable<object?[]> rows)
     {
-        List<string[]> all =
-            [columns, .. rows.Select(row => Array.ConvertAll(row, cell => cell is null or "" ? "-" : PrintableText.Of(TextOf(cell))))];
+        List<string[]> all = [columns, .. rows.Select(row => Array.ConvertAll(row, CellOf))];
         var widths = columns.Select((_, i) => all.Max(row => row[i].Length)).ToArray();
         var lines = all.ConvertAll(row => string.Join(' ', row.Zip(widths, (cell, width) => cell.PadRight(width))).TrimEnd());
         if (io.OutHasColors) lines[0] = $"\e[1m{lines[0]}\e[0m";
@@ -56,9 +64,12 @@ internal sealed class Output(CommandIo io, bool json)
 
     private void Write(string lines) => io.Out.Write(Encoding.UTF8.GetBytes(lines + "\n"));
 
+    private static string CellOf(object? value) => value is null || TextOf(value) is not [_, ..] text ? "-" : PrintableText.Of(text);
+
     private static string TextOf(object value) => value switch
     {
         bool flag => flag ? "true" : "false",
+        IEnumerable<int> numbers => string.Join(',', numbers),
         IEnumerable<string> list => $"[{string.Join(',', list)}]",
         _ => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "",
     };

@@ -47,7 +47,8 @@ internal sealed class LineParser
     }
 
     /// <summary>Replaces \t, \n, \r, \0, \\ and \u0001 in a separator, as the shell does not. Other backslashes stay.</summary>
-    internal static string Unescape(string text) => Regex.Replace(text, @"\\([tnr0\\]|u[0-9a-fA-F]{4})", escape => Regex.Unescape(escape.Value));
+    internal static string Unescape(string text) =>
+        Regex.Replace(text, @"\\([tnr0\\]|u[0-9a-fA-F]{4})", escape => Regex.Unescape(escape.Value));
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(Unescape(text));
 

@@ -10,74 +10,56 @@ internal static class ProduceCommand
 {
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var topic = Names.One("TOPIC", "The topic to write to", "-t");
-        var file = new Option<string?>("--file", "-f")
-        {
-            Description = "Read lines from this file instead of standard input",
-            HelpName = "FILE",
-        };
-        var partition = new Option<int?>("--partition") { Description = "Send all records to this partition" };
-        var keySeparator = new Option<string?>("--key-separator") { Description = "Lines have a key, this separator and a value" };
-        var property = new Option<string[]>("--property", "--reader-property")
-        {
-            Description = "How to parse lines: parse.key, key.separator, parse.headers, headers.delimiter, headers.separator, "
-                + "headers.key.separator, null.marker, ignore.error",
-            HelpName = "KEY=VALUE",
-        };
-        var producerProperty = new Option<string[]>("--producer-property")
-        {
-            Description = "A setting of Kafka's producer, such as acks=1; may be repeated",
-            HelpName = "KEY=VALUE",
-        };
-        var acks = new Option<string?>("--acks", "--request-required-acks") { Description = "0, 1 or all" };
+        var command = new ClusterVerb(io, "produce", "Send lines to a topic");
+        var file = command.Flag<string?>("--file, -f", "Read lines from this file instead of standard input", "FILE");
+        var partition = command.Flag<int?>("--partition", "Send all records to this partition");
+        var keySeparator = command.Flag<string?>("--key-separator", "Lines have a key, this separator and a value");
+        var property = command.Flag<string[]>(
+            "--property, --reader-property",
+            "How to parse lines: parse.key, key.separator, parse.headers, headers.delimiter, headers.separator, "
+            + "headers.key.separator, null.marker, ignore.error",
+            "KEY=VALUE");
+        var producerProperty = command.Flag<string[]>(
+            "--producer-property", "A setting of Kafka's producer, such as acks=1; may be repeated", "KEY=VALUE");
+        var acks = command.Flag<string?>("--acks, --request-required-acks", "0, 1 or all");
         acks.AcceptOnlyFromAmong("all", "1", "0", "-1");
-        var codec = new Option<string?>("--compression-codec", "--compression-type")
+        var codec = command.Flag<string?>(
+            "--compression-codec, --compression-type",
+            "none, gzip, snappy, lz4 or zstd; gzip if the flag stands alone");
+        codec.Arity = ArgumentArity.ZeroOrOne;
+        var batchSize = command.Flag<int?>("--batch-size", "Size of a batch in bytes");
+        var linger = command.Flag<int?>("--timeout", "Milliseconds for which a batch waits for more records");
+        var sync = command.Switch("--sync", "Wait for the acknowledgement of each record before sending the next");
+        var topic = Names.One(command, "TOPIC", "The topic to write to", "-t");
+        return command.Runs(async cancellation =>
         {
-            Arity = ArgumentArity.ZeroOrOne,
-            Description = "none, gzip, snappy, lz4 or zstd; gzip if the flag stands alone",
-        };
-        var batchSize = new Option<int?>("--batch-size") { Description = "Size of a batch in bytes" };
-        var linger = new Option<int?>("--timeout") { Description = "Milliseconds for which a batch waits for more records" };
-        var sync = new Option<bool>("--sync") { Description = "Wait for the acknowledgement of each record before sending the next" };
-        var command = new Command("produce", "Send lines to a topic")
-        {
-            file, partition, keySeparator, property, producerProperty, acks, codec, batchSize, linger, sync,
-        };
-        topic.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var settings = cluster.Settings(parsed, producerProperty);
+            var settings = command.Settings(producerProperty);
             if (settings["transactional.id"] is not null)
                 throw new UsageException("transactional.id: produce sends records without transactions");
             if (!settings.Given.Any(given => given.Key == "partitioner.class")) settings["partitioner.class"] = "roundrobin";
-            if (parsed.GetValue(acks) is { } wantedAcks) settings["acks"] = wantedAcks;
-            if (parsed.GetResult(codec) is not null) settings["compression.type"] = parsed.GetValue(codec) ?? "gzip";
-            if (parsed.GetValue(batchSize) is { } bytes) settings["batch.size"] = $"{bytes}";
-            if (parsed.GetValue(linger) is { } ms) settings["linger.ms"] = $"{ms}";
-            var readerProperties = new LineProperties();
-            readerProperties.Add(KeyValues.Parse(property.Name, parsed.GetValue(property)));
-            var parser = new LineParser(readerProperties, parsed.GetValue(keySeparator));
-            var (options, name, only) = (new ProducerOptions(settings), topic.Single(parsed)!, parsed.GetValue(partition));
+            if (acks.Value is { } wantedAcks) settings["acks"] = wantedAcks;
+            if (codec.IsGiven) settings["compression.type"] = codec.Value ?? "gzip";
+            if (batchSize.Value is { } bytes) settings["batch.size"] = $"{bytes}";
+            if (linger.Value is { } ms) settings["linger.ms"] = $"{ms}";
+            var readerProperties = new LineProperties(KeyValues.Of(property));
+            var parser = new LineParser(readerProperties, keySeparator.Value);
+            var (options, name, only) = (new ProducerOptions(settings), topic.Required, partition.Value);
 
-            await using var source = parsed.GetValue(file) is { } path ? File.OpenRead(path) : null;
-            await using var client = cluster.Connect(parsed, io, settings);
+            await using var source = file.Value is { } path ? File.OpenRead(path) : null;
+            await using var client = command.Connect(settings);
             await TopicLookup.CreateIfMissingAsync(client, name, cancellation);
             TopicLookup.PartitionsOf(client, name, only);
             await using var producer = new RecordProducer(client, options);
             var sent = await SendAsync(
                 io, producer, line => parser.Parse(line) with { Topic = name, Partition = only }, source ?? io.In,
-                parsed.GetValue(sync), cancellation);
-            var output = cluster.Output(parsed, io);
-            if (output.IsJson) output.Json(new { records = sent.Records, failed = sent.Failed, bytes = sent.Bytes });
+                sync.Value, cancellation);
+            if (command.IsJson) new Output(io, json: true).Json(new { records = sent.Records, failed = sent.Failed, bytes = sent.Bytes });
             else if (io.ErrorIsTerminal) io.Error.WriteLine($"{sent.Records} records sent");
             foreach (var error in sent.Errors) io.Fail(error.Message);
             if (sent.Failed > 0) io.Fail($"{sent.Failed} records were not delivered");
             if (sent.Malformed is { } malformed) io.Fail($"{malformed}. Records sent before this line: {sent.Records}");
             return sent is { Failed: 0, Malformed: null } ? ExitCode.Ok : ExitCode.Failed;
         });
-        return command;
     }
 
     private static async Task<Sent> SendAsync(
@@ -118,9 +100,12 @@ internal static class ProduceCommand
             [.. new[] { refusal, producer.Failure }.OfType<Exception>()], malformed);
     }
 
-    /// <summary>The length of the file from which the shell redirects standard input; zero for a pipe, or where there is no such name.</summary>
+    /// <summary>The length of the file from which the shell redirects standard input; zero for a pipe, or where there is no such
+    /// name.</summary>
     private static long LengthOfInput() =>
-        File.Exists("/dev/stdin") && File.ResolveLinkTarget("/dev/stdin", returnFinalTarget: true) is FileInfo { Exists: true } file ? file.Length : 0;
+        File.Exists("/dev/stdin") && File.ResolveLinkTarget("/dev/stdin", returnFinalTarget: true) is FileInfo { Exists: true } file
+            ? file.Length
+            : 0;
 
     /// <param name="Malformed">The error of the line at which the command ended; null if all lines were sent.</param>
     private sealed record Sent(long Records, long Bytes, long Failed, Exception[] Errors, string? Malformed);

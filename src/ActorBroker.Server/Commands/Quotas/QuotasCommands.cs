@@ -13,62 +13,55 @@ internal static class QuotasCommands
 
     public static Command Describe(CommandIo io)
     {
-        var (cluster, entity) = (new ClusterFlags(), new QuotaFlags());
-        var command = new Command("describe", "Show the quotas of users, client ids and addresses");
-        entity.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(io, "describe", "Show the quotas of users, client ids and addresses");
+        var entity = new QuotaFlags(command);
+        return command.Runs(async (client, output, cancellation) =>
         {
-            var components = Array.ConvertAll(entity.Parts(parsed), part => new DescribeClientQuotasRequest.Component(
-                part.EntityType, part.EntityName is null ? DescribeClientQuotasRequest.Default : DescribeClientQuotasRequest.Exact, part.EntityName));
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var found = (await new QuotaAdmin(client).DescribeAsync(components, cancellation)).SelectMany(entry => entry.Values.Select(value =>
-                (User: NameOf(entry, "user"), ClientId: NameOf(entry, "client-id"), Ip: NameOf(entry, "ip"), value.Key, value.Value)));
-            var output = cluster.Output(parsed, io);
-            if (output.IsJson)
-                output.Json(found.Select(q => new { user = q.User, clientId = q.ClientId, ip = q.Ip, quota = q.Key, value = q.Value }));
-            else
-                output.Table(Columns, found.Select(q => new[] { q.User, q.ClientId, q.Ip, q.Key, q.Value.ToString(CultureInfo.InvariantCulture) }));
-            return ExitCode.Ok;
+            var components = Array.ConvertAll(entity.Parts(), part => new DescribeClientQuotasRequest.Component(
+                part.EntityType, part.EntityName is null ? DescribeClientQuotasRequest.Default : DescribeClientQuotasRequest.Exact,
+                part.EntityName));
+            output.Objects(Columns, (await new QuotaAdmin(client).DescribeAsync(components, cancellation)).SelectMany(
+                entry => entry.Values, (entry, quota) => new
+                {
+                    user = NameOf(entry, "user"),
+                    clientId = NameOf(entry, "client-id"),
+                    ip = NameOf(entry, "ip"),
+                    quota = quota.Key,
+                    value = quota.Value,
+                }));
         });
-        return command;
     }
 
     public static Command Alter(CommandIo io)
     {
-        var (cluster, entity) = (new ClusterFlags(), new QuotaFlags());
-        var add = new Option<string[]>("--add", "--add-config")
+        var command = new ClusterVerb(io, "alter", "Set and remove quotas of a user, a client id, both, or an address");
+        var add = command.Flag<string[]>(
+            "--add, --add-config",
+            "producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate; for addresses connection_creation_rate",
+            "QUOTA=VALUE,...");
+        var delete = command.Flag<string[]>("--delete, --delete-config", "Quotas to remove", "QUOTA,...");
+        var entity = new QuotaFlags(command);
+        return command.Runs(async (client, output, cancellation) =>
         {
-            Description = "producer_byte_rate, consumer_byte_rate, request_percentage, controller_mutation_rate; for addresses connection_creation_rate",
-            HelpName = "QUOTA=VALUE,...",
-        };
-        var delete = new Option<string[]>("--delete", "--delete-config") { Description = "Quotas to remove", HelpName = "QUOTA,..." };
-        var command = new Command("alter", "Set and remove quotas of a user, a client id, both, or an address") { add, delete };
-        entity.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var parts = entity.Parts(parsed);
+            var parts = entity.Parts();
             if (parts.Length == 0) throw new UsageException("Give --user, --client-id or --ip");
             AlterClientQuotasRequest.Op[] changes =
             [
-                .. KeyValues.Parse(add.Name, (parsed.GetValue(add) ?? []).SelectMany(ConfigsAlter.SplitConfigs)).Select(quota =>
+                .. KeyValues.Parse(add.Name, add.Value.SelectMany(ConfigsAlter.SplitConfigs)).Select(quota =>
                     double.TryParse(quota.Value, CultureInfo.InvariantCulture, out var value)
                         ? new AlterClientQuotasRequest.Op(quota.Key, value, Remove: false)
                         : throw new UsageException($"{add.Name}: '{quota.Value}' is not a number")),
-                .. (parsed.GetValue(delete) ?? []).SelectMany(keys => keys.Split(','))
+                .. delete.Value.SelectMany(keys => keys.Split(','))
                     .Select(key => new AlterClientQuotasRequest.Op(key.Trim(), 0, Remove: true)),
             ];
             if (changes.Length == 0) throw new UsageException($"Give {add.Name} or {delete.Name}");
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             await new QuotaAdmin(client).AlterAsync(parts, changes, cancellation);
-            if (Array.Exists(parts, part => part.EntityType == "user" && part.EntityName?.StartsWith("User:", StringComparison.Ordinal) is true))
+            if (Array.Exists(
+                parts, part => part.EntityType == "user" && part.EntityName?.StartsWith("User:", StringComparison.Ordinal) is true))
                 io.Warn("Unlike an ACL, a quota names its user without User:");
             var whose = string.Join(", ", parts.Select(part => $"{part.EntityType} {part.EntityName ?? QuotaFlags.Default}"));
-            cluster.Output(parsed, io).Result(new { entity = whose, altered = true }, $"Completed updating quotas of {whose}.");
-            return ExitCode.Ok;
+            output.Result(new { entity = whose, altered = true }, $"Completed updating quotas of {whose}.");
         });
-        return command;
     }
 
     private static string? NameOf(DescribeClientQuotasResponse.Entry entry, string type)
@@ -80,31 +73,22 @@ internal static class QuotasCommands
 }
 
 /// <summary>The flags that name the clients with a quota.</summary>
-internal sealed class QuotaFlags
+internal sealed class QuotaFlags(Verb command)
 {
     /// <summary>Shown for each client without a quota of its own.</summary>
     public const string Default = "<default>";
 
-    private readonly (string Type, Option<string?> Name, Option<bool> Default)[] _parts =
+    private readonly (string Type, Flag<string?> Name, Flag<bool> Default)[] _parts =
     [
-        ("user", new("--user") { Description = "A user" }, new("--user-defaults") { Description = "All users without a quota of their own" }),
-        ("client-id", new("--client-id", "--client") { Description = "A client id" },
-            new("--client-defaults") { Description = "All client ids without a quota of their own" }),
-        ("ip", new("--ip") { Description = "An address" }, new("--ip-defaults") { Description = "All addresses without a quota of their own" }),
+        ("user", command.Flag<string?>("--user", "A user"), command.Switch("--user-defaults", "All users without a quota of their own")),
+        ("client-id", command.Flag<string?>("--client-id, --client", "A client id"),
+            command.Switch("--client-defaults", "All client ids without a quota of their own")),
+        ("ip", command.Flag<string?>("--ip", "An address"), command.Switch("--ip-defaults", "All addresses without a quota of their own")),
     ];
 
-    public void AddTo(Command command)
-    {
-        foreach (var (_, name, isDefault) in _parts)
-        {
-            command.Add(name);
-            command.Add(isDefault);
-        }
-    }
-
-    public QuotaEntityPart[] Parts(ParseResult parsed) =>
+    public QuotaEntityPart[] Parts() =>
     [
-        .. _parts.Where(part => parsed.GetValue(part.Name) is not null || parsed.GetValue(part.Default))
-            .Select(part => new QuotaEntityPart(part.Type, parsed.GetValue(part.Name))),
+        .. _parts.Where(part => part.Name.Value is not null || part.Default.Value)
+            .Select(part => new QuotaEntityPart(part.Type, part.Name.Value)),
     ];
 }

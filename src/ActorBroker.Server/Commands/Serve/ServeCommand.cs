@@ -23,58 +23,38 @@ internal static class ServeCommand
 
     public static Command Create(CommandIo io)
     {
-        var config = new Option<string?>("--config", "-c")
-        {
-            Description = "Configuration file: HOCON, or a Kafka server.properties. Variables such as KAFKA_NUM_PARTITIONS override it",
-            HelpName = "FILE",
-        };
-        var data = new Option<string?>("--data", "-d")
-        {
-            Description = "Data directory; default: log.dirs of the configuration, or ./data",
-            HelpName = "DIR",
-        };
-        var listen = new Option<string?>("--listen", "-l")
-        {
-            Description =
-                "Address for Kafka clients, instead of all listeners of the configuration. These are by default 127.0.0.1:9092, and "
-                + "127.0.0.1:9192 for programs with Akka.Remote. Port 0 is any free port",
-            HelpName = "[HOST:]PORT",
-        };
-        var http = new Option<string>("--http")
-        {
-            DefaultValueFactory = _ => "127.0.0.1:8080",
-            Description = "Address of the dashboard, metrics, health checks and the REST API",
-            HelpName = "[HOST:]PORT",
-        };
-        var noHttp = new Option<bool>("--no-http") { Description = "Serve no HTTP" };
-        var set = new Option<string[]>("--set", "--override")
-        {
-            Description = "A key of the configuration, which overrides the file; may be repeated",
-            HelpName = "KEY=VALUE",
-        };
-        var level = new Option<LogLevel>("--log-level")
-        {
-            DefaultValueFactory = _ => LogLevel.Information,
-            Description = "Lowest level of the events that are logged to standard error",
-        };
-        var format = new Option<LogFormat>("--log-format")
-        {
-            DefaultValueFactory = _ => LogFormat.Text,
-            Description = "Log each event as a line of text or of JSON",
-        };
-        var command = new Command("serve", "Run a broker") { config, data, listen, http, noHttp, set, level, format };
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new Verb("serve", "Run a broker");
+        var config = command.Flag<string?>(
+            "--config, -c",
+            "Configuration file: HOCON, or a Kafka server.properties. Variables such as KAFKA_NUM_PARTITIONS override it",
+            "FILE");
+        var data = command.Flag<string?>("--data, -d", "Data directory; default: log.dirs of the configuration, or ./data", "DIR");
+        var listen = command.Flag<string?>(
+            "--listen, -l",
+            "Address for Kafka clients, instead of all listeners of the configuration. These are by default 127.0.0.1:9092, and "
+            + "127.0.0.1:9192 for programs with Akka.Remote. Port 0 is any free port",
+            "[HOST:]PORT");
+        var http = command.Flag<string>(
+            "--http", "Address of the dashboard, metrics, health checks and the REST API", "[HOST:]PORT",
+            otherwise: () => "127.0.0.1:8080");
+        var noHttp = command.Switch("--no-http", "Serve no HTTP");
+        var set = command.Flag<string[]>(
+            "--set, --override", "A key of the configuration, which overrides the file; may be repeated", "KEY=VALUE");
+        var level = command.Flag<LogLevel>(
+            "--log-level", "Lowest level of the events that are logged to standard error", otherwise: () => LogLevel.Information);
+        var format = command.Flag<LogFormat>(
+            "--log-format", "Log each event as a line of text or of JSON", otherwise: () => LogFormat.Text);
+        return command.Runs(async cancellation =>
         {
             var keys = new List<KeyValuePair<string, string?>>();
-            if (parsed.GetValue(data) is { } directory) keys.Add(new("log.dirs", directory));
+            if (data.Value is { } directory) keys.Add(new("log.dirs", directory));
             keys.AddRange(
-                KeyValues.Parse(set.Name, parsed.GetValue(set)).Select(s => KeyValuePair.Create(s.Key, (string?)s.Value)));
-            HostAndPort? kafka = parsed.GetValue(listen) is { } address ? AddressOf(listen.Name, address) : null;
-            HostAndPort? web = parsed.GetValue(noHttp) ? null : AddressOf(http.Name, parsed.GetValue(http)!);
-            using var logging = StandardErrorLogging.Create(parsed.GetValue(level), parsed.GetValue(format));
-            return await RunAsync(io, Resolve(parsed.GetValue(config)), keys, kafka, web, logging, cancellation);
+                KeyValues.Of(set).Select(s => KeyValuePair.Create(s.Key, (string?)s.Value)));
+            HostAndPort? kafka = listen.Value is { } address ? AddressOf(listen.Name, address) : null;
+            HostAndPort? web = noHttp.Value ? null : AddressOf(http.Name, http.Value);
+            using var logging = StandardErrorLogging.Create(level.Value, format.Value);
+            return await RunAsync(io, Resolve(config.Value), keys, kafka, web, logging, cancellation);
         });
-        return command;
     }
 
     /// <summary>Runs a broker in this process: starts it, prints a line to standard output when it is ready, and stops it.</summary>
@@ -83,7 +63,8 @@ internal static class ServeCommand
     /// <exception cref="UsageException">The configuration is wrong.</exception>
     /// <exception cref="IOException">A data directory or a port can't be used.</exception>
     private static async Task<int> RunAsync(
-        CommandIo io, string? configFile, List<KeyValuePair<string, string?>> keys, HostAndPort? listen, HostAndPort? http, ILoggerFactory logging,
+        CommandIo io, string? configFile, List<KeyValuePair<string, string?>> keys, HostAndPort? listen, HostAndPort? http,
+        ILoggerFactory logging,
         CancellationToken stop)
     {
         if (FileHandles.OfProcess.Limit is var limit && limit < MinFileHandles)

@@ -12,7 +12,8 @@ internal sealed record TopicActivity(string Topic, int Partitions, double In, do
 internal sealed record GroupActivity(string Group, string State, long Lag, double Consumed, double Trend)
 {
     /// <summary>When the group will have no lag, if nothing changes. Null: never.</summary>
-    public TimeSpan? CaughtUpIn => Lag > 0 && Trend < 0 && -Lag / Trend < TimeSpan.FromDays(99).TotalSeconds ? TimeSpan.FromSeconds(-Lag / Trend) : null;
+    public TimeSpan? CaughtUpIn =>
+        Lag > 0 && Trend < 0 && -Lag / Trend < TimeSpan.FromDays(99).TotalSeconds ? TimeSpan.FromSeconds(-Lag / Trend) : null;
 }
 
 /// <summary>What happened between two samples: the busiest topics and the groups with the largest lags first.</summary>
@@ -40,10 +41,12 @@ internal sealed record Activity(List<TopicActivity> Topics, List<GroupActivity> 
             groups.Add(new(name, state, lag, read / seconds, growth / seconds));
         }
         var topics = later.Ends.GroupBy(e => e.Key.Topic, StringComparer.Ordinal).Select(topic => new TopicActivity(
-            topic.Key, topic.Count(), topic.Sum(e => earlier.Ends.TryGetValue(e.Key, out var old) ? Math.Max(0, e.Value - old) : 0) / seconds,
+            topic.Key, topic.Count(),
+            topic.Sum(e => earlier.Ends.TryGetValue(e.Key, out var old) ? Math.Max(0, e.Value - old) : 0) / seconds,
             consumed.GetValueOrDefault(topic.Key) / seconds, later.Sizes.GetValueOrDefault(topic.Key)));
         return new(
-            [.. topics.OrderByDescending(t => t.In + t.Out).ThenByDescending(t => t.SizeBytes).ThenBy(t => t.Topic, StringComparer.Ordinal)],
+            [.. topics.OrderByDescending(t => t.In + t.Out).ThenByDescending(t => t.SizeBytes)
+                .ThenBy(t => t.Topic, StringComparer.Ordinal)],
             [.. groups.OrderByDescending(g => g.Lag).ThenByDescending(g => g.Consumed).ThenBy(g => g.Group, StringComparer.Ordinal)]);
     }
 

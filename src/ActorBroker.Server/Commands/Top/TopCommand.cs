@@ -6,7 +6,8 @@ using Spectre.Console.Rendering;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>top</c>: a live view of the busiest topics and of the groups with the largest lags. If the output is no terminal, it is written once.</summary>
+/// <summary><c>top</c>: a live view of the busiest topics and of the groups with the largest lags. If the output is no terminal, it is
+/// written once.</summary>
 internal static class TopCommand
 {
     private static readonly string[] TopicColumns = ["TOPIC", "PARTITIONS", "IN/s", "OUT/s", "SIZE"];
@@ -17,21 +18,13 @@ internal static class TopCommand
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var interval = new Option<double>("--interval", "-i")
+        var command = new ClusterVerb(io, "top", "Watch rates and sizes of topics, and the lags of groups");
+        var interval = command.Flag<double>("--interval, -i", "Seconds between two updates", otherwise: () => 1);
+        return command.Runs(async (client, output, cancellation) =>
         {
-            DefaultValueFactory = _ => 1,
-            Description = "Seconds between two updates",
-        };
-        var command = new Command("top", "Watch rates and sizes of topics, and the lags of groups") { interval };
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            if (parsed.GetValue(interval) is not (>= 0.1 and <= 3600 and var seconds))
+            if (interval.Value is not (>= 0.1 and <= 3600 and var seconds))
                 throw new UsageException($"{interval.Name} must be 0.1 to 3600 seconds");
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             using var pause = new PeriodicTimer(TimeSpan.FromSeconds(seconds), io.Time);
-            var output = cluster.Output(parsed, io);
             var first = await TopSample.ReadAsync(client, cancellation);
             if (io.OutIsTerminal && !output.IsJson) await WatchAsync(io, client, first, pause, cancellation);
             else
@@ -39,9 +32,7 @@ internal static class TopCommand
                 await pause.WaitForNextTickAsync(cancellation);
                 Write(output, Activity.Between(first, await TopSample.ReadAsync(client, cancellation)));
             }
-            return ExitCode.Ok;
         });
-        return command;
     }
 
     private static async Task WatchAsync(
@@ -108,7 +99,8 @@ internal static class TopCommand
         var shown = Math.Max(1, max);
         var table = new Table { Border = TableBorder.None, Expand = true };
         foreach (var (at, column) in columns.Index())
-            table.AddColumn(new TableColumn(new Text(column, new Style(decoration: Decoration.Bold))) { Alignment = at == 0 ? Justify.Left : Justify.Right });
+            table.AddColumn(new TableColumn(
+                new Text(column, new Style(decoration: Decoration.Bold))) { Alignment = at == 0 ? Justify.Left : Justify.Right });
         foreach (var row in all.Take(shown)) table.AddRow(row.Select(cell => new Text(cell) { Overflow = Overflow.Ellipsis }));
         return new Rows(all.Count <= shown ? [table] : [table, new Text($"and {all.Count - shown} more")]);
     }

@@ -23,9 +23,10 @@ internal sealed record TopSample(
         var admin = new GroupAdmin(client);
         // Before the ends of the logs, so that no group seems to be ahead of them.
         await Parallel.ForEachAsync(
-            await admin.ListAsync(cancellation), new ParallelOptions { MaxDegreeOfParallelism = MaxRequests, CancellationToken = cancellation },
+            await admin.ListAsync(cancellation),
+            new ParallelOptions { MaxDegreeOfParallelism = MaxRequests, CancellationToken = cancellation },
             async (group, token) => groups[group.GroupId] = (group.GroupState, await admin.OffsetsAsync(group.GroupId, token)));
-        var topics = (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics.Where(t => t is { IsInternal: false, Name: not null });
+        var topics = (await new TopicAdmin(client).AllAsync(cancellation)).Where(t => t is { IsInternal: false, Name: not null });
         var partitions = topics.SelectMany(t => t.Partitions.Where(p => !p.LeaderId.IsNone), (t, p) => new TopicPartition(t.Name!, p.Index))
             .ToDictionary(p => p, _ => OffsetQueries.Latest);
         var ends = partitions.Count == 0 ? [] : await OffsetQueries.ListAsync(client, partitions, cancellation);

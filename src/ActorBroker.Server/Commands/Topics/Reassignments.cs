@@ -13,9 +13,9 @@ internal sealed class Reassignments(CommandIo io, KafkaClient client)
 {
     private readonly ClusterAdmin _admin = new(client);
 
-    public static Option<long?> Throttle(string description)
+    public static Flag<long?> Throttle(Verb command, string description)
     {
-        var throttle = new Option<long?>("--throttle") { Description = description };
+        var throttle = command.Flag<long?>("--throttle", description);
         throttle.Validators.Add(result =>
         {
             if (result.Tokens is [var token] && long.TryParse(token.Value, out var rate) && rate < 1)
@@ -79,7 +79,7 @@ internal sealed class Reassignments(CommandIo io, KafkaClient client)
 
     /// <summary>The replicas of all partitions.</summary>
     public async Task<Dictionary<TopicPartition, BrokerId[]>> ReplicasAsync(CancellationToken cancellation) =>
-        (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics
+        (await new TopicAdmin(client).AllAsync(cancellation))
             .SelectMany(t => t.Partitions, (t, p) => KeyValuePair.Create(new TopicPartition(t.Name!, p.Index), p.ReplicaNodes))
             .ToDictionary();
 }

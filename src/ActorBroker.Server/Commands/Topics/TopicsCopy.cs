@@ -27,55 +27,34 @@ internal static class TopicsCopy
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var source = new Argument<string>("SOURCE") { Description = "The topic to read" };
-        var target = new Argument<string>("TARGET") { Description = "The topic to write to; it is created if it does not exist" };
-        var byKey = new Option<bool>("--by-key")
+        var command = new ClusterVerb(io, "copy", "Copy the records of a topic to another topic, also in another cluster");
+        var source = command.Argument<string>("SOURCE", "The topic to read");
+        var target = command.Argument<string>("TARGET", "The topic to write to; it is created if it does not exist");
+        var byKey = command.Switch("--by-key", "Choose each partition by the key, for a target with another number of partitions");
+        var servers = command.Flag<string?>("--to-bootstrap-server", "The brokers of the target's cluster", "HOST:PORT,...");
+        var config = command.Flag<string?>("--to-command-config", "A file of client properties for that cluster", "FILE");
+        return command.Runs(async (reading, output, cancellation) =>
         {
-            Description = "Choose each partition by the key, for a target with another number of partitions",
-        };
-        var servers = new Option<string?>("--to-bootstrap-server")
-        {
-            Description = "The brokers of the target's cluster",
-            HelpName = "HOST:PORT,...",
-        };
-        var config = new Option<string?>("--to-command-config")
-        {
-            Description = "A file of client properties for that cluster",
-            HelpName = "FILE",
-        };
-        var command = new Command("copy", "Copy the records of a topic to another topic, also in another cluster")
-        {
-            source, target, byKey, servers, config,
-        };
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var (from, to) = (parsed.GetRequiredValue(source), parsed.GetRequiredValue(target));
-            await using var reading = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            await using var writing = ClusterFlags.ConnectToOther(io, parsed.GetValue(servers), parsed.GetValue(config))
-                ?? cluster.Connect(parsed, io, cluster.Settings(parsed));
+            var (from, to) = (source.Value, target.Value);
+            await using var writing = command.ConnectToOther(servers.Value, config.Value) ?? command.Connect(command.Settings());
             var range = await TopicRange.OfAsync(reading, from, cancellation);
             await WarnOfOpenTransactionsAsync(io, range, cancellation);
             var partitions = await PrepareAsync(io, reading, from, writing, to, cancellation);
-            if (partitions != range.Ends.Count && !parsed.GetValue(byKey))
+            if (partitions != range.Ends.Count && !byKey.Value)
                 throw new UsageException(
                     $"{from} has {range.Ends.Count} partitions and {to} has {partitions}. With {byKey.Name} the keys decide");
 
             // Records without a key stay together, so they keep their order too.
             var count = await CopyAsync(io, range, writing, record => record.To(to) with
             {
-                Partition = parsed.GetValue(byKey) && record.Key is not null ? null : record.Partition.Partition % partitions,
+                Partition = byKey.Value && record.Key is not null ? null : record.Partition.Partition % partitions,
                 TimestampMs = record.TimestampMs,
                 // The conditions held in the source. The target has other offsets, and lacks what compaction has removed.
                 Headers = Array.FindAll(
                     record.Headers, header => header.Key is not (KeyHeaders.ExpectedSequenceName or KeyHeaders.ExpectedOffsetName)),
             }, cancellation);
-            cluster.Output(parsed, io)
-                .Result(new { source = from, target = to, records = count }, $"Copied {count} records from {from} to {to}.");
-            return ExitCode.Ok;
+            output.Result(new { source = from, target = to, records = count }, $"Copied {count} records from {from} to {to}.");
         });
-        return command;
     }
 
     private static async Task WarnOfOpenTransactionsAsync(CommandIo io, TopicRange range, CancellationToken cancellation)

@@ -16,46 +16,30 @@ internal static class TopicsCreate
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var topic = Names.One("TOPIC", "The topic's name");
-        var partitions = new Option<int>("--partitions")
+        var command = new ClusterVerb(io, "create", "Create a topic");
+        var partitions = command.Flag<int>(
+            "--partitions", "Number of partitions; default: num.partitions of the broker", otherwise: () => -1);
+        var factor = command.Flag<short>(
+            "--replication-factor", "Number of replicas; default: default.replication.factor of the broker", otherwise: () => -1);
+        var assignment = command.Flag<string?>("--replica-assignment", "Brokers of each partition, such as 1:2,2:3 for two partitions");
+        var config = command.Flag<string[]>("--config", "KEY=VALUE of the topic's configuration; may be repeated");
+        var ifNotExists = command.Switch("--if-not-exists", "Do nothing if the topic exists");
+        var delays = command.Switch(
+            "--delays", "Create TOPIC_5s, TOPIC_1m and TOPIC_30m instead, whose records wait so long before consumers get them");
+        var topic = Names.One(command, "TOPIC", "The topic's name");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            DefaultValueFactory = _ => -1,
-            Description = "Number of partitions; default: num.partitions of the broker",
-        };
-        var factor = new Option<short>("--replication-factor")
-        {
-            DefaultValueFactory = _ => -1,
-            Description = "Number of replicas; default: default.replication.factor of the broker",
-        };
-        var assignment = new Option<string?>("--replica-assignment")
-        {
-            Description = "Brokers of each partition, such as 1:2,2:3 for two partitions",
-        };
-        var config = new Option<string[]>("--config") { Description = "KEY=VALUE of the topic's configuration; may be repeated" };
-        var ifNotExists = new Option<bool>("--if-not-exists") { Description = "Do nothing if the topic exists" };
-        var delays = new Option<bool>("--delays")
-        {
-            Description = "Create TOPIC_5s, TOPIC_1m and TOPIC_30m instead, whose records wait so long before consumers get them",
-        };
-        var command = new Command("create", "Create a topic") { partitions, factor, assignment, config, ifNotExists, delays };
-        topic.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var output = cluster.Output(parsed, io);
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            foreach (var (suffix, delayMs) in parsed.GetValue(delays) ? _delays : [("", null)])
+            foreach (var (suffix, delayMs) in delays.Value ? _delays : [("", null)])
             {
-                var name = topic.Single(parsed) + suffix;
-                var configs = KeyValues.Parse(config.Name, parsed.GetValue(config)).Select(c => new CreateTopicsRequest.Config(c.Key, c.Value));
+                var name = topic.Required + suffix;
+                var configs = KeyValues.Of(config).Select(c => new CreateTopicsRequest.Config(c.Key, c.Value));
                 if (delayMs is not null) configs = configs.Append(new(TopicConfigs.DeliveryDelay, delayMs));
                 var request = new CreateTopicsRequest.Topic
                 {
                     Name = name,
-                    NumPartitions = parsed.GetValue(partitions),
-                    ReplicationFactor = parsed.GetValue(factor),
-                    Assignments = Assignments(parsed.GetValue(assignment)),
+                    NumPartitions = partitions.Value,
+                    ReplicationFactor = factor.Value,
+                    Assignments = Assignments(assignment.Value),
                     Configs = [.. configs],
                 };
                 CreateTopicsResponse.Topic created;
@@ -63,7 +47,7 @@ internal static class TopicsCreate
                 {
                     created = await new TopicAdmin(client).CreateAsync(request, cancellation);
                 }
-                catch (KafkaException e) when (e.Code == ErrorCode.TopicAlreadyExists && parsed.GetValue(ifNotExists))
+                catch (KafkaException e) when (e.Code == ErrorCode.TopicAlreadyExists && ifNotExists.Value)
                 {
                     output.Result(new { topic = name, created = false }, $"Topic {name} exists.");
                     continue;
@@ -73,9 +57,7 @@ internal static class TopicsCreate
                     $"min.insync.replicas is as large as the replication factor, {created.ReplicationFactor}: "
                     + "writes with acks=all are refused as soon as one of these brokers is down.");
             }
-            return ExitCode.Ok;
         });
-        return command;
     }
 
     /// <summary>Whether one missing replica stops writes with acks=all. With a single replica that is expected.</summary>

@@ -13,32 +13,19 @@ internal static class TopicsDescribe
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var topic = Names.Any("TOPIC", "One topic or several, also separated by commas; default: all");
-        var underReplicated = new Option<bool>("--under-replicated-partitions")
+        var command = new ClusterVerb(io, "describe", "Describe topics and their partitions");
+        var underReplicated = command.Switch("--under-replicated-partitions", "Only partitions with replicas that are not in sync");
+        var unavailable = command.Switch("--unavailable-partitions", "Only partitions without a leader");
+        var underMinimum = command.Switch(
+            "--under-min-isr-partitions", "Only partitions with fewer than min.insync.replicas in sync, which refuse writes with acks=all");
+        var atMinimum = command.Switch(
+            "--at-min-isr-partitions",
+            "Only partitions with exactly min.insync.replicas in sync: if one fails, they refuse writes with acks=all");
+        var kafkaLines = KafkaScripts.Lines(command);
+        var topic = Names.Any(command, "TOPIC", "One topic or several, also separated by commas; default: all");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            Description = "Only partitions with replicas that are not in sync",
-        };
-        var unavailable = new Option<bool>("--unavailable-partitions") { Description = "Only partitions without a leader" };
-        var underMinimum = new Option<bool>("--under-min-isr-partitions")
-        {
-            Description = "Only partitions with fewer than min.insync.replicas in sync, which refuse writes with acks=all",
-        };
-        var atMinimum = new Option<bool>("--at-min-isr-partitions")
-        {
-            Description = "Only partitions with exactly min.insync.replicas in sync: if one fails, they refuse writes with acks=all",
-        };
-        var kafkaLines = KafkaScripts.Lines();
-        var command = new Command("describe", "Describe topics and their partitions")
-        {
-            underReplicated, unavailable, underMinimum, atMinimum, kafkaLines,
-        };
-        topic.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var names = topic.SplitAtCommas(parsed) is { Length: > 0 } some ? some : null;
+            var names = topic.SplitAtCommas() is { Length: > 0 } some ? some : null;
             var metadata = await new TopicAdmin(client).ListAsync(names, cancellation);
             foreach (var name in names ?? []) metadata.RequireTopic(name);
             var topics = metadata.Response.Topics.Where(t => t.Name is not null).OrderBy(t => t.Name, StringComparer.Ordinal)
@@ -46,24 +33,21 @@ internal static class TopicsDescribe
             var configs = await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Topic, [.. topics.Select(t => t.Name!)], cancellation);
             var brokers = new ClusterAdmin(client);
             var details = topics.Count == 0 ? [] : await brokers.PartitionsAsync(topics.Select(t => t.Name!), cancellation);
-            var minimum = topics.Count > 0 && (parsed.GetValue(underMinimum) || parsed.GetValue(atMinimum))
+            var minimum = topics.Count > 0 && (underMinimum.Value || atMinimum.Value)
                 ? await brokers.MinInSyncAsync(topics.Select(t => t.Name!), cancellation)
                 : [];
 
             bool Wanted(MetadataResponse.Topic t, MetadataResponse.Partition p) =>
-                (!parsed.GetValue(underReplicated) || p.IsrNodes.Length < p.ReplicaNodes.Length)
-                && (!parsed.GetValue(unavailable) || p.LeaderId.IsNone)
-                && (!parsed.GetValue(underMinimum) || p.IsrNodes.Length < ClusterHealth.MinInSync(p, minimum.GetValueOrDefault(t.Name!)))
-                && (!parsed.GetValue(atMinimum) || p.IsrNodes.Length == ClusterHealth.MinInSync(p, minimum.GetValueOrDefault(t.Name!)));
-            var output = cluster.Output(parsed, io);
+                (!underReplicated.Value || p.IsrNodes.Length < p.ReplicaNodes.Length)
+                && (!unavailable.Value || p.LeaderId.IsNone)
+                && (!underMinimum.Value || p.IsrNodes.Length < ClusterHealth.MinInSync(p, minimum.GetValueOrDefault(t.Name!)))
+                && (!atMinimum.Value || p.IsrNodes.Length == ClusterHealth.MinInSync(p, minimum.GetValueOrDefault(t.Name!)));
             if (output.IsJson) output.Json(topics.Select(t => ToJson(t, configs.GetValueOrDefault(t.Name!) ?? [], Wanted, details)));
             else foreach (var described in topics)
                 Write(
-                    output, parsed.GetValue(kafkaLines), described, configs.GetValueOrDefault(described.Name!) ?? [], Wanted, details);
+                    output, kafkaLines.Value, described, configs.GetValueOrDefault(described.Name!) ?? [], Wanted, details);
             if (!output.IsJson) foreach (var advice in LeaderAdvice.For(details)) io.Warn(advice);
-            return ExitCode.Ok;
         });
-        return command;
     }
 
     private static object ToJson(

@@ -14,55 +14,45 @@ internal static class TopicsReassign
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var topic = Names.OneOrNone("TOPIC", "The topic's name");
-        var partition = new Option<int?>("--partition") { Description = "One partition of the topic; default: all" };
-        var assignment = new Option<string?>("--replica-assignment")
+        var command = new ClusterVerb(io, "reassign", "Move replicas to other brokers");
+        var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all");
+        var assignment = command.Flag<string?>(
+            "--replica-assignment", "New brokers of each partition, the preferred leader first, such as 1:2,2:3 for two partitions");
+        var file = command.Flag<string?>(
+            "--reassignment-json-file",
+            "New brokers of any partitions, in the JSON of Kafka's script, as cluster balance --json writes it",
+            "FILE");
+        var execute = command.Switch("--execute", "Start the reassignments of the file");
+        var verify = command.Switch("--verify", "Fail unless all partitions of the file have their new brokers");
+        var cancel = command.Switch("--cancel", "Cancel the reassignments of the topic or the file");
+        var list = command.Switch("--list", "List the reassignments of all topics");
+        var throttle = Reassignments.Throttle(command, "Bytes per second that each broker may send, and receive, for the reassignment");
+        var wait = command.Switch("--wait", "Wait until the new replicas are in sync, and show the progress");
+        var topic = Names.OneOrNone(command, "TOPIC", "The topic's name");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            Description = "New brokers of each partition, the preferred leader first, such as 1:2,2:3 for two partitions",
-        };
-        var file = new Option<string?>("--reassignment-json-file")
-        {
-            Description = "New brokers of any partitions, in the JSON of Kafka's script, as cluster balance --json writes it",
-            HelpName = "FILE",
-        };
-        var execute = new Option<bool>("--execute") { Description = "Start the reassignments of the file" };
-        var verify = new Option<bool>("--verify") { Description = "Fail unless all partitions of the file have their new brokers" };
-        var cancel = new Option<bool>("--cancel") { Description = "Cancel the reassignments of the topic or the file" };
-        var list = new Option<bool>("--list") { Description = "List the reassignments of all topics" };
-        var throttle = Reassignments.Throttle("Bytes per second that each broker may send, and receive, for the reassignment");
-        var wait = new Option<bool>("--wait") { Description = "Wait until the new replicas are in sync, and show the progress" };
-        var command = new Command("reassign", "Move replicas to other brokers")
-        {
-            partition, assignment, file, execute, verify, cancel, list, throttle, wait,
-        };
-        topic.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var (name, text, path) = (topic.Single(parsed), parsed.GetValue(assignment), parsed.GetValue(file));
-            var (isCancel, isVerify, isExecute) = (parsed.GetValue(cancel), parsed.GetValue(verify), parsed.GetValue(execute));
-            var actions = new[] { parsed.GetValue(list), text is not null, isCancel, isVerify, isExecute }.Count(isGiven => isGiven);
+            var (name, text, path) = (topic.Optional, assignment.Value, file.Value);
+            var (isCancel, isVerify, isExecute) = (cancel.Value, verify.Value, execute.Value);
+            var actions = new[] { list.Value, text is not null, isCancel, isVerify, isExecute }.Count(isGiven => isGiven);
             var isValid = (name, path) switch
             {
-                (null, null) => parsed.GetValue(list),
+                (null, null) => list.Value,
                 (_, null) => text is not null || isCancel,
-                (null, _) => (isExecute || isVerify || isCancel) && parsed.GetValue(partition) is null,
+                (null, _) => (isExecute || isVerify || isCancel) && partition.Value is null,
                 _ => false,
             };
             if (actions != 1 || !isValid)
                 throw new UsageException(
                     $"Give --list, or a topic and --replica-assignment or --cancel, or {file.Name} and --execute, --verify or --cancel");
-            if (parsed.GetValue(throttle) is not null && text is null && !isExecute)
+            if (throttle.Value is not null && text is null && !isExecute)
                 throw new UsageException("--throttle needs --replica-assignment or --execute");
             var lists = text is null ? null : ReplicaLists.Parse(assignment.Name, text);
             var (targets, directories) = path is null ? (null, []) : ReassignmentJson.Read(path);
 
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var (admin, reassignments, output) = (new ClusterAdmin(client), new Reassignments(io, client), cluster.Output(parsed, io));
-            if (parsed.GetValue(list)) return await ListAsync(admin, output, cancellation);
+            var (admin, reassignments) = (new ClusterAdmin(client), new Reassignments(io, client));
+            if (list.Value) return await ListAsync(admin, output, cancellation);
             var moves = targets is null
-                ? await MovesAsync(client, name!, parsed.GetValue(partition), lists, cancellation)
+                ? await MovesAsync(client, name!, partition.Value, lists, cancellation)
                 : MovesOf(targets, await reassignments.ReplicasAsync(cancellation));
             var mover = new DirectoryMoves(io, client);
             if (isVerify) return Verify(output, moves, [.. (await mover.UndoneAsync(directories, cancellation)).Select(each => each.Move)]);
@@ -73,16 +63,16 @@ internal static class TopicsReassign
             if (refused.Count > 0) return PartitionOutcomes.Write(output, refused, done: "");
             var outcomes = isCancel
                 ? await admin.ReassignAsync(moves.Select(m => KeyValuePair.Create(m.Partition, (BrokerId[]?)null)), cancellation)
-                : await reassignments.StartAsync(moves, parsed.GetValue(throttle), cancellation);
+                : await reassignments.StartAsync(moves, throttle.Value, cancellation);
             var exit = PartitionOutcomes.Write(
-                output, outcomes, isCancel ? "its reassignment is cancelled" : "it is being reassigned", ErrorCode.NoReassignmentInProgress);
-            if (!parsed.GetValue(wait) || exit != ExitCode.Ok) return exit;
+                output, outcomes, isCancel ? "its reassignment is cancelled" : "it is being reassigned",
+                ErrorCode.NoReassignmentInProgress);
+            if (!wait.Value || exit != ExitCode.Ok) return exit;
             await reassignments.WaitAsync(moves, cancellation);
             if (!isCancel) await mover.WaitAsync(directories, cancellation);
             output.Result(new { topic = name, reassigned = true }, $"The replicas of {name ?? path} are in sync.");
             return ExitCode.Ok;
         });
-        return command;
     }
 
     /// <param name="index">Null: all partitions.</param>
@@ -90,7 +80,7 @@ internal static class TopicsReassign
     private static async Task<List<ReplicaMove>> MovesAsync(
         KafkaClient client, string topic, int? index, BrokerId[][]? lists, CancellationToken cancellation)
     {
-        var described = (await new TopicAdmin(client).ListAsync([topic], cancellation)).RequireTopic(topic);
+        var described = await new TopicAdmin(client).RequireAsync(topic, cancellation);
         var partitions = Array.FindAll(described.Partitions, p => p.Index == (index ?? p.Index));
         if (partitions.Length == 0) throw new UsageException($"{topic} has no partition {index}");
         if (lists is not null && lists.Length != partitions.Length)
@@ -125,22 +115,14 @@ internal static class TopicsReassign
 
     private static async Task<int> ListAsync(ClusterAdmin admin, Output output, CancellationToken cancellation)
     {
-        var moving = (await admin.MovingAsync(cancellation)).SelectMany(t => t.Partitions.Select(p => (Topic: t.Name, At: p)));
-        if (output.IsJson)
-            output.Json(moving.Select(m => new
-            {
-                topic = m.Topic,
-                partition = m.At.Index,
-                replicas = m.At.Replicas.Select(b => b.Value),
-                adding = m.At.AddingReplicas.Select(b => b.Value),
-                removing = m.At.RemovingReplicas.Select(b => b.Value),
-            }));
-        else
-            output.Table(Columns, moving.Select(m => new object?[]
-            {
-                m.Topic, m.At.Index, string.Join(',', m.At.Replicas),
-                string.Join(',', m.At.AddingReplicas), string.Join(',', m.At.RemovingReplicas),
-            }));
+        output.Objects(Columns, (await admin.MovingAsync(cancellation)).SelectMany(t => t.Partitions, (t, p) => new
+        {
+            topic = t.Name,
+            partition = p.Index,
+            replicas = p.Replicas.Select(b => b.Value),
+            adding = p.AddingReplicas.Select(b => b.Value),
+            removing = p.RemovingReplicas.Select(b => b.Value),
+        }));
         return ExitCode.Ok;
     }
 }

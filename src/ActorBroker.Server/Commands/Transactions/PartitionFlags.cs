@@ -4,24 +4,16 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>One partition, by the flags <c>--topic</c> and <c>--partition</c>.</summary>
-internal sealed class PartitionFlags
+internal sealed class PartitionFlags(Verb command)
 {
-    private readonly Option<string?> _topic = new("--topic", "-t") { Description = "The topic" };
-    private readonly Option<int?> _partition = new("--partition", "-p") { Description = "The partition's number" };
+    private readonly Flag<string?> _topic = command.Flag<string?>("--topic, -t", "The topic");
+    private readonly Flag<int?> _partition = command.Flag<int?>("--partition, -p", "The partition's number");
 
-    public void AddTo(Command command)
-    {
-        command.Add(_topic);
-        command.Add(_partition);
-    }
+    public string? Topic => _topic.Value;
 
-    public string? Topic(ParseResult parsed) => parsed.GetValue(_topic);
-
-    public int? Partition(ParseResult parsed) => parsed.GetValue(_partition);
+    public int? Partition => _partition.Value;
 
     /// <exception cref="UsageException">A flag is missing.</exception>
-    public TopicPartition Single(ParseResult parsed) =>
-        (Topic(parsed), Partition(parsed)) is ({ } topic, { } partition)
-            ? new(topic, partition)
-            : throw new UsageException("Give --topic and --partition");
+    public TopicPartition Single() =>
+        (Topic, Partition) is ({ } topic, { } partition) ? new(topic, partition) : throw new UsageException("Give --topic and --partition");
 }

@@ -18,16 +18,12 @@ internal static class TransactionsDescribe
 
     public static Command Create(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var ids = Names.OneOrMore("TRANSACTIONAL-ID", "One transactional id or several");
-        var command = new Command("describe", "Show the producer, state and partitions of transactional ids");
-        ids.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(io, "describe", "Show the producer, state and partitions of transactional ids");
+        var ids = Names.OneOrMore(command, "TRANSACTIONAL-ID", "One transactional id or several");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
             var rows = new List<object?[]>();
-            foreach (var id in ids.All(parsed))
+            foreach (var id in ids.All)
             {
                 var (coordinator, transaction) = await new TransactionAdmin(client).DescribeAsync(id, cancellation);
                 var isOpen = transaction.State is "Ongoing" or "PrepareCommit" or "PrepareAbort";
@@ -39,29 +35,23 @@ internal static class TransactionsDescribe
                     isOpen ? io.Time.GetUtcNow().ToUnixTimeMilliseconds() - transaction.StartedAtMs : null, partitions.ToArray(),
                 ]);
             }
-            cluster.Output(parsed, io).Rows(Columns, rows);
-            return ExitCode.Ok;
+            output.Rows(Columns, rows);
         });
-        return command;
     }
 
     public static Command Producers(CommandIo io)
     {
-        var (cluster, partition) = (new ClusterFlags(), new PartitionFlags());
-        var command = new Command("describe-producers", "Show the producers that have written to a partition, and their open transactions");
-        partition.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(
+            io, "describe-producers", "Show the producers that have written to a partition, and their open transactions");
+        var partition = new PartitionFlags(command);
+        return command.Runs(async (client, output, cancellation) =>
         {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var producers = await new TransactionAdmin(client).ProducersAsync(partition.Single(parsed), cancellation);
-            cluster.Output(parsed, io).Rows(ProducerColumns, producers.Select(producer => new object?[]
+            var producers = await new TransactionAdmin(client).ProducersAsync(partition.Single(), cancellation);
+            output.Rows(ProducerColumns, producers.Select(producer => new object?[]
             {
                 producer.ProducerId, producer.ProducerEpoch, producer.CoordinatorEpoch, producer.LastSequence,
                 producer.LastTimestampMs, producer.OpenTransaction.IsNone ? null : producer.OpenTransaction.Value,
             }));
-            return ExitCode.Ok;
         });
-        return command;
     }
 }

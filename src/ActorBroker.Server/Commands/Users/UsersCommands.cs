@@ -14,99 +14,71 @@ internal static class UsersCommands
 
     public static Command List(CommandIo io)
     {
-        var (cluster, users) = (new ClusterFlags(), Names.Any("USER", "Show only these users"));
-        var command = new Command("list", "List the users who can log in, except those of the brokers' configuration files");
-        users.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(io, "list", "List the users who can log in, except those of the brokers' configuration files");
+        var users = Names.Any(command, "USER", "Show only these users");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-            var rows = (await new UserAdmin(client).ListAsync(users.All(parsed), cancellation))
-                .SelectMany(user => user.CredentialInfos.Select(info => (user.User, Mechanism: ScramHash.NameOf(info.Mechanism), info.Iterations)));
-            var output = cluster.Output(parsed, io);
-            if (output.IsJson) output.Json(rows.Select(row => new { user = row.User, mechanism = row.Mechanism, iterations = row.Iterations }));
-            else output.Table(Columns, rows.Select(row => new[] { row.User, row.Mechanism, row.Iterations.ToString(CultureInfo.InvariantCulture) }));
-            return ExitCode.Ok;
+            output.Objects(Columns, (await new UserAdmin(client).ListAsync(users.All, cancellation)).SelectMany(
+                user => user.CredentialInfos,
+                (user, info) => new { user.User, Mechanism = ScramHash.NameOf(info.Mechanism), info.Iterations }));
         });
-        return command;
     }
 
     public static Command Set(CommandIo io)
     {
-        var (cluster, user, mechanism) = (new ClusterFlags(), Names.One("USER", "The user"), MechanismFlag());
-        var password = new Option<string?>("--password")
+        var command = new ClusterVerb(io, "set", "Create a user, or change the password");
+        var password = command.Flag<string?>(
+            "--password",
+            "The password. Without it, the command reads the password from its input, so that other users of the machine can't see it");
+        var mechanism = MechanismFlag(command);
+        var iterations = command.Flag<int>(
+            "--iterations", "More make it slower to guess the password from the brokers' files", otherwise: () => ScramHash.MinIterations);
+        var user = Names.One(command, "USER", "The user");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            Description = "The password. Without it, the command reads the password from its input, so that other users of the machine can't see it",
-        };
-        var iterations = new Option<int>("--iterations")
-        {
-            DefaultValueFactory = _ => ScramHash.MinIterations,
-            Description = "More make it slower to guess the password from the brokers' files",
-        };
-        var command = new Command("set", "Create a user, or change the password") { password, mechanism, iterations };
-        user.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
-        {
-            var name = user.Single(parsed)!;
-            var secret = parsed.GetValue(password) ?? ReadPassword(io);
+            var name = user.Required;
+            var secret = password.Value ?? ReadPassword(io);
             if (secret.Length == 0) throw new UsageException("The password is empty");
-            await AlterAsync(
-                cluster, parsed, io, MechanismsOf(parsed.GetValue(mechanism)).Select(m => new PasswordChange(name, m, secret, parsed.GetValue(iterations))),
-                cancellation);
-            cluster.Output(parsed, io).Result(new { user = name, altered = true }, $"Set the password of {name}.");
-            return ExitCode.Ok;
+            await new UserAdmin(client).AlterAsync(
+                [.. MechanismsOf(mechanism.Value).Select(m => new PasswordChange(name, m, secret, iterations.Value))], cancellation);
+            output.Result(new { user = name, altered = true }, $"Set the password of {name}.");
         });
-        return command;
     }
 
     public static Command Delete(CommandIo io)
     {
-        var (cluster, user, mechanism) = (new ClusterFlags(), Names.One("USER", "The user"), MechanismFlag());
-        var command = new Command("delete", "Delete a user. Connections that are open stay open") { mechanism };
-        user.AddTo(command);
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        var command = new ClusterVerb(io, "delete", "Delete a user. Connections that are open stay open");
+        var mechanism = MechanismFlag(command);
+        var user = Names.One(command, "USER", "The user");
+        return command.Runs(async (client, output, cancellation) =>
         {
-            var name = user.Single(parsed)!;
-            var settings = cluster.Settings(parsed);
-            await using var client = cluster.Connect(parsed, io, settings);
+            var name = user.Required;
             var admin = new UserAdmin(client);
             var known = (await admin.ListAsync([name], cancellation))[0].CredentialInfos.Select(info => info.Mechanism);
-            var wanted = parsed.GetValue(mechanism) is null ? known : MechanismsOf(parsed.GetValue(mechanism));
+            var wanted = mechanism.Value is null ? known : MechanismsOf(mechanism.Value);
             await admin.AlterAsync([.. wanted.Select(m => new PasswordChange(name, m, null))], cancellation);
-            cluster.Output(parsed, io).Result(new { user = name, deleted = true }, $"Deleted {name}.");
-            return ExitCode.Ok;
+            output.Result(new { user = name, deleted = true }, $"Deleted {name}.");
         });
-        return command;
     }
 
     /// <summary>The flags of <c>kafka-configs --entity-type users</c> for passwords:
     /// <c>--add-config 'SCRAM-SHA-256=[iterations=8192,password=secret]'</c>.</summary>
     public static Command Configs(CommandIo io)
     {
-        var cluster = new ClusterFlags();
-        var user = new Option<string>("--entity-name", "--user") { Required = true };
-        var add = new Option<string[]>("--add-config") { Description = "SCRAM-SHA-256=[iterations=8192,password=secret]" };
-        var delete = new Option<string[]>("--delete-config") { Description = "SCRAM-SHA-256" };
-        var command = new Command("configs", "Change passwords as Kafka's script does")
-        {
-            user, add, delete, new Option<string?>("--entity-type"), new Option<bool>("--alter"),
-        };
+        var command = new ClusterVerb(io, "configs", "Change passwords as Kafka's script does");
+        var user = command.Flag<string>("--entity-name, --user", description: null, required: true);
+        var add = command.Flag<string[]>("--add-config", "SCRAM-SHA-256=[iterations=8192,password=secret]");
+        var delete = command.Flag<string[]>("--delete-config", "SCRAM-SHA-256");
+        command.Flag<string?>("--entity-type", description: null);
+        command.Switch("--alter", description: null);
         command.Hidden = true;
-        cluster.AddTo(command);
-        command.SetAction(async (parsed, cancellation) =>
+        return command.Runs(async (client, output, cancellation) =>
         {
-            var name = parsed.GetValue(user)!;
-            await AlterAsync(
-                cluster, parsed, io,
-                (parsed.GetValue(add) ?? []).SelectMany(text => ParseConfigs(name, text))
-                    .Concat((parsed.GetValue(delete) ?? []).SelectMany(MechanismsOf).Select(m => new PasswordChange(name, m, null))),
-                cancellation);
-            cluster.Output(parsed, io).Result(new { user = name, altered = true }, $"Completed updating config for user {name}.");
-            return ExitCode.Ok;
+            var name = user.Value;
+            var removals = delete.Value.SelectMany(MechanismsOf).Select(m => new PasswordChange(name, m, null));
+            await new UserAdmin(client).AlterAsync([.. add.Value.SelectMany(text => ParseConfigs(name, text)), .. removals], cancellation);
+            output.Result(new { user = name, altered = true }, $"Completed updating config for user {name}.");
         });
-        return command;
     }
 
     /// <exception cref="UsageException">The text is not of this form. The message does not contain it.</exception>
@@ -133,19 +105,8 @@ internal static class UsersCommands
         static UsageException Malformed() => new("--add-config: expected is SCRAM-SHA-256=[iterations=8192,password=...]");
     }
 
-    private static Option<string?> MechanismFlag() => new("--mechanism")
-    {
-        Description = "SCRAM-SHA-256 or SCRAM-SHA-512; default: both",
-        HelpName = "MECHANISM",
-    };
-
-    private static async Task AlterAsync(
-        ClusterFlags cluster, ParseResult parsed, CommandIo io, IEnumerable<PasswordChange> changes, CancellationToken cancellation)
-    {
-        var all = changes.ToList();
-        await using var client = cluster.Connect(parsed, io, cluster.Settings(parsed));
-        await new UserAdmin(client).AlterAsync(all, cancellation);
-    }
+    private static Flag<string?> MechanismFlag(Verb command) =>
+        command.Flag<string?>("--mechanism", "SCRAM-SHA-256 or SCRAM-SHA-512; default: both", "MECHANISM");
 
     private static IEnumerable<ScramMechanism> MechanismsOf(string? names) =>
         (names ?? "SCRAM-SHA-256,SCRAM-SHA-512").Split(',', StringSplitOptions.TrimEntries).Select(name =>

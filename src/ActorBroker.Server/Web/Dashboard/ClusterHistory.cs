@@ -25,14 +25,16 @@ internal sealed class ClusterHistory
     /// <summary>All records that were ever appended.</summary>
     public Series Records { get; } = new();
 
-    public void Add(ClusterHealth health, DescribeClusterResponse cluster, MetadataResponse.Topic[] topics, Dictionary<string, int> minInSync)
+    public void Add(
+        ClusterHealth health, DescribeClusterResponse cluster, MetadataResponse.Topic[] topics, Dictionary<string, int> minInSync)
     {
         (Health, Brokers) = (health, cluster.Brokers);
         var names = topics.Select(t => t.Name!).ToHashSet();
         foreach (var gone in Topics.Keys.Where(name => !names.Contains(name)).ToList()) Topics.Remove(gone);
         foreach (var topic in topics)
         {
-            if (!Topics.TryGetValue(topic.Name!, out var known) || known.Metadata.TopicId != topic.TopicId) Topics[topic.Name!] = known = new(topic);
+            if (!Topics.TryGetValue(topic.Name!, out var known) || known.Metadata.TopicId != topic.TopicId)
+                Topics[topic.Name!] = known = new(topic);
             known.Update(topic, minInSync.GetValueOrDefault(topic.Name!, 1));
         }
     }
@@ -75,7 +77,8 @@ internal sealed class ClusterHistory
     public void AddLastRecords(IEnumerable<KeyValuePair<TopicPartition, ListOffsetsResponse.Partition>> newest)
     {
         foreach (var (id, record) in newest)
-            if (Partition(id) is { } partition && record.Timestamp >= 0) partition.LastRecordMs = Math.Max(partition.LastRecordMs ?? 0, record.Timestamp);
+            if (Partition(id) is { } partition && record.Timestamp >= 0)
+                partition.LastRecordMs = Math.Max(partition.LastRecordMs ?? 0, record.Timestamp);
     }
 
     public void AddGroups(List<ListGroupsResponse.Group> groups)

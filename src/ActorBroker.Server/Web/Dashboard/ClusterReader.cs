@@ -38,7 +38,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
     {
         // In parallel: thousands of groups take as long as all else that the first screen needs.
         var listing = Task.Run(() => new GroupAdmin(client).ListAsync(cancellation), cancellation);
-        var topics = (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics;
+        var topics = await new TopicAdmin(client).AllAsync(cancellation);
         var described = await _cluster.DescribeAsync(cancellation);
         var isSlowTurn = _slowAt is not { } last || client.Options.Time.GetElapsedTime(last) >= SlowInterval;
         if (isSlowTurn || topics.Any(t => !_minInSync.ContainsKey(t.Name!)))
@@ -124,24 +124,12 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         MetadataResponse.Topic[] topics, long timestamp, CancellationToken cancellation)
     {
         var found = new List<KeyValuePair<TopicPartition, ListOffsetsResponse.Partition>>();
-        foreach (var leader in topics.SelectMany(t => t.Partitions).Select(p => p.LeaderId).Distinct().Where(l => !l.IsNone && !_silent.Contains(l)))
+        var wanted = topics.SelectMany(t => t.Partitions, (t, p) => (p.LeaderId, Id: new TopicPartition(t.Name!, p.Index)));
+        foreach (var led in wanted.GroupBy(each => each.LeaderId, each => KeyValuePair.Create(each.Id, timestamp)))
         {
-            var connection = await client.BrokerAsync(leader, Purpose.General, cancellation);
-            var response = await connection.SendAsync(
-                new ListOffsetsRequest
-                {
-                    TimeoutMs = (int)client.Options.RequestTimeout.TotalMilliseconds,
-                    Topics =
-                    [
-                        .. topics.Where(t => t.Partitions.Any(p => p.LeaderId == leader)).Select(t => new ListOffsetsRequest.Topic(
-                            t.Name!,
-                            [.. t.Partitions.Where(p => p.LeaderId == leader).Select(p => new ListOffsetsRequest.Partition(p.Index, Epoch.None, timestamp))])),
-                    ],
-                },
-                cancellation);
-            foreach (var topic in response.Topics)
-                foreach (var partition in topic.Partitions.Where(p => p.ErrorCode == ErrorCode.None && !p.Offset.IsNone))
-                    found.Add(new(new(topic.Name, partition.Index), partition));
+            if (led.Key.IsNone || _silent.Contains(led.Key)) continue;
+            foreach (var (id, answer) in await OffsetQueries.AtLeaderAsync(client, led.Key, led, cancellation))
+                if (answer.ErrorCode == ErrorCode.None && !answer.Offset.IsNone) found.Add(new(id, answer));
         }
         return found;
     }
@@ -160,10 +148,12 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
             foreach (var some in ids.Where(id => !shares.Contains(id)).Chunk(GroupsPerRequest))
             {
                 var response = await connection.SendAsync(
-                    new OffsetFetchRequest([.. some.Select(id => new OffsetFetchRequest.Group(id, null))]), cancellation, MaxOffsetFetchVersion);
+                    new OffsetFetchRequest([.. some.Select(id => new OffsetFetchRequest.Group(id, null))]), cancellation,
+                    MaxOffsetFetchVersion);
                 foreach (var group in response.Groups.Where(g => g.ErrorCode == ErrorCode.None))
                     found.Add(new(group.GroupId, group.Topics
-                        .SelectMany(t => t.Partitions.Where(p => !p.CommittedOffset.IsNone), (t, p) => (Id: new TopicPartition(t.Name, p.Index), p.CommittedOffset))
+                        .SelectMany(t => t.Partitions.Where(p => !p.CommittedOffset.IsNone), (t, p) =>
+                            (Id: new TopicPartition(t.Name, p.Index), p.CommittedOffset))
                         .ToDictionary(p => p.Id, p => p.CommittedOffset.Value)));
             }
         }

@@ -4,27 +4,32 @@ using ActorBroker.Server.Commands;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
-/// <summary>Runs a command line of <c>actorbroker</c>, which the dashboard has shown before. So a person learns the command, and there is only one
-/// implementation of each change.</summary>
+/// <summary>Runs a command line of <c>actorbroker</c>, which the dashboard has shown before. So a person learns the command, and there is
+/// only one implementation of each change.</summary>
 internal sealed class CommandRunner(KafkaClient client)
 {
     private static readonly HashSet<string> Verbs =
     [
-        "topics create", "topics alter", "topics delete", "topics elect-leaders", "topics reassign", "groups reset-offsets", "groups delete",
+        "topics create", "topics alter", "topics delete", "topics elect-leaders", "topics reassign", "groups reset-offsets",
+        "groups delete",
     ];
 
     /// <summary>None of them reads a file of the broker's machine, or connects to another one.</summary>
     private static readonly HashSet<string> Flags =
     [
-        "--partitions", "--replication-factor", "--config", "--delete-config", "--partition", "--election-type", "--replica-assignment", "--cancel", "--throttle",
-        "--topic", "--all-topics", "--to-earliest", "--to-latest", "--to-current", "--to-offset", "--to-datetime", "--by-duration", "--shift-by", "--execute", "--dry-run",
+        "--partitions", "--replication-factor", "--config", "--delete-config", "--partition", "--election-type", "--replica-assignment",
+        "--cancel", "--throttle",
+        "--topic", "--all-topics", "--to-earliest", "--to-latest", "--to-current", "--to-offset", "--to-datetime", "--by-duration",
+        "--shift-by", "--execute", "--dry-run",
     ];
 
     /// <summary>Why the dashboard must not run the command; null: it may.</summary>
     public static string? Refuse(string[]? arguments)
     {
-        if (arguments is not { Length: >= 2 } || !Verbs.Contains($"{arguments[0]} {arguments[1]}")) return "The dashboard can't run this command.";
-        return Array.Find(arguments, a => a is null || a.StartsWith('@') || (a.StartsWith('-') && !IsNumber(a) && !Flags.Contains(a))) is { } wrong
+        if (arguments is not { Length: >= 2 } || !Verbs.Contains($"{arguments[0]} {arguments[1]}"))
+            return "The dashboard can't run this command.";
+        return Array.Find(
+            arguments, a => a is null || a.StartsWith('@') || (a.StartsWith('-') && !IsNumber(a) && !Flags.Contains(a))) is { } wrong
             ? $"The dashboard can't run commands with {wrong}."
             : null;
     }

@@ -21,7 +21,8 @@ internal static class DashboardEndpoints
 
     /// <summary>Only files of this server run, and no page of another site can contain the dashboard.</summary>
     private const string SecurityPolicy =
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; "
+        + "form-action 'none'; frame-ancestors 'none'";
 
     private static int _streams;
 
@@ -31,19 +32,22 @@ internal static class DashboardEndpoints
 
     public static void MapDashboard(this IEndpointRouteBuilder app)
     {
-        foreach (var file in (ReadOnlySpan<string>)["index.html", "style.css", "app.js", "parts.js", "records.js", "changes.js"]) app.MapFile(file);
+        foreach (var file in (ReadOnlySpan<string>)["index.html", "style.css", "app.js", "parts.js", "records.js", "changes.js"])
+            app.MapFile(file);
         var api = app.MapGroup("/api/dashboard").ExcludeFromDescription();
         api.MapGet("/live/{page}", (string page, HttpContext context, LivePages pages) =>
             pages.Follow(page, context.Request, context.RequestAborted) is { } events
                 ? Stream(context, events)
                 : Problems.Of(StatusCodes.Status404NotFound, $"There is no page {page}."));
-        api.MapGet("/tail", (HttpContext context, RecordPages records) => Stream(context, records.TailAsync(QueryOf(context.Request.Query), context.RequestAborted)));
+        api.MapGet("/tail", (HttpContext context, RecordPages records) =>
+            Stream(context, records.TailAsync(QueryOf(context.Request.Query), context.RequestAborted)));
         api.MapGet("/records", async (HttpContext context, RecordPages records) =>
             TypedResults.Json(await records.ReadAsync(QueryOf(context.Request.Query), context.RequestAborted), PageJson.Default.Records));
         app.MapPost(Commands, async (PageRows.CommandLine line, CommandRunner commands, CancellationToken cancellation) =>
             CommandRunner.Refuse(line.Arguments) is { } why
                 ? (IResult)Problems.Of(StatusCodes.Status400BadRequest, why)
-                : TypedResults.Json(await commands.RunAsync(line.Arguments, cancellation), PageJson.Default.CommandResult)).ExcludeFromDescription();
+                : TypedResults.Json(await commands.RunAsync(line.Arguments, cancellation), PageJson.Default.CommandResult))
+                    .ExcludeFromDescription();
     }
 
     private static void MapFile(this IEndpointRouteBuilder app, string name)
@@ -52,7 +56,8 @@ internal static class DashboardEndpoints
         var bytes = new byte[resource.Length];
         resource.ReadExactly(bytes);
         var tag = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(SHA256.HashData(bytes).AsSpan(0, 8))}\"");
-        var type = Path.GetExtension(name) switch { ".html" => "text/html", ".css" => "text/css", _ => "text/javascript" } + "; charset=utf-8";
+        var type = Path.GetExtension(name) switch { ".html" => "text/html", ".css" => "text/css", _ => "text/javascript" }
+            + "; charset=utf-8";
         app.MapGet(name == "index.html" ? "/" : $"/{name}", (HttpContext context, ClusterObserver observer) =>
         {
             observer.Start();
@@ -84,8 +89,8 @@ internal static class DashboardEndpoints
     private static RecordPages.Query QueryOf(IQueryCollection query)
     {
         return new(
-            TextOf("topic") ?? throw new UsageException("The topic is missing."), NumberOf("partition"), TextOf("from") ?? "latest", TextOf("key"),
-            Math.Clamp(NumberOf("take") ?? 100, 1, RecordPages.MaxRecords), NumberOf("bytes") ?? 2_000);
+            TextOf("topic") ?? throw new UsageException("The topic is missing."), NumberOf("partition"), TextOf("from") ?? "latest",
+            TextOf("key"), Math.Clamp(NumberOf("take") ?? 100, 1, RecordPages.MaxRecords), NumberOf("bytes") ?? 2_000);
 
         string? TextOf(string name) => query[name].ToString() is { Length: > 0 } text ? text : null;
 

@@ -17,7 +17,8 @@ internal sealed class DiskHistory
         ? Latest.UsableBytes / rate / TimeSpan.SecondsPerDay
         : null;
 
-    /// <summary>Retention deletes every few minutes. So the used space goes up and down, and only a rise of its lowest values is growth.</summary>
+    /// <summary>Retention deletes every few minutes. So the used space goes up and down, and only a rise of its lowest values is
+    /// growth.</summary>
     private bool IsFilling
     {
         get

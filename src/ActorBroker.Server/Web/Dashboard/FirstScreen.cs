@@ -5,8 +5,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
-/// <summary>Makes the dashboard's first screen once after the start, because thousands of methods are compiled then. Otherwise the first person who opens it
-/// would wait for that.</summary>
+/// <summary>Makes the dashboard's first screen once after the start, because thousands of methods are compiled then. Otherwise the first
+/// person who opens it would wait for that.</summary>
 /// <remarks>On threads of normal priority: if a slow thread compiled a method, threads that serve clients would also wait for it.</remarks>
 internal static class FirstScreen
 {
@@ -32,7 +32,8 @@ internal static class FirstScreen
     {
         using var client = new TcpClient();
         await client.ConnectAsync(server.DnsSafeHost, server.Port, stopping);
-        await client.GetStream().WriteAsync("GET /healthz/ready HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"u8.ToArray(), stopping);
+        await client.GetStream()
+            .WriteAsync("GET /healthz/ready HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"u8.ToArray(), stopping);
         await client.GetStream().CopyToAsync(Stream.Null, stopping);
     }
 }

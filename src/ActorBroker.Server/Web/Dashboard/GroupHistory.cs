@@ -31,7 +31,8 @@ internal sealed class GroupHistory(ListGroupsResponse.Group listed)
             else if (nowMs > before.ReadMs)
             {
                 var seconds = (nowMs - before.ReadMs) / 1000d;
-                var pace = before.PerSecond + (((offset - before.Offset) / seconds - before.PerSecond) * Math.Min(1, seconds / PaceSeconds));
+                var pace = before.PerSecond
+                    + (((offset - before.Offset) / seconds - before.PerSecond) * Math.Min(1, seconds / PaceSeconds));
                 Offsets[partition] = new(offset, nowMs, offset == before.Offset ? before.MovedMs : nowMs, pace);
             }
         }

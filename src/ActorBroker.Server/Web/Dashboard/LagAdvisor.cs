@@ -32,17 +32,19 @@ internal static class LagAdvisor
         if (behind.Count == 0) return [];
         if (isShare) return [new("The members are too slow. Start more of them: a share group can have more members than partitions.")];
         if (behind.Count > 1 && behind.TrueForAll(p => p.StandsStill >= Stuck))
-            return [new("No member has committed an offset for a while. The programs may wait for something that all of them need, such as a database.")];
+            return [new("No member has committed an offset for a while. The programs may wait for something that all of them need, "
+                + "such as a database.")];
         if (StuckPartition(behind) is { } stuck) return [StuckAt(group, stuck)];
         if (SlowMember(behind, partitions) is { } slow) return [slow];
         if (FrequentKey(behind, partitions) is { } key) return [key];
         return [members < partitions.Count
-            ? new($"The members are too slow, and they share {partitions.Count} partitions. Start more of them: up to {partitions.Count} can work at once, now there are {members}.")
+            ? new($"The members are too slow, and they share {partitions.Count} partitions. Start more of them: "
+                + $"up to {partitions.Count} can work at once, now there are {members}.")
             : MorePartitions(behind, partitions)];
     }
 
-    /// <summary>The partition that stands still for much longer than all others. A slow member reads its partitions in turn, so each of them stands still
-    /// for a while, and skipping a record would only lose it.</summary>
+    /// <summary>The partition that stands still for much longer than all others. A slow member reads its partitions in turn, so each of
+    /// them stands still for a while, and skipping a record would only lose it.</summary>
     private static PartitionPace? StuckPartition(List<PartitionPace> behind)
     {
         var longest = behind.OrderByDescending(p => p.StandsStill).ToList();
@@ -69,7 +71,8 @@ internal static class LagAdvisor
         if (members.Count < 2 || members[0].Average <= Much * members.Skip(1).Average(m => m.Average)) return null;
         if (members[0].Arriving > Much * members.Skip(1).Average(m => m.Arriving)) return null; // It has more to do.
         var (slow, share) = (members[0].Member, behind.Count(p => p.Lag.Member?.MemberId == members[0].Member.MemberId));
-        return new($"Member {slow.ClientId} at {slow.ClientHost.TrimStart('/')} is slower than the others: its {share} partitions have most of the lag. Check this program and its machine.");
+        return new($"Member {slow.ClientId} at {slow.ClientHost.TrimStart('/')} is slower than the others: "
+            + $"its {share} partitions have most of the lag. Check this program and its machine.");
     }
 
     private static Advice? FrequentKey(List<PartitionPace> behind, IReadOnlyList<PartitionPace> all)
@@ -77,8 +80,9 @@ internal static class LagAdvisor
         var worst = behind.MaxBy(p => p.Lag.Records)!;
         var others = all.Where(p => p != worst && p.Lag.Partition.Topic == worst.Lag.Partition.Topic).ToList();
         if (others.Count == 0 || worst.Arriving < 1 || worst.Arriving <= Much * others.Average(p => p.Arriving)) return null;
-        return new($"{worst.Lag.Partition} gets {worst.Arriving:F0} records/s, the other partitions {others.Average(p => p.Arriving):F0} on average: "
-            + "many records have the same key. Use a key with more values, or none.", Partition: worst.Lag.Partition);
+        return new(
+            $"{worst.Lag.Partition} gets {worst.Arriving:F0} records/s, the other partitions {others.Average(p => p.Arriving):F0} on "
+            + "average: many records have the same key. Use a key with more values, or none.", Partition: worst.Lag.Partition);
     }
 
     private static Advice MorePartitions(List<PartitionPace> behind, IReadOnlyList<PartitionPace> all)
@@ -86,7 +90,8 @@ internal static class LagAdvisor
         var topic = behind.GroupBy(p => p.Lag.Partition.Topic).MaxBy(t => t.Sum(p => p.Lag.Records))!.Key;
         var count = all.Count(p => p.Lag.Partition.Topic == topic);
         return new(
-            "The members are too slow, and each has at most one partition. Add partitions, then start more members. Keys will move to other partitions.",
+            "The members are too slow, and each has at most one partition. Add partitions, then start more members. "
+            + "Keys will move to other partitions.",
             $"actorbroker topics alter {topic} --partitions {2 * count}");
     }
 

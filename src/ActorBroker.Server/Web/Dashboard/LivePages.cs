@@ -32,7 +32,8 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
         return render is null ? null : FollowAsync(page + request.QueryString, render, cancellation);
     }
 
-    private async IAsyncEnumerable<string> FollowAsync(string key, Func<Task<string>> render, [EnumeratorCancellation] CancellationToken cancellation)
+    private async IAsyncEnumerable<string> FollowAsync(
+        string key, Func<Task<string>> render, [EnumeratorCancellation] CancellationToken cancellation)
     {
         for (var seen = 0L; ;)
         {
@@ -41,7 +42,8 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
         }
     }
 
-    private Task<string> Render<T>(Func<RowBuilder, T> rows, JsonTypeInfo<PageRows.Page<T>> type) => Task.FromResult(JsonSerializer.Serialize(
+    private Task<string> Render<T>(Func<RowBuilder, T> rows, JsonTypeInfo<PageRows.Page<T>> type) =>
+        Task.FromResult(JsonSerializer.Serialize(
         observer.Read(h => new PageRows.Page<T>(h.Health is null ? default : rows(new(h, NowMs)), h.Failure)), type));
 
     private async Task<string> TopicAsync(string name, RowBuilder.Query query)
@@ -51,7 +53,9 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
         {
             var configs = await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Topic, [name], CancellationToken.None);
             page = observer.Read(h => new PageRows.Page<PageRows.TopicDetails>(
-                h.Topics.TryGetValue(name, out var topic) ? new RowBuilder(h, NowMs).TopicDetails(topic, configs.GetValueOrDefault(name) ?? [], query) : null,
+                h.Topics.TryGetValue(name, out var topic)
+                    ? new RowBuilder(h, NowMs).TopicDetails(topic, configs.GetValueOrDefault(name) ?? [], query)
+                    : null,
                 h.Failure, h.Topics.ContainsKey(name) ? null : $"There is no topic {name}."));
         }
         catch (Exception e) when (e is KafkaException or IOException or TimeoutException)
@@ -70,7 +74,8 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
             var described = await admin.DescribeAsync(name, CancellationToken.None);
             var rebalances = await admin.HistoryAsync(name, CancellationToken.None);
             page = observer.Read(h => new PageRows.Page<PageRows.GroupDetails>(
-                h.Groups.TryGetValue(name, out var group) ? new RowBuilder(h, NowMs).GroupDetails(group, described, rebalances, query) : null, h.Failure));
+                h.Groups.TryGetValue(name, out var group) ? new RowBuilder(h, NowMs)
+                    .GroupDetails(group, described, rebalances, query) : null, h.Failure));
         }
         catch (KafkaException e) when (e.Code == ErrorCode.GroupIdNotFound)
         {

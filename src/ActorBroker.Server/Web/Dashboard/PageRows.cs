@@ -12,10 +12,11 @@ internal static class PageRows
     public sealed record List<T>(int Matches, T[] Rows);
 
     public sealed record Overview(
-        string ClusterId, int? Controller, string[] Problems, int TopicCount, int PartitionCount, int GroupCount, double PerSecond, double[] Rates,
-        Broker[] Brokers, Topic[] Topics, Group[] Groups);
+        string ClusterId, int? Controller, string[] Problems, int TopicCount, int PartitionCount, int GroupCount, double PerSecond,
+        double[] Rates, Broker[] Brokers, Topic[] Topics, Group[] Groups);
 
-    public sealed record Broker(int Id, string Address, string? Rack, string State, bool IsController, int Leaders, int Replicas, Disk[] Disks);
+    public sealed record Broker(
+        int Id, string Address, string? Rack, string State, bool IsController, int Leaders, int Replicas, Disk[] Disks);
 
     public sealed record Disk(string Directory, string? Error, long Logs, long Used, long Total, double? FullInDays);
 
@@ -24,13 +25,14 @@ internal static class PageRows
     /// <param name="Waiting">Delayed records that are not due yet.</param>
     /// <param name="DeadLetters">The records of a dead-letter topic that were not sent back.</param>
     public sealed record Topic(
-        string Name, bool IsInternal, int Partitions, int Replicas, string? Problem, double PerSecond, double[] Rates, long Bytes, long? LastRecord,
-        int Groups, double? LagSeconds, long Waiting, long DeadLetters);
+        string Name, bool IsInternal, int Partitions, int Replicas, string? Problem, double PerSecond, double[] Rates, long Bytes,
+        long? LastRecord, int Groups, double? LagSeconds, long Waiting, long DeadLetters);
 
     public sealed record TopicDetails(Topic Topic, Dictionary<string, string?> Configs, List<Partition> Partitions, Group[] Groups);
 
     public sealed record Partition(
-        int Index, int? Leader, int Epoch, int[] Replicas, int[] InSync, long? Start, long? End, long Bytes, double PerSecond, long? LastRecord, string? Problem);
+        int Index, int? Leader, int Epoch, int[] Replicas, int[] InSync, long? Start, long? End, long Bytes, double PerSecond,
+        long? LastRecord, string? Problem);
 
     /// <param name="Topics">The first ones.</param>
     /// <param name="Change">Records by which the lag grows in each second; negative: it shrinks.</param>
@@ -41,8 +43,8 @@ internal static class PageRows
     /// <param name="Topics">All that the group reads.</param>
     /// <param name="Members">The first ones.</param>
     public sealed record GroupDetails(
-        Group Group, string[] Topics, string Coordinator, string Assignor, Advice[] Advice, int MemberCount, Member[] Members, List<Reading> Partitions,
-        Rebalance[] Rebalances);
+        Group Group, string[] Topics, string Coordinator, string Assignor, Advice[] Advice, int MemberCount, Member[] Members,
+        List<Reading> Partitions, Rebalance[] Rebalances);
 
     public sealed record Advice(string Text, string? Command, string? Topic, int? Partition, long? Record);
 

@@ -21,7 +21,8 @@ internal sealed class RecordPages(KafkaClient client)
     /// <summary>A search reads whole megabytes, a live view only some records.</summary>
     private const int FetchBytes = 1 << 20, TailFetchBytes = 1 << 16;
 
-    /// <summary>Of all keys, values and headers, so that many pages fit into the memory. Only the last record may pass this limit.</summary>
+    /// <summary>Of all keys, values and headers, so that many pages fit into the memory. Only the last record may pass this
+    /// limit.</summary>
     private const int MaxPageCharacters = 1 << 20;
 
     /// <summary>At most this part of the time is spent on all live views together, however many are open.</summary>
@@ -42,7 +43,8 @@ internal sealed class RecordPages(KafkaClient client)
     private static int _tails;
 
     /// <param name="Partition">Null: all.</param>
-    /// <param name="From"><c>earliest</c>, <c>latest</c>, an offset, a time, or <see cref="PageRows.Records.Next"/> of another page.</param>
+    /// <param name="From"><c>earliest</c>, <c>latest</c>, an offset, a time, or <see cref="PageRows.Records.Next"/> of another
+    /// page.</param>
     /// <param name="Key">Only records with this key; null: all.</param>
     /// <param name="MaxBytes">Longer values are cut.</param>
     public sealed record Query(string Topic, int? Partition, string From, string? Key, int Take, int MaxBytes)
@@ -70,7 +72,8 @@ internal sealed class RecordPages(KafkaClient client)
             next[id] = await ReadAsync(id, from[id], ends[id], take, query, page, cancellation);
         }
         return new(
-            page.Sorted, Cursor(next), Cursor(ids.ToDictionary(id => id, id => Math.Max(starts[id], from[id] - each))), ids.TrueForAll(id => next[id] >= ends[id]));
+            page.Sorted, Cursor(next), Cursor(ids.ToDictionary(id => id, id => Math.Max(starts[id], from[id] - each))),
+            ids.TrueForAll(id => next[id] >= ends[id]));
     }
 
     /// <summary>Follows the records that arrive from now on.</summary>
@@ -109,7 +112,8 @@ internal sealed class RecordPages(KafkaClient client)
 
     /// <summary>Adds the records of a partition to the page, as long as it has space and time.</summary>
     /// <returns>The offset at which the next page begins.</returns>
-    private async Task<long> ReadAsync(TopicPartition id, long from, long end, int take, Query query, Page page, CancellationToken cancellation)
+    private async Task<long> ReadAsync(
+        TopicPartition id, long from, long end, int take, Query query, Page page, CancellationToken cancellation)
     {
         while (from < end && take > 0 && !page.IsFull && page.Elapsed < SearchTime)
         {
@@ -161,13 +165,16 @@ internal sealed class RecordPages(KafkaClient client)
     private static PageRows.Record RowOf(TopicPartition id, RecordView record, int maxBytes) => new(
         id.Partition, record.Offset.Value, record.TimestampMs,
         record.HasKey ? Convert.ToBase64String(record.Key[..Math.Min(record.Key.Length, maxBytes)]) : null,
-        record.HasValue ? Convert.ToBase64String(record.Value[..Math.Min(record.Value.Length, maxBytes)]) : null, record.HasValue ? record.Value.Length : 0,
-        [.. ConsumedRecord.HeadersOf(record).Select(h => new PageRows.Header(h.Key, h.Value is null ? null : Convert.ToBase64String(h.Value)))]);
+        record.HasValue ? Convert.ToBase64String(record.Value[..Math.Min(record.Value.Length, maxBytes)]) : null,
+        record.HasValue ? record.Value.Length : 0,
+        [.. ConsumedRecord.HeadersOf(record)
+            .Select(h => new PageRows.Header(h.Key, h.Value is null ? null : Convert.ToBase64String(h.Value)))]);
 
     private async Task<List<TopicPartition>> PartitionsAsync(Query query, CancellationToken cancellation) =>
         await TopicFlag.RequireAsync(client, "partition", [(query.Topic, query.Partition is { } one ? [one] : null)], cancellation);
 
-    private async Task<Dictionary<TopicPartition, long>> OffsetsAsync(List<TopicPartition> ids, long timestamp, CancellationToken cancellation) =>
+    private async Task<Dictionary<TopicPartition, long>> OffsetsAsync(
+        List<TopicPartition> ids, long timestamp, CancellationToken cancellation) =>
         (await OffsetQueries.ListAsync(client, ids.ToDictionary(id => id, _ => timestamp), cancellation, IsolationLevel.ReadCommitted))
         .ToDictionary(o => o.Key, o => o.Value.Value);
 
@@ -175,12 +182,14 @@ internal sealed class RecordPages(KafkaClient client)
         Query query, List<TopicPartition> ids, Dictionary<TopicPartition, long> ends, int each, CancellationToken cancellation)
     {
         if (query.From == "latest") return ids.ToDictionary(id => id, id => ends[id] - each);
-        if (long.TryParse(query.From, NumberStyles.None, CultureInfo.InvariantCulture, out var offset)) return ids.ToDictionary(id => id, _ => offset);
+        if (long.TryParse(query.From, NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
+            return ids.ToDictionary(id => id, _ => offset);
         var found = await ReadPosition.FindAsync(client, query.Topic, query.Partition, query.From, cancellation);
         return ids.ToDictionary(id => id, id => found.TryGetValue(id, out var start) ? start.Value : 0);
     }
 
-    private static string Cursor(Dictionary<TopicPartition, long> positions) => ReadPosition.Next(positions.ToDictionary(p => p.Key, p => new Offset(p.Value)));
+    private static string Cursor(Dictionary<TopicPartition, long> positions) =>
+        ReadPosition.Next(positions.ToDictionary(p => p.Key, p => new Offset(p.Value)));
 
     /// <summary>The records that one answer will have.</summary>
     private sealed class Page(TimeProvider time, int fetchBytes)

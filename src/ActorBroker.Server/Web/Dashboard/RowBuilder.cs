@@ -96,13 +96,17 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
     public PageRows.GroupDetails GroupDetails(
         GroupHistory group, GroupDescription described, DescribeGroupHistoryResponse.Rebalance[] rebalances, Query query)
     {
-        var owners = described.Group.Members.SelectMany(m => described.Assignments[m.MemberId], (m, p) => (p, m)).ToLookup(o => o.p, o => o.m);
-        var paces = group.Offsets.Keys.Union(owners.Select(o => o.Key)).OrderBy(p => p.Topic, StringComparer.Ordinal).ThenBy(p => p.Partition).Select(id =>
+        var owners = described.Group.Members.SelectMany(m => described.Assignments[m.MemberId], (m, p) => (p, m))
+            .ToLookup(o => o.p, o => o.m);
+        var paces = group.Offsets.Keys.Union(owners.Select(o => o.Key)).OrderBy(p => p.Topic, StringComparer.Ordinal)
+            .ThenBy(p => p.Partition).Select(id =>
         {
             var partition = history.Partition(id);
             Offset? end = partition?.End is { } known ? new(known) : null;
             var isCommitted = group.Offsets.TryGetValue(id, out var progress);
-            TimeSpan? time = isCommitted && history.SecondsOf(nowMs, id, progress.Offset) is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
+            TimeSpan? time = isCommitted && history.SecondsOf(nowMs, id, progress.Offset) is { } seconds
+                ? TimeSpan.FromSeconds(seconds)
+                : null;
             return new PartitionPace(
                 new(id, isCommitted ? new Offset(progress.Offset) : null, end, time, owners[id].FirstOrDefault()),
                 isCommitted ? TimeSpan.FromMilliseconds(nowMs - progress.MovedMs) : TimeSpan.Zero,
@@ -116,9 +120,11 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
             _ => paces,
         };
         return new(
-            Group(group), [.. paces.Select(p => p.Lag.Partition.Topic).Distinct()], described.Coordinator.ToString(), described.Group.ProtocolData,
+            Group(group), [.. paces.Select(p => p.Lag.Partition.Topic).Distinct()], described.Coordinator.ToString(),
+            described.Group.ProtocolData,
             [
-                .. LagAdvisor.For(group.Listed.GroupId, paces, described.Group.Members.Length, group.Listed.GroupType == ShareGroupOffsets.GroupType)
+                .. LagAdvisor.For(
+                    group.Listed.GroupId, paces, described.Group.Members.Length, group.Listed.GroupType == ShareGroupOffsets.GroupType)
                     .Select(a => new PageRows.Advice(a.Text, a.Command, a.Partition?.Topic, a.Partition?.Partition, a.Record)),
             ],
             described.Group.Members.Length,
@@ -172,7 +178,8 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
     private static double? LagSecondsOf(TopicHistory topic) =>
         topic.Readers.Count == 0 ? null : topic.Readers.Max(g => g.LagIn(topic.Metadata.Name).Seconds.Last);
 
-    private static int SeverityOf(TopicHistory topic) => topic.Partitions.Count == 0 ? 0 : topic.Partitions.Max(p => SeverityOf(p, topic.MinInSync));
+    private static int SeverityOf(TopicHistory topic) =>
+        topic.Partitions.Count == 0 ? 0 : topic.Partitions.Max(p => SeverityOf(p, topic.MinInSync));
 
     private static int SeverityOf(PartitionHistory partition, int minInSync) =>
         partition.Metadata.LeaderId.IsNone ? 3

@@ -16,7 +16,8 @@ internal sealed class Series(int stepMs = 5_000)
     public double[] Values => [.. _points.Select(p => p.Value)];
 
     /// <summary>For a value that counts up: how much it grew in each second, oldest first.</summary>
-    public double[] Rates => [.. _points.Zip(_points.Skip(1), (a, b) => Math.Round(Math.Max(0, (b.Value - a.Value) * 1000 / (b.Ms - a.Ms)), 2))];
+    public double[] Rates =>
+        [.. _points.Zip(_points.Skip(1), (a, b) => Math.Round(Math.Max(0, (b.Value - a.Value) * 1000 / (b.Ms - a.Ms)), 2))];
 
     /// <param name="ms">Later than that of the value before; otherwise the clock was set back, and the value is ignored.</param>
     public void Add(long ms, double value)

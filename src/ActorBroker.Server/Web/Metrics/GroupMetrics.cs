@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Server.Web.Metrics;
 
-/// <summary>Metrics of the groups that this broker coordinates. They are those of the last <see cref="RefreshAsync"/>, because the lag needs answers of
-/// actors and of other brokers.</summary>
+/// <summary>Metrics of the groups that this broker coordinates. They are those of the last <see cref="RefreshAsync"/>, because the lag
+/// needs answers of actors and of other brokers.</summary>
 internal sealed class GroupMetrics : IAsyncDisposable
 {
     /// <summary>A reader does not wait longer. Then it gets the values of the refresh before.</summary>
@@ -53,7 +53,8 @@ internal sealed class GroupMetrics : IAsyncDisposable
         OfPartition("kafka_consumergroup_lag", "Records after the committed offset", offset => offset.Lag);
         OfTopic("kafka_consumergroup_current_offset_sum", "Sum of the committed offsets of all partitions", offset => offset.Offset.Value);
         OfTopic("kafka_consumergroup_lag_sum", "Records after the committed offsets of all partitions", offset => offset.Lag);
-        OfPartition("actorbroker_consumergroup_lag_seconds", "Age of the first record after the committed offset", offset => offset.AgeMs / 1000.0);
+        OfPartition(
+            "actorbroker_consumergroup_lag_seconds", "Age of the first record after the committed offset", offset => offset.AgeMs / 1000.0);
         OfGroup("kafka_consumergroup_members", "Number of members", group => group.Members);
         Meter.CreateObservableGauge(
             "actorbroker_consumergroup_state",
@@ -61,7 +62,8 @@ internal sealed class GroupMetrics : IAsyncDisposable
             description: "1 for the state of the group");
         Meter.CreateObservableCounter(
             "actorbroker_consumergroup_rebalances_total",
-            () => _groups.Select(group => new Measurement<long>(group.Generation, new KeyValuePair<string, object?>("consumergroup", group.Id))),
+            () => _groups.Select(
+                group => new Measurement<long>(group.Generation, new KeyValuePair<string, object?>("consumergroup", group.Id))),
             description: "Rebalances since the group was created");
     }
 
@@ -79,9 +81,11 @@ internal sealed class GroupMetrics : IAsyncDisposable
     {
         if (_broker.Host.Options.IsOnlyController) return;
         Task refresh;
-        lock (_lock) refresh = _refresh = _refresh.IsCompleted ? Task.Run(() => TryReadAsync(_disposed.Token), CancellationToken.None) : _refresh;
+        lock (_lock)
+            refresh = _refresh = _refresh.IsCompleted ? Task.Run(() => TryReadAsync(_disposed.Token), CancellationToken.None) : _refresh;
         if (await Task.WhenAny(refresh, Task.Delay(LongestWait, cancellation)) == refresh) await refresh;
-        else if (!cancellation.IsCancellationRequested) _errors.Add($"reading takes longer than {LongestWait.TotalSeconds} s, so they are old");
+        else if (!cancellation.IsCancellationRequested)
+            _errors.Add($"reading takes longer than {LongestWait.TotalSeconds} s, so they are old");
     }
 
     private async Task TryReadAsync(CancellationToken cancellation)
@@ -102,7 +106,8 @@ internal sealed class GroupMetrics : IAsyncDisposable
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(LongestRequests);
         var groups = (await Task.WhenAll(listed.Groups.Select(group => ReadAsync(group, limit.Token)))).OfType<Group>().ToArray();
-        var ends = await _ends.FindAsync(groups.SelectMany(group => group.Offsets, (_, offset) => offset.Partition).ToHashSet(), limit.Token);
+        var ends = await _ends.FindAsync(
+            groups.SelectMany(group => group.Offsets, (_, offset) => offset.Partition).ToHashSet(), limit.Token);
         foreach (var group in groups)
             foreach (ref var offset in group.Offsets.AsSpan())
                 offset = offset with { End = ends.GetValueOrDefault(offset.Partition, Offset.None) };
@@ -133,7 +138,9 @@ internal sealed class GroupMetrics : IAsyncDisposable
                     id, group.State, group.MemberCount, group.Generation,
                     [.. group.Committed.Select(each => new Committed(each.Key, each.Value.Offset, Offset.None, null))]),
                 cancellation);
-            return listed.Type == ShareGroupOffsets.GroupType && found is not null ? found with { Offsets = await StartsAsync(id, cancellation) } : found;
+            return listed.Type == ShareGroupOffsets.GroupType && found is not null
+                ? found with { Offsets = await StartsAsync(id, cancellation) }
+                : found;
         }
         catch (OperationCanceledException)
         {

@@ -6,8 +6,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Server.Web.Metrics;
 
-/// <summary>Finds when records were written. It keeps the results, because a group that does not advance has the same first unread record each
-/// time.</summary>
+/// <summary>Finds when records were written. It keeps the results, because a group that does not advance has the same first unread record
+/// each time.</summary>
 internal sealed class LagTimes(KafkaClient client, ScrapeErrors errors)
 {
     /// <summary>Each record needs a request to its leader, so one search reads no more. It reads the most important ones first.</summary>
@@ -32,7 +32,8 @@ internal sealed class LagTimes(KafkaClient client, ScrapeErrors errors)
         }
         try
         {
-            var topics = unknown.Where(each => client.Metadata.LeaderOf(each.Partition).IsNone).Select(each => each.Partition.Topic).ToHashSet();
+            var topics = unknown.Where(each => client.Metadata.LeaderOf(each.Partition).IsNone)
+                .Select(each => each.Partition.Topic).ToHashSet();
             if (topics.Count > 0) await client.RefreshAsync(topics, cancellation);
             var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallel, CancellationToken = cancellation };
             await Parallel.ForEachAsync(unknown, options, async (each, token) =>

@@ -10,7 +10,8 @@ namespace ActorBroker.Server.Web.Metrics;
 internal static class MetricsEndpoint
 {
     public static void MapMetrics(this IEndpointRouteBuilder app) =>
-        app.MapGet("/metrics", async (EmbeddedBroker broker, GroupMetrics groups, WebUsers.Identity identity, KafkaClient client, HttpContext context) =>
+        app.MapGet("/metrics",
+            async (EmbeddedBroker broker, GroupMetrics groups, WebUsers.Identity identity, KafkaClient client, HttpContext context) =>
         {
             // Metrics have the names of all topics and groups. This request needs the right to describe the cluster.
             if (identity.User is not null) await new ClusterAdmin(client).MovingAsync(context.RequestAborted);

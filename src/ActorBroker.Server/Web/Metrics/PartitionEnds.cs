@@ -7,11 +7,13 @@ using ActorBroker.Replicas;
 
 namespace ActorBroker.Server.Web.Metrics;
 
-/// <summary>Finds the end offsets of partitions: in this process if this broker leads them, otherwise with one request to each leader.</summary>
+/// <summary>Finds the end offsets of partitions: in this process if this broker leads them, otherwise with one request to each
+/// leader.</summary>
 internal sealed class PartitionEnds(BrokerId self, Func<LocalReplicas> local, KafkaClient client, ScrapeErrors errors)
 {
     /// <returns>Without partitions whose leader does not answer.</returns>
-    public async Task<Dictionary<TopicPartition, Offset>> FindAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
+    public async Task<Dictionary<TopicPartition, Offset>> FindAsync(
+        IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
     {
         var replicas = local();
         var image = replicas.Metadata.Current;
@@ -35,19 +37,10 @@ internal sealed class PartitionEnds(BrokerId self, Func<LocalReplicas> local, Ka
         try
         {
             if (client.Metadata.AddressOf(leader) is null) await client.RefreshAsync([], cancellation);
-            var connection = await client.BrokerAsync(leader, Purpose.General, cancellation);
-            var response = await connection.SendAsync(
-                new ListOffsetsRequest
-                {
-                    Topics = [.. partitions.GroupBy(p => p.Topic, (topic, all) => new ListOffsetsRequest.Topic(
-                        topic, [.. all.Select(p => new ListOffsetsRequest.Partition(p.Partition, Epoch.None, OffsetQueries.Latest))]))],
-                },
-                cancellation);
-            var ends = new List<(TopicPartition, Offset)>();
-            foreach (var topic in response.Topics)
-                foreach (var partition in topic.Partitions)
-                    if (partition.ErrorCode == ErrorCode.None) ends.Add((new(topic.Name, partition.Index), partition.Offset));
-                    else errors.Add($"broker {leader} returns {ErrorTexts.NameOf(partition.ErrorCode)} for {topic.Name}-{partition.Index}");
+            var (wanted, ends) = (partitions.ToDictionary(p => p, _ => OffsetQueries.Latest), new List<(TopicPartition, Offset)>());
+            foreach (var (id, answer) in await OffsetQueries.AtLeaderAsync(client, leader, wanted, cancellation))
+                if (answer.ErrorCode == ErrorCode.None) ends.Add((id, answer.Offset));
+                else errors.Add($"broker {leader} returns {ErrorTexts.NameOf(answer.ErrorCode)} for {id}");
             return ends;
         }
         catch (Exception e) when (e is IOException or TimeoutException or KafkaException)

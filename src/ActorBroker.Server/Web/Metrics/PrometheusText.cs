@@ -7,13 +7,14 @@ namespace ActorBroker.Server.Web.Metrics;
 
 /// <summary>Writes the observable instruments of meters in Prometheus' text format, version 0.0.4. The name of an instrument is that of its
 /// metric.</summary>
-/// <remarks>OpenTelemetry's exporter would keep each series that it has ever seen, and drop new ones from a limit on. Topics and groups come and
-/// go, so a broker that runs for long would lose its metrics.</remarks>
+/// <remarks>OpenTelemetry's exporter would keep each series that it has ever seen, and drop new ones from a limit on. Topics and groups
+/// come and go, so a broker that runs for long would lose its metrics.</remarks>
 internal sealed class PrometheusText
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-    /// <summary>Lines are collected until there are so many bytes, because writing each part to the response would take more time than all else.</summary>
+    /// <summary>Lines are collected until there are so many bytes, because writing each part to the response would take more time than all
+    /// else.</summary>
     private const int BufferBytes = 32 << 10;
 
     private readonly IBufferWriter<byte> _output;

@@ -37,9 +37,11 @@ internal static class ConsumeEndpoints
     public static void MapConsume(this IEndpointRouteBuilder api)
     {
         api.MapGet("/topics/{topic}/records", async (
-                string topic, KafkaClient client, CancellationToken cancellation, int? partition, string from = "earliest", int max = 100, int waitMs = 1000) =>
+                string topic, KafkaClient client, CancellationToken cancellation, int? partition, string from = "earliest", int max = 100,
+                int waitMs = 1000) =>
             Results.Ok(await ReadAsync(client, topic, partition, from, CheckMax(max), Wait(waitMs), cancellation)))
-            .WithSummary("Reads records. from: earliest, latest, a time, or `next` of the last answer. Without records the answer comes after waitMs.")
+            .WithSummary("Reads records. from: earliest, latest, a time, or `next` of the last answer. "
+                + "Without records the answer comes after waitMs.")
             .Produces<RecordPage>();
         api.MapPost("/groups/{group}/poll", (
                 string group, string topic, RestMembers members, HttpContext context, string member = DefaultMember, int max = 100,
@@ -49,9 +51,11 @@ internal static class ConsumeEndpoints
                 records => context.Response.WriteAsJsonAsync(
                     new RecordPage(records, null), RestJson.Default.RecordPage, null, context.RequestAborted),
                 context.RequestAborted))
-            .WithSummary("Reads the next records as a member of a group, which changes the group: so it is no GET. Programs that read at the same time have different values of member.")
+            .WithSummary("Reads the next records as a member of a group, which changes the group: so it is no GET. "
+                + "Programs that read at the same time have different values of member.")
             .Produces<RecordPage>();
-        api.MapPost("/groups/{group}/commit", async (string group, RestMembers members, CancellationToken cancellation, string member = DefaultMember) =>
+        api.MapPost("/groups/{group}/commit",
+            async (string group, RestMembers members, CancellationToken cancellation, string member = DefaultMember) =>
         {
             await members.CommitAsync(new(group, member), cancellation);
             return Results.NoContent();

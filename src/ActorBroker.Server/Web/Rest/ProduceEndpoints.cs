@@ -21,7 +21,8 @@ internal static class ProduceEndpoints
     /// <summary>Each one needs some memory until the broker has stored it.</summary>
     private const int MaxRecords = 10_000;
 
-    private static readonly HashSet<string> _fields = RestJson.Default.RecordJson.Properties.Select(p => p.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
+    private static readonly HashSet<string> _fields = RestJson.Default.RecordJson.Properties.Select(p => p.Name)
+        .ToHashSet(StringComparer.OrdinalIgnoreCase);
 
     public static void MapProduce(this IEndpointRouteBuilder api)
     {
@@ -30,12 +31,14 @@ internal static class ProduceEndpoints
             request.HasFormContentType
                 ? Problems.Of(
                     StatusCodes.Status415UnsupportedMediaType,
-                    "A form is no record. Set the header Content-Type: application/json to send records, or application/octet-stream to send a value.")
+                    "A form is no record. Set the header Content-Type: application/json to send records, "
+                    + "or application/octet-stream to send a value.")
                 : request.HasJsonContentType()
                 ? await SendAsync(topic, await ReadAsync(request, cancellation), producer, cancellation)
-                : Results.Ok(await StoreAsync(await BinaryAsync(new RecordJson(key, Partition: partition).ToProduce(topic), request, cancellation), producer, cancellation)))
-            .WithSummary("Sends a record or an array of records. Another content type than JSON: the body is the value, ?key= and ?partition= are optional, "
-                + "and headers that begin with Record- are headers of the record.")
+                : Results.Ok(await StoreAsync(await BinaryAsync(
+                    new RecordJson(key, Partition: partition).ToProduce(topic), request, cancellation), producer, cancellation)))
+            .WithSummary("Sends a record or an array of records. Another content type than JSON: the body is the value, "
+                + "?key= and ?partition= are optional, and headers that begin with Record- are headers of the record.")
             .Accepts<RecordJson>("application/json", "*/*").Produces<StoredRecord>();
     }
 
@@ -43,7 +46,8 @@ internal static class ProduceEndpoints
     {
         if (json.ValueKind != JsonValueKind.Array) return Results.Ok(await StoreAsync(Parse(json, topic), producer, cancellation));
         if (json.GetArrayLength() > MaxRecords)
-            throw new BadHttpRequestException($"There are more than {MaxRecords} records. Send some of them.", StatusCodes.Status413PayloadTooLarge);
+            throw new BadHttpRequestException(
+                $"There are more than {MaxRecords} records. Send some of them.", StatusCodes.Status413PayloadTooLarge);
         var records = json.EnumerateArray().Select(record => Parse(record, topic)).ToList(); // All of them, before the first one is sent.
         return Results.Ok(await Task.WhenAll(records.ConvertAll(record => StoreAsync(record, producer, cancellation))));
     }
@@ -56,13 +60,16 @@ internal static class ProduceEndpoints
             if (json.ValueKind != JsonValueKind.Object) throw new JsonException("A record is an object");
             // Without its value, which may be mistyped, the record would delete its key.
             foreach (var field in json.EnumerateObject())
-                if (!_fields.Contains(field.Name)) throw new JsonException($"There is no field '{field.Name}', but {string.Join(", ", _fields)}");
+                if (!_fields.Contains(field.Name))
+                    throw new JsonException($"There is no field '{field.Name}', but {string.Join(", ", _fields)}");
             return json.Deserialize(RestJson.Default.RecordJson)!.ToProduce(topic);
         }
         // Respectively: another JSON value, wrong Base64, a string with half of a surrogate pair.
         catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
         {
-            var why = e is JsonException { Path: { } path } ? $"{path} has the wrong type. Keys and headers are strings, partition and timestamp are numbers" : e.Message;
+            var why = e is JsonException { Path: { } path }
+                ? $"{path} has the wrong type. Keys and headers are strings, partition and timestamp are numbers"
+                : e.Message;
             throw new BadHttpRequestException($"The body is no record: {why}");
         }
     }

@@ -8,13 +8,14 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Server.Web.Rest;
 
-/// <summary>The parameter <c>from</c>: where reading starts. <c>earliest</c>, <c>latest</c>, a time as ISO 8601, or offsets by partition such as
-/// <c>0:15,1:7</c>.</summary>
+/// <summary>The parameter <c>from</c>: where reading starts. <c>earliest</c>, <c>latest</c>, a time as ISO 8601, or offsets by partition
+/// such as <c>0:15,1:7</c>.</summary>
 internal static class ReadPosition
 {
     /// <summary>The first offset for each partition that is read.</summary>
     /// <param name="partition">Null: all partitions, or those that <paramref name="from"/> names.</param>
-    /// <exception cref="BadHttpRequestException">The text is none of these, or it has no offset of <paramref name="partition"/>.</exception>
+    /// <exception cref="BadHttpRequestException">The text is none of these, or it has no offset of
+    /// <paramref name="partition"/>.</exception>
     /// <exception cref="Client.KafkaException">There is no such topic or partition.</exception>
     public static async Task<Dictionary<TopicPartition, Offset>> FindAsync(
         KafkaClient client, string topic, int? partition, string from, CancellationToken cancellation)

@@ -29,7 +29,7 @@ internal static class RegistryEndpoints
                 : Problems.Of(StatusCodes.Status404NotFound, $"Broker {id} does not run"));
         brokers.MapGet("/topics", ViewEndpoints.TopicsAsync);
         brokers.MapGet("/topics/{topic}", async (string topic, KafkaClient client, CancellationToken cancellation) =>
-            Results.Ok(new RegisteredTopic((await new TopicAdmin(client).ListAsync([topic], cancellation)).RequireTopic(topic).Partitions.ToDictionary(
+            Results.Ok(new RegisteredTopic((await new TopicAdmin(client).RequireAsync(topic, cancellation)).Partitions.ToDictionary(
                 p => $"{p.Index}", p => p.ReplicaNodes.Select(b => b.Value).ToArray()))));
         brokers.MapGet("/topics/{topic}/partitions/{id:int}", PartitionAsync);
         brokers.MapGet("/topics/{topic}/partitions/{id:int}/state", PartitionAsync);
@@ -37,9 +37,11 @@ internal static class RegistryEndpoints
 
     private static async Task<IResult> PartitionAsync(string topic, int id, KafkaClient client, CancellationToken cancellation) =>
         (await new TopicAdmin(client).ListAsync([topic], cancellation)).Partition(new(topic, id)) is { } partition
-            ? Results.Ok(new RegisteredPartition(partition.LeaderId.Value, partition.LeaderEpoch.Value, [.. partition.IsrNodes.Select(b => b.Value)]))
+            ? Results.Ok(new RegisteredPartition(
+                partition.LeaderId.Value, partition.LeaderEpoch.Value, [.. partition.IsrNodes.Select(b => b.Value)]))
             : Problems.Of(StatusCodes.Status404NotFound, $"There is no partition {id} of {topic}");
 
-    private static async Task<Protocol.Kafka.DescribeClusterResponse.Broker[]> AliveAsync(KafkaClient client, CancellationToken cancellation) =>
+    private static async Task<Protocol.Kafka.DescribeClusterResponse.Broker[]> AliveAsync(
+        KafkaClient client, CancellationToken cancellation) =>
         Array.FindAll((await new ClusterAdmin(client).DescribeAsync(cancellation)).Brokers, b => !b.IsFenced);
 }

@@ -18,7 +18,8 @@ internal static class RestApi
     public static void AddRest(this IServiceCollection services)
     {
         services.AddScoped(provider => new RecordProducer(
-            provider.GetRequiredService<KafkaClient>(), provider.GetRequiredService<WebUsers.Identity>().User is null ? new() : OfUser)).AddScoped<RestMembers>();
+            provider.GetRequiredService<KafkaClient>(), provider.GetRequiredService<WebUsers.Identity>().User is null ? new() : OfUser))
+                .AddScoped<RestMembers>();
         services.ConfigureHttpJsonOptions(json =>
         {
             json.SerializerOptions.DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull;
@@ -28,7 +29,8 @@ internal static class RestApi
             problem.ProblemDetails.Detail ??= problem.ProblemDetails.Status switch
             {
                 StatusCodes.Status400BadRequest => "A parameter is missing or has a wrong type: /api/openapi.json describes them.",
-                StatusCodes.Status404NotFound or StatusCodes.Status405MethodNotAllowed => "There is no such request: /api/openapi.json describes all of them.",
+                StatusCodes.Status404NotFound or StatusCodes.Status405MethodNotAllowed =>
+                    "There is no such request: /api/openapi.json describes all of them.",
                 _ => null,
             });
     }

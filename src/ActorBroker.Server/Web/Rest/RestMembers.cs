@@ -13,7 +13,8 @@ namespace ActorBroker.Server.Web.Rest;
 /// <param name="IsShare">The member has a <see cref="ShareReader"/>; otherwise a <see cref="RecordConsumer"/>.</param>
 internal readonly record struct RestMember(string Group, string Name, bool IsShare = false);
 
-/// <summary>The members of groups by which a user reads over HTTP. They stay between the requests, and leave their groups when no more come.</summary>
+/// <summary>The members of groups by which a user reads over HTTP. They stay between the requests, and leave their groups when no more
+/// come.</summary>
 internal sealed class RestMembers : IAsyncDisposable
 {
     /// <summary>Limits the members of all users. Above it, only a user with few members gets another one, up to twice the limit.</summary>
@@ -170,7 +171,8 @@ internal sealed class RestMembers : IAsyncDisposable
         /// <summary>The session serves no further request. Only the request that has the turn sets it.</summary>
         public bool HasLeft { get; set; }
 
-        public TimeSpan Idle => Volatile.Read(ref _usedAt) is var usedAt && usedAt == long.MaxValue ? TimeSpan.Zero : time.GetElapsedTime(usedAt);
+        public TimeSpan Idle =>
+            Volatile.Read(ref _usedAt) is var usedAt && usedAt == long.MaxValue ? TimeSpan.Zero : time.GetElapsedTime(usedAt);
 
         /// <exception cref="BadHttpRequestException">The member has left while the request waited for its turn.</exception>
         public async Task UseAsync<TReader>(Func<TReader, Task> use, CancellationToken cancellation)

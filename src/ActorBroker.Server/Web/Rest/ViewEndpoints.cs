@@ -35,7 +35,8 @@ internal static class ViewEndpoints
         }).WithSummary("All brokers").Produces<BrokerView[]>();
         api.MapGet("/topics", TopicsAsync).WithSummary("Names of all topics").Produces<string[]>();
         api.MapGet("/topics/{topic}", async (string topic, KafkaClient client, CancellationToken cancellation) =>
-            Results.Ok(await DescribeAsync(client, topic, cancellation))).WithSummary("Partitions with leader, replicas and offsets").Produces<TopicView>();
+            Results.Ok(await DescribeAsync(client, topic, cancellation))).WithSummary("Partitions with leader, replicas and offsets")
+                .Produces<TopicView>();
         api.MapGet("/groups", async (KafkaClient client, CancellationToken cancellation) =>
                 Results.Ok<string[]>([.. (await new GroupAdmin(client).ListAsync(cancellation)).Select(g => g.GroupId)]))
             .WithSummary("Names of all groups").Produces<string[]>();
@@ -48,21 +49,23 @@ internal static class ViewEndpoints
             return Results.Ok(new GroupView(
                 group, described.Group.GroupState, [.. described.Group.Members.Select(m => m.MemberId)],
                 [.. lags.Select(l => new LagView(
-                    l.Partition.Topic, l.Partition.Partition, l.Current?.Value, l.LogEnd?.Value, l.Records, l.Time?.TotalSeconds, l.Member?.MemberId))]));
+                    l.Partition.Topic, l.Partition.Partition, l.Current?.Value, l.LogEnd?.Value, l.Records, l.Time?.TotalSeconds,
+                    l.Member?.MemberId))]));
         }).WithSummary("Members and lag of a group").Produces<GroupView>();
     }
 
     public static async Task<IResult> TopicsAsync(KafkaClient client, CancellationToken cancellation) =>
-        Results.Ok<string[]>([.. (await new TopicAdmin(client).ListAsync(null, cancellation)).Response.Topics.Select(t => t.Name!).Order(StringComparer.Ordinal)]);
+        Results.Ok<string[]>([.. (await new TopicAdmin(client).AllAsync(cancellation)).Select(t => t.Name!).Order(StringComparer.Ordinal)]);
 
     private static async Task<TopicView> DescribeAsync(KafkaClient client, string topic, CancellationToken cancellation)
     {
-        var metadata = (await new TopicAdmin(client).ListAsync([topic], cancellation)).RequireTopic(topic);
+        var metadata = await new TopicAdmin(client).RequireAsync(topic, cancellation);
         var led = metadata.Partitions.Where(p => !p.LeaderId.IsNone).Select(p => new TopicPartition(topic, p.Index)).ToList();
         var starts = await OffsetQueries.ListAsync(client, led.ToDictionary(p => p, _ => OffsetQueries.Earliest), cancellation);
         var ends = await OffsetQueries.ListAsync(client, led.ToDictionary(p => p, _ => OffsetQueries.Latest), cancellation);
         return new(topic, [.. metadata.Partitions.Select(p => new PartitionView(
-            p.Index, p.LeaderId.IsNone ? null : p.LeaderId.Value, [.. p.ReplicaNodes.Select(b => b.Value)], [.. p.IsrNodes.Select(b => b.Value)],
+            p.Index, p.LeaderId.IsNone ? null : p.LeaderId.Value, [.. p.ReplicaNodes.Select(b => b.Value)],
+            [.. p.IsrNodes.Select(b => b.Value)],
             Find(starts, p.Index), Find(ends, p.Index)))]);
 
         long? Find(Dictionary<TopicPartition, Offset> offsets, int partition) =>

@@ -92,12 +92,7 @@ public sealed class LineParserTests
 
     private static byte[] Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
-    private static LineProperties Properties(params string[] values)
-    {
-        var properties = new LineProperties();
-        properties.Add(KeyValues.Parse("--property", values));
-        return properties;
-    }
+    private static LineProperties Properties(params string[] values) => new(KeyValues.Parse("--property", values));
 
     private static string? Text(ReadOnlyMemory<byte>? bytes) => bytes is { } some ? Encoding.UTF8.GetString(some.Span) : null;
 }

@@ -47,8 +47,7 @@ public sealed class RecordPrinterTests
 
     private static string Print(ConsumedRecord record, params string[] properties)
     {
-        var settings = new LineProperties();
-        settings.Add(KeyValues.Parse("--property", properties));
+        var settings = new LineProperties(KeyValues.Parse("--property", properties));
         using var output = new MemoryStream();
         new RecordPrinter(output, settings).Write(record);
         return Encoding.UTF8.GetString(output.ToArray());

@@ -1,0 +1,75 @@
+using ActorBroker.Core.Security.Acls;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>The flags of kafka-acls that name clients, and their operations on the resources.</summary>
+internal sealed class AclRights(Verb command, AclResources named)
+{
+    private readonly Flag<string[]> _operations = command.Flag<string[]>("--operation", "Read, Write, ...; default: All", "OPERATION");
+    private readonly Flag<string[]> _allow =
+        command.Flag<string[]>("--allow-principal", "Allowed principal, such as User:alice; User:* means all users", "PRINCIPAL");
+    private readonly Flag<string[]> _deny =
+        command.Flag<string[]>("--deny-principal", "Denied principal; a denial overrides each permission", "PRINCIPAL");
+    private readonly Flag<string[]> _allowHosts = command.Flag<string[]>("--allow-host", "Addresses of the allowed clients; default: all");
+    private readonly Flag<string[]> _denyHosts = command.Flag<string[]>("--deny-host", "Addresses of the denied clients; default: all");
+    private readonly Flag<bool> _producer = command.Switch("--producer", "All operations of a producer of the topics");
+    private readonly Flag<bool> _consumer = command.Switch("--consumer", "All operations of a consumer of the topics in the group");
+    private readonly Flag<bool> _idempotent = command.Switch("--idempotent", "With --producer: also idempotent", hidden: true);
+
+    /// <summary>Does a flag name principals? Without one, <c>remove</c> deletes all ACLs of the resources.</summary>
+    public bool HasClients => _allow.Value.Length > 0 || _deny.Value.Length > 0;
+
+    /// <summary>The ACLs that the flags describe.</summary>
+    /// <exception cref="UsageException">A resource or a principal is missing.</exception>
+    public List<Acl> Acls()
+    {
+        var rights = Rights();
+        if (rights.Count == 0) throw new UsageException("Give a resource: --topic, --group, --cluster or --transactional-id");
+        var pattern = named.Pattern;
+        var clients = Clients(_allow, _allowHosts, AclPermission.Allow).Concat(Clients(_deny, _denyHosts, AclPermission.Deny)).ToList();
+        if (clients.Count == 0) throw new UsageException($"Give {_allow.Name} or {_deny.Name}");
+        return
+        [
+            .. rights.SelectMany(right => clients.Select(client => new Acl(
+                right.Type, right.Name, right.Type == AclResourceType.Cluster ? AclPatternType.Literal : pattern,
+                client.Principal, client.Host,
+                right.Operation, client.Permission))).Distinct(),
+        ];
+    }
+
+    private List<(AclResourceType Type, string Name, AclOperation Operation)> Rights()
+    {
+        var resources = named.All().ToList();
+        var rights = new List<(AclResourceType, string, AclOperation)>();
+        if (_producer.Value)
+        {
+            Add(AclResourceType.Topic, AclOperation.Write, AclOperation.Describe, AclOperation.Create);
+            Add(AclResourceType.TransactionalId, AclOperation.Write, AclOperation.Describe);
+            if (_idempotent.Value) rights.Add((AclResourceType.Cluster, AclMatching.ClusterName, AclOperation.IdempotentWrite));
+        }
+        if (_consumer.Value)
+        {
+            Add(AclResourceType.Topic, AclOperation.Read, AclOperation.Describe);
+            Add(AclResourceType.Group, AclOperation.Read);
+        }
+        if (_producer.Value || _consumer.Value) return rights;
+        var operations = _operations.Value is { Length: > 0 } names
+            ? Array.ConvertAll(names, name => AclResources.Value<AclOperation>(_operations.Name, name)) : [AclOperation.All];
+        foreach (var (type, name) in resources) rights.AddRange(operations.Select(operation => (type, name, operation)));
+        return rights;
+
+        void Add(AclResourceType type, params AclOperation[] operations)
+        {
+            foreach (var (_, name) in resources.Where(resource => resource.Type == type))
+                rights.AddRange(operations.Select(operation => (type, name, operation)));
+        }
+    }
+
+    private static IEnumerable<(string Principal, string Host, AclPermission Permission)> Clients(
+        Flag<string[]> principals, Flag<string[]> hosts, AclPermission permission)
+    {
+        string[] addresses = hosts.Value is { Length: > 0 } given ? given : [AclMatching.Any];
+        return principals.Value.SelectMany(principal => addresses.Select(host => (principal, host, permission)));
+    }
+}

@@ -1,0 +1,87 @@
+using System.CommandLine;
+using ActorBroker.Client.Admin;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>The commands of <c>cluster</c> that list and remove brokers.</summary>
+internal static class BrokerCommands
+{
+    public static Command List(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "brokers", "List the brokers with their addresses, states and numbers of leaders and replicas");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var described = await new ClusterAdmin(client).DescribeAsync(cancellation);
+            var partitions = (await new TopicAdmin(client).AllAsync(cancellation)).SelectMany(t => t.Partitions).ToList();
+            var brokers = described.Brokers.OrderBy(b => b.BrokerId.Value);
+            output.Objects(["ID", "ADDRESS", "RACK", "STATE", "LEADERS", "REPLICAS", "IN-SYNC"], brokers.Select(b => new
+            {
+                id = b.BrokerId.Value,
+                address = $"{b.Host}:{b.Port}",
+                rack = b.Rack,
+                state = b.IsFenced ? "unreachable" : b.IsDraining ? "decommissioned" : "serving",
+                leaders = partitions.Count(p => p.LeaderId == b.BrokerId),
+                replicas = partitions.Count(p => p.ReplicaNodes.Contains(b.BrokerId)),
+                inSync = partitions.Count(p => p.IsrNodes.Contains(b.BrokerId)),
+            }));
+        });
+    }
+
+    /// <summary><c>cluster ids</c>: the ids of the brokers that serve clients, as ZooKeeper's shell prints <c>/brokers/ids</c>.</summary>
+    public static Command Ids(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "ids", "List the ids of the brokers that serve clients");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var described = await new ClusterAdmin(client).DescribeAsync(cancellation);
+            var ids = described.Brokers.Where(b => !b.IsFenced).Select(b => b.BrokerId.Value).Order().ToList();
+            output.Result(ids, $"[{string.Join(", ", ids)}]");
+        });
+    }
+
+    /// <summary><c>cluster cluster-id</c>, like that of kafka-cluster.</summary>
+    public static Command ClusterId(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "cluster-id", "Show the id of the cluster");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var clusterId = (await new ClusterAdmin(client).DescribeAsync(cancellation)).ClusterId;
+            output.Result(new { clusterId }, $"Cluster ID: {clusterId}");
+        });
+    }
+
+    public static Command Decommission(CommandIo io)
+    {
+        var command = new ClusterVerb(
+            io, "decommission", "Move all replicas away from a broker and place no new ones there, so that it can be stopped");
+        var id = command.Argument<int>("ID", "The broker's id");
+        var cancel = command.Switch("--cancel", "Cancel the decommission: replicas that have not moved yet stay on the broker");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var (broker, isCancelled) = (id.Value, cancel.Value);
+            var moving = await new ClusterAdmin(client).DecommissionAsync(new BrokerId(broker), isCancelled, cancellation);
+            output.Result(
+                new { broker, movingPartitions = moving },
+                isCancelled ? $"The decommission of broker {broker} is cancelled. Replicas that have moved already stay where they are."
+                : moving == 0
+                    ? $"Broker {broker} has no replicas: it can be stopped."
+                    : $"{moving} replicas are moving away from broker {broker}. Stop it when topics reassign --list shows none of them.");
+        });
+    }
+
+    /// <summary><c>cluster unregister</c>, like that of kafka-cluster.</summary>
+    public static Command Unregister(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "unregister", "Remove a broker that is gone for good and has no replicas");
+        var id = command.Argument<int?>("ID", "The broker's id", arity: ArgumentArity.ZeroOrOne);
+        var flag = command.Flag<int?>("--id, -i", "The same as ID, as in Kafka's script", "ID");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            if (id.Value.HasValue == flag.Value.HasValue) throw new UsageException("Give one broker: unregister ID");
+            var broker = (id.Value ?? flag.Value)!.Value;
+            await new ClusterAdmin(client).UnregisterAsync(new BrokerId(broker), cancellation);
+            output.Result(new { broker, unregistered = true }, $"Broker {broker} is no longer registered.");
+        });
+    }
+}

@@ -1,0 +1,67 @@
+using System.CommandLine;
+using System.Globalization;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>groups alter</c>, <c>delete</c> and <c>history</c>.</summary>
+internal static class GroupsCommands
+{
+    public static Command Alter(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "alter", "Change the configuration of a consumer group");
+        var group = Names.One(command, "GROUP", "The group, which may still have no members", "-g");
+        var configs = new ConfigFlags(command);
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var changes = configs.Changes();
+            if (changes.Length == 0) throw new UsageException("Give --config or --delete-config");
+            var name = group.Required;
+            await new ConfigAdmin(client).AlterAsync(ConfigResourceType.Group, name, changes, cancellation);
+            if (!await new GroupAdmin(client).ExistsAsync(name, cancellation))
+                io.Warn($"There is no group {name} yet. The configs apply when its first member joins.");
+            output.Result(new { group = name, altered = true }, $"Altered group {name}.");
+        });
+    }
+
+    public static Command Delete(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "delete", "Delete consumer groups that have no members, and their offsets");
+        var onlyShare = KafkaScripts.OnlyShare(command);
+        var group = Names.OneOrMore(command, "GROUP", "One group or several", "-g");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            foreach (var name in group.All)
+            {
+                if (onlyShare.Value && await ShareGroupOffsets.DescribeAsync(new(client, name), cancellation) is null)
+                    throw new KafkaException(ErrorCode.GroupIdNotFound, $"{name} is not a share group");
+                await new GroupAdmin(client).DeleteAsync(name, cancellation);
+                output.Result(new { group = name, deleted = true }, $"Deleted group {name}.");
+            }
+        });
+    }
+
+    /// <summary><c>groups history</c>: when and why a group rebalanced. Only for ActorBroker.</summary>
+    public static Command History(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "history", "Show when and why a group rebalanced, oldest first");
+        var group = Names.One(command, "GROUP", "The group", "-g");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var rebalances = await new GroupAdmin(client).HistoryAsync(group.Required, cancellation);
+            output.Objects(["TIME", "GENERATION", "#MEMBERS", "REASONS"], rebalances.Select(r => new
+            {
+                time = TimeOf(r.TimestampMs),
+                generation = r.Generation,
+                members = r.Members,
+                reasons = output.IsJson ? (object)r.Reasons : string.Join("; ", r.Reasons),
+            }));
+        });
+    }
+
+    private static string TimeOf(long timestampMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(timestampMs).ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
+}

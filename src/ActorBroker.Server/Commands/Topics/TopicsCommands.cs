@@ -1,0 +1,64 @@
+using System.CommandLine;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>topics list</c>, <c>alter</c> and <c>delete</c>.</summary>
+internal static class TopicsCommands
+{
+    public static Command List(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "list", "List all topics");
+        var excludeInternal = command.Switch("--exclude-internal", "Leave out internal topics, such as __consumer_offsets");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var names = (await new TopicAdmin(client).AllAsync(cancellation)).Where(t => !(t.IsInternal && excludeInternal.Value))
+                .Select(t => t.Name).OfType<string>().Order(StringComparer.Ordinal).ToArray();
+            if (output.IsJson) output.Json(names);
+            else foreach (var name in names) output.Line(name);
+        });
+    }
+
+    public static Command Alter(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "alter", "Add partitions to a topic, or change its configuration");
+        var partitions = command.Flag<int?>("--partitions", "New number of partitions, which can only grow");
+        var topic = Names.One(command, "TOPIC", "The topic's name");
+        var configs = new ConfigFlags(command);
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            var name = topic.Required;
+            var changes = configs.Changes();
+            if (partitions.Value is null && changes.Length == 0)
+                throw new UsageException("Give --partitions, --config or --delete-config");
+
+            if (partitions.Value is { } count) await new TopicAdmin(client).AddPartitionsAsync(name, count, cancellation);
+            if (changes.Length > 0) await new ConfigAdmin(client).AlterAsync(ConfigResourceType.Topic, name, changes, cancellation);
+            output.Result(new { topic = name, altered = true }, $"Altered topic {name}.");
+        });
+    }
+
+    public static Command Delete(CommandIo io)
+    {
+        var command = new ClusterVerb(io, "delete", "Delete topics and all their records");
+        var ifExists = command.Switch("--if-exists", "Do nothing if the topic does not exist");
+        var topic = Names.OneOrMore(command, "TOPIC", "One topic or several, also separated by commas");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            foreach (var name in topic.SplitAtCommas())
+            {
+                try
+                {
+                    await new TopicAdmin(client).DeleteAsync(name, cancellation);
+                    output.Result(new { topic = name, deleted = true }, $"Deleted topic {name}.");
+                }
+                catch (TopicNotFoundException e) when (ifExists.Value)
+                {
+                    output.Result(new { topic = name, deleted = false }, $"{e.Message}.");
+                }
+            }
+        });
+    }
+}
