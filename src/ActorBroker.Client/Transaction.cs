@@ -38,16 +38,6 @@ public sealed class Transaction : IAsyncDisposable
         if (delivery.Partition.Partition >= 0) _isUsed = true; // Not |=, which could undo that of another thread.
     }
 
-    /// <summary>Adds a record as bytes, which are copied.</summary>
-    /// <inheritdoc cref="SendAsync{T}"/>
-    internal ValueTask<Delivery> SendAsync(in ProducerRecord record, CancellationToken cancellation)
-    {
-        ObjectDisposedException.ThrowIf(_isEnded != 0, this);
-        ThrowIfFailed();
-        _isUsed = true;
-        return _records.SendAsync(record, cancellation);
-    }
-
     /// <summary>Commits the transaction when all its records are stored.</summary>
     /// <param name="cancellation">Ends the wait for the records. When they are stored, the commit can't be cancelled.</param>
     /// <exception cref="KafkaException">The transaction is not committed: a record was not delivered, or another producer with the same id has taken

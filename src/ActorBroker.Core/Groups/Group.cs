@@ -81,10 +81,6 @@ public sealed class Group
     /// <summary>The group exists only because a request named it: it has no members and no records in the log.</summary>
     public bool IsUnknown => State is GroupState.Empty && !_membership.IsStored && _offsets.WereNeverUsed && History.IsEmpty;
 
-    /// <summary>The partition of <c>__consumer_offsets</c> that has the group's records. Its leader coordinates the group.</summary>
-    /// <remarks>The same as Kafka's, so that each reads the other's logs.</remarks>
-    public static int PartitionOf(string group, int partitions) => JavaStringHash.PartitionOf(group, partitions);
-
     /// <summary>Restores a group from its records. Each member has one session timeout to send a request.</summary>
     public static (Group Group, ImmutableArray<GroupEffect> Effects) Restore(
         StoredGroup stored, GroupSettings settings, DateTimeOffset now, MetadataImage metadata)

@@ -107,9 +107,6 @@ internal abstract class ReadRequest
     /// <summary>Up to where the reader could read when it got the answer.</summary>
     internal Offset SeenUpTo { get; private set; }
 
-    /// <summary>Call this before the request is sent again.</summary>
-    internal void Reset() => IsAnswered = IsDamaged = false;
-
     internal void Refuse(ErrorCode error) => Answer(error, Offset.None, Offset.None, Offset.None, Offset.None);
 
     internal void Answer(ErrorCode error, Offset highWatermark, Offset lastStable, Offset logStart, Offset seenUpTo)

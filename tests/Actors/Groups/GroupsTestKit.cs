@@ -14,6 +14,7 @@ using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using ActorBroker.Shares;
@@ -59,7 +60,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
         StartGroups();
     }
 
-    protected IActorRef ReplicaOf(string group) => _replicas[Group.PartitionOf(group, Partitions)];
+    protected IActorRef ReplicaOf(string group) => _replicas[JavaStringHash.PartitionOf(group, Partitions)];
 
     /// <summary>The id depends on the length of the name.</summary>
     protected static TopicId IdOf(string topic) => new((UInt128)(100 + topic.Length));
@@ -91,12 +92,12 @@ public abstract class GroupsTestKit : TestKit, IDisposable
     /// <summary>Renews the lease of the broker, or ends it.</summary>
     protected void HasLease(bool hasLease) => _lease.Publish(hasLease ? TimeSpan.MaxValue : TimeSpan.MinValue);
 
-    protected Offset LogEndOf(string group) => _logs[Group.PartitionOf(group, Partitions)].LogEndOffset;
+    protected Offset LogEndOf(string group) => _logs[JavaStringHash.PartitionOf(group, Partitions)].LogEndOffset;
 
     /// <summary>The group's actor throws.</summary>
     protected void FailGroup(string group)
     {
-        Assert.True(_coordinators.TryFind(Group.PartitionOf(group, Partitions), out var coordinator));
+        Assert.True(_coordinators.TryFind(JavaStringHash.PartitionOf(group, Partitions), out var coordinator));
         coordinator!.Tell(new GroupQuery<int>(group, _ => throw new InvalidOperationException("on purpose")));
     }
 
@@ -111,7 +112,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
     /// <summary>The coordinator receives the message that follows a marker.</summary>
     protected void CommitTransaction(string group, long producer)
     {
-        Assert.True(_coordinators.TryFind(Group.PartitionOf(group, Partitions), out var coordinator));
+        Assert.True(_coordinators.TryFind(JavaStringHash.PartitionOf(group, Partitions), out var coordinator));
         coordinator!.Tell(new GroupInput.TransactionEnded(producer, Commits: true));
     }
 
@@ -124,7 +125,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
         builder.Append(0, key, value);
         Memory<byte> batch = builder.Build();
         Assert.True(RecordBatchHeader.TryRead(batch.Span, out var header));
-        _logs[Group.PartitionOf(group, Partitions)].Append(batch, header, Epoch.Zero, nowMs: 0);
+        _logs[JavaStringHash.PartitionOf(group, Partitions)].Append(batch, header, Epoch.Zero, nowMs: 0);
     }
 
     protected void AddPartition(string topic)
@@ -146,7 +147,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
     /// <summary>Replaces the replica's actor by a new actor with the same log.</summary>
     protected void RestartReplicaOf(string group)
     {
-        var partition = Group.PartitionOf(group, Partitions);
+        var partition = JavaStringHash.PartitionOf(group, Partitions);
         var previous = _replicas[partition];
         StartReplica(partition);
         Sys.Stop(previous);

@@ -43,8 +43,6 @@ internal sealed class ConsumerMember(string id, string? instanceId)
     /// <summary>It was told to join again (classic protocol only), and has not done so yet.</summary>
     public bool MustRejoin { get; set; }
 
-    public bool IsStatic => InstanceId is not null;
-
     public bool IsAway => Epoch == AwayEpoch;
 
     /// <summary>It uses the classic protocol: JoinGroup, SyncGroup and Heartbeat.</summary>

@@ -40,8 +40,6 @@ public static class Compressors
 /// <summary>Compresses and decompresses the records of batches. Stateless, so safe for several threads.</summary>
 public interface ICompressor
 {
-    CompressionCodec Codec { get; }
-
     /// <param name="level">The codec's compression level; <c>null</c>: Kafka's default. Snappy has no levels.</param>
     void Compress(ReadOnlySpan<byte> records, PooledBuffer output, int? level = null);
 

@@ -10,8 +10,6 @@ internal sealed class GzipCompressor : ICompressor
     /// <summary>.NET 8 lacks this type. Only a broker chooses a level, and brokers run on a later release.</summary>
     private static readonly Type? LevelOptions = typeof(GZipStream).Assembly.GetType("System.IO.Compression.ZLibCompressionOptions");
 
-    public CompressionCodec Codec => CompressionCodec.Gzip;
-
     public void Compress(ReadOnlySpan<byte> records, PooledBuffer output, int? level = null)
     {
         var stream = new PooledBufferStream(output);

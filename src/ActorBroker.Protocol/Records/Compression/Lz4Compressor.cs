@@ -14,8 +14,6 @@ internal sealed class Lz4Compressor : ICompressor
     /// one.</summary>
     private const int DefaultLevel = 9;
 
-    public CompressionCodec Codec => CompressionCodec.Lz4;
-
     /// <summary>Magic, flags (version 1, independent blocks), block size, checksum of these two.</summary>
     private static ReadOnlySpan<byte> FrameHeader => [0x04, 0x22, 0x4D, 0x18, 0x60, 0x40, 0x82];
 

@@ -19,8 +19,6 @@ internal sealed class SnappyCompressor : ICompressor
 
     private const int FrameHeaderBytes = 16;
 
-    public CompressionCodec Codec => CompressionCodec.Snappy;
-
     public void Compress(ReadOnlySpan<byte> records, PooledBuffer output, int? level = null)
     {
         var header = output.GetSpan(FrameHeaderBytes);

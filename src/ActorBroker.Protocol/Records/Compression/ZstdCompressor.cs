@@ -12,8 +12,6 @@ internal sealed class ZstdCompressor : ICompressor
     /// of the window as the frame has content.</summary>
     private const int MaxWindowLog = 27;
 
-    public CompressionCodec Codec => CompressionCodec.Zstd;
-
     public void Compress(ReadOnlySpan<byte> records, PooledBuffer output, int? level = null)
     {
         using var zstd = new Compressor(level ?? DefaultLevel);

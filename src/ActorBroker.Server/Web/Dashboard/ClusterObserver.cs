@@ -31,7 +31,7 @@ internal sealed class ClusterObserver : IAsyncDisposable
     private Task _reading = Task.CompletedTask;
     private bool _isReading;
     private long _version;
-    private long? _lookedAt; // Null: no dashboard has requested data.
+    private long _lookedAt;
 
     public ClusterObserver(KafkaClient client, ILogger<ClusterObserver> log) => (_client, _log, _time) = (client, log, client.Options.Time);
 
@@ -67,12 +67,6 @@ internal sealed class ClusterObserver : IAsyncDisposable
             (_isReading, _history, _rendered) = (true, new(), new()); // After a pause, an old history would be wrong.
             _reading = Task.Run(RunAsync, CancellationToken.None);
         }
-    }
-
-    /// <summary>Stops after the current reading, unless a dashboard is open.</summary>
-    public void Forget()
-    {
-        lock (_lock) _lookedAt = null; // Each open dashboard sets it again after the next reading.
     }
 
     /// <summary>Renders a page once for each state, for all dashboards that show it.</summary>
@@ -116,7 +110,7 @@ internal sealed class ClusterObserver : IAsyncDisposable
             Publish();
             lock (_lock)
             {
-                _isReading = _lookedAt is { } at && _time.GetElapsedTime(at) < GoesOnFor;
+                _isReading = _time.GetElapsedTime(_lookedAt) < GoesOnFor;
                 if (!_isReading) return;
             }
             // The first reading is slow, because its code is new to the process.

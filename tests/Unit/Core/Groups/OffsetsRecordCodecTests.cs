@@ -2,6 +2,7 @@ using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Partitioning;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -130,7 +131,7 @@ public class OffsetsRecordCodecTests
     [InlineData("polygenelubricants", 0)] // Its hash is Integer.MIN_VALUE.
     [InlineData("payments0", 9)] // Its hash is negative.
     public void A_group_belongs_to_the_same_partition_as_in_Kafka(string group, int partition) =>
-        Assert.Equal(partition, Group.PartitionOf(group, 50));
+        Assert.Equal(partition, JavaStringHash.PartitionOf(group, 50));
 
     private static Gen<OffsetsRecord> Records()
     {

@@ -8,7 +8,7 @@ public sealed class LineParserTests
     [Fact]
     public void A_line_is_a_value()
     {
-        var record = new LineParser(new(), null).Parse(Bytes("a\tb"));
+        var record = new LineParser(Properties(), null).Parse(Bytes("a\tb"));
         Assert.Null(record.Key);
         Assert.Equal("a\tb", Text(record.Value));
     }
@@ -20,8 +20,7 @@ public sealed class LineParserTests
     [InlineData("=>", "k=>v")]
     public void A_key_ends_at_the_first_separator(string? separator, string line)
     {
-        var properties = Properties("parse.key=true");
-        if (separator is not null) properties.Add([new("key.separator", separator)]);
+        var properties = separator is null ? Properties("parse.key=true") : Properties("parse.key=true", $"key.separator={separator}");
         var record = new LineParser(properties, null).Parse(Encoding.UTF8.GetBytes(line + line));
         Assert.Equal("k", Text(record.Key));
         Assert.Equal("v" + line, Text(record.Value));
@@ -35,7 +34,7 @@ public sealed class LineParserTests
 
     [Fact]
     public void With_a_key_separator_lines_have_keys() =>
-        Assert.Equal("k", Text(new LineParser(new(), "|").Parse(Bytes("k|v")).Key));
+        Assert.Equal("k", Text(new LineParser(Properties(), "|").Parse(Bytes("k|v")).Key));
 
     [Fact]
     public void Headers_come_first()
