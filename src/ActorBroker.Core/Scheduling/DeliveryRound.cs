@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Scheduling;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
-namespace ActorBroker.Scheduling;
+namespace ActorBroker.Core.Scheduling;
 
 /// <summary>Records that become one batch of their topic.</summary>
 internal sealed record DeliveryRound(DeliveryAttempt Attempt, List<RecordCopy> Records)

@@ -1,7 +1,7 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
-namespace ActorBroker.Scheduling;
+namespace ActorBroker.Core.Scheduling;
 
 /// <summary>Copies of the records that are due next. A batch in the log can have thousands of records with different due times, and would otherwise
 /// be read again for each of them.</summary>
