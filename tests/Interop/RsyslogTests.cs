@@ -48,10 +48,17 @@ public sealed class RsyslogTests
 
     private static async Task<IEnumerable<string>> ReadAsync(BrokerProcess broker, int count)
     {
-        var lines = await RunAsync(broker, "consume", "logs", "--from-beginning", "--max-messages", $"{count}");
-        var records = lines.Select(line => JsonSerializer.Deserialize<Dictionary<string, string>>(line)!).ToList();
-        Assert.All(records, record => Assert.Equal(("shop", "info"), (record["program"], record["severity"])));
-        return records.Select(record => record["message"].Trim());
+        var lines = await RunAsync(broker, "consume", "logs", "--from-beginning", "--max-messages", $"{count}", "--json");
+        return [.. lines.Select(MessageOf)];
+    }
+
+    private static string MessageOf(string line)
+    {
+        var record = JsonElement.Parse(line);
+        var value = JsonElement.Parse(record.GetProperty("value").ToString());
+        string Field(string name) => value.GetProperty(name).ToString();
+        Assert.Equal((record.GetProperty("key").ToString(), "shop", "info"), (Field("host"), Field("program"), Field("severity")));
+        return Field("message").Trim();
     }
 
     private static Task<IReadOnlyList<string>> RunAsync(BrokerProcess broker, params string[] arguments) =>
