@@ -19,7 +19,7 @@ public static class ActorBrokerHostingExtensions
         this IServiceCollection services, Action<EmbeddedBrokerOptions>? configure = null) =>
         services.AddActorBroker((options, _) => configure?.Invoke(options));
 
-    /// <inheritdoc cref="AddActorBroker(IServiceCollection, Action{EmbeddedBrokerOptions}?)"/>
+    /// <inheritdoc cref="AddActorBroker(IServiceCollection, Action{EmbeddedBrokerOptions}?)" path="/*[not(self::param)]"/>
     /// <param name="services">The host's services.</param>
     /// <param name="configure">Sets options, possibly to other services, such as the program's actor system.</param>
     public static IServiceCollection AddActorBroker(

@@ -40,7 +40,7 @@ public static class TopicWorkerExtensions
 
     /// <param name="worker">Creates the worker of a key, whose constructor can have services of the host: <c>(key, services) =>
     /// services.Props&lt;MailWorker&gt;(key)</c>.</param>
-    /// <inheritdoc
+    /// <inheritdoc path="/*[not(@name='worker')]"
     /// cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, IAsyncSerializer{T}?)"/>
     public static AkkaConfigurationBuilder WithTopicWorkers<T>(
         this AkkaConfigurationBuilder builder, string topic, string group, Func<string, IDependencyResolver, Props> worker,
@@ -50,7 +50,7 @@ public static class TopicWorkerExtensions
     /// <summary>Processes the records of a topic whose keys are not text by actors, one for each key.</summary>
     /// <param name="keys">Deserializes the keys. A record fails if its key is refused.</param>
     /// <param name="worker">Creates the worker of a key. For records without a key it gets the default of the type.</param>
-    /// <inheritdoc
+    /// <inheritdoc path="/*[not(@name='worker')]"
     /// cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, IAsyncSerializer{T}?)"/>
     public static AkkaConfigurationBuilder WithTopicWorkers<TKey, T>(
         this AkkaConfigurationBuilder builder, string topic, string group, ISerializer<TKey> keys,

@@ -57,7 +57,7 @@ public static class Topics
     /// it.</remarks>
     /// <param name="group">Each record goes to one member of the group.</param>
     /// <param name="maxOpenRecords">The source fetches no records while this many have no answer.</param>
-    /// <inheritdoc cref="Source"/>
+    /// <inheritdoc cref="Source" path="/*[not(@name='group')]"/>
     public static Source<SharedRecord<T>, NotUsed> ShareSource<T>(
         ActorSystem system, string topic, string group, int maxOpenRecords = 100, Func<ConsumerOptions, ConsumerOptions>? configure = null,
         IAsyncSerializer<T>? serializer = null)
