@@ -2,9 +2,9 @@ using System.Net;
 
 namespace ActorBroker.Protocol;
 
-/// <summary>Addresses as text, by which connections are counted and ACLs match clients.</summary>
+/// <summary>Formats the addresses by which the broker counts connections and ACLs match clients.</summary>
 public static class AddressText
 {
-    /// <summary>A socket for IPv4 and IPv6 sees an address of IPv4 as one of IPv6. The text is that of IPv4.</summary>
+    /// <summary>A socket for both IPv4 and IPv6 reports an IPv4 address in its IPv6 form. This method returns the IPv4 form.</summary>
     public static string Of(IPAddress address) => (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).ToString();
 }

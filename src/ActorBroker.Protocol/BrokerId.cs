@@ -1,9 +1,9 @@
 namespace ActorBroker.Protocol;
 
-/// <summary><c>broker.id</c>: a number of 0 or more, unique in the cluster.</summary>
+/// <summary>The value of <c>broker.id</c>: a number of 0 or more that is unique in the cluster.</summary>
 public readonly record struct BrokerId(int Value) : IComparable<BrokerId>
 {
-    /// <summary>No broker, for example no leader; on the wire -1.</summary>
+    /// <summary>Stands for no broker, for example if a partition has no leader. The wire has -1 for it.</summary>
     public static readonly BrokerId None = new(-1);
 
     public bool IsNone => Value < 0;

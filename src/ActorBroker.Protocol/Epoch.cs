@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol;
 /// </summary>
 public readonly record struct Epoch(int Value) : IComparable<Epoch>
 {
-    /// <summary>No or an unknown epoch; on the wire -1.</summary>
+    /// <summary>Stands for a missing or unknown epoch. The wire has -1 for it.</summary>
     public static readonly Epoch None = new(-1);
 
     public static readonly Epoch Zero = new(0);

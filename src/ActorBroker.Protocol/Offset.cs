@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol;
 /// <summary>The position of a record in one partition, from 0.</summary>
 public readonly record struct Offset(long Value) : IComparable<Offset>
 {
-    /// <summary>No offset; on the wire -1.</summary>
+    /// <summary>Stands for a missing offset. The wire has -1 for it.</summary>
     public static readonly Offset None = new(-1);
 
     public static readonly Offset Zero = new(0);

@@ -16,7 +16,8 @@ internal sealed class BalancedShares
     /// <summary>The owners before the first move.</summary>
     private int[] _homes = [];
 
-    /// <summary>Partitions that have left their home, by topic, home and new owner. Some have moved on since.</summary>
+    /// <summary>The partitions that have left their first owner, by topic, first owner and new owner. Some have moved again
+    /// since.</summary>
     private readonly Dictionary<(int Topic, int Home, int Owner), Stack<int>> _away = [];
 
     public BalancedShares(StickyInput input, bool keepsFar)
@@ -48,7 +49,7 @@ internal sealed class BalancedShares
         return _owners;
     }
 
-    /// <returns>Has a member lost partitions because it no longer subscribes to their topic, or is on another rack?</returns>
+    /// <returns>True if a member has lost partitions, because it no longer subscribes to their topic or is on another rack.</returns>
     private bool KeepOwned()
     {
         var isRevoked = false;
@@ -108,7 +109,7 @@ internal sealed class BalancedShares
         return null;
     }
 
-    /// <summary>The subscriber with the fewest partitions; with equal ones, the first.</summary>
+    /// <summary>Finds the first subscriber with the fewest partitions.</summary>
     /// <param name="isNear">Leaves out members on a rack without a replica.</param>
     private int FindLeast(int partition, bool isNear = false)
     {

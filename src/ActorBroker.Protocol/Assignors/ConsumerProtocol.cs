@@ -2,8 +2,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Protocol.Assignors;
 
-/// <summary>Codec of the subscriptions and assignments of groups with the protocol type "consumer". Members send a subscription with each
-/// protocol that they support. Later versions only add fields at the end.</summary>
+/// <summary>Reads and writes the subscriptions and assignments of groups with the protocol type "consumer". Members send a subscription
+/// with each protocol that they support. Later versions only add fields at the end.</summary>
 public static class ConsumerProtocol
 {
     public const string Type = "consumer";
@@ -42,8 +42,8 @@ public static class ConsumerProtocol
         };
     }
 
-    /// <summary>Does the subscription end after the user data, although its version has more fields? kafka-go and @platformatic/kafka send
-    /// such subscriptions.</summary>
+    /// <summary>Returns whether the subscription ends after the user data, although its version has more fields. kafka-go and
+    /// @platformatic/kafka send such subscriptions.</summary>
     public static bool LacksFields(ReadOnlyMemory<byte> subscription)
     {
         try
@@ -61,7 +61,7 @@ public static class ConsumerProtocol
     }
 
     /// <summary>Reads only the topics of a subscription.</summary>
-    /// <returns><c>false</c>: the bytes are in another format, as clients may choose one.</returns>
+    /// <returns>False if the bytes are in another format, which clients may choose.</returns>
     public static bool TryReadTopics(ReadOnlyMemory<byte> subscription, ISet<string> topics)
     {
         ArgumentNullException.ThrowIfNull(topics);
@@ -125,7 +125,7 @@ public static class ConsumerProtocol
         }
         catch (WireException)
         {
-            return ([], -1); // User data of another assignor.
+            return ([], -1); // Another assignor has written this user data.
         }
     }
 

@@ -10,13 +10,13 @@ internal sealed class EqualShares
     private readonly int[] _counts;
     private readonly int _share;
 
-    /// <summary>How many more members get one partition more than <see cref="_share"/>.</summary>
+    /// <summary>This many further members get one partition more than <see cref="_share"/>.</summary>
     private int _extras;
 
-    /// <summary>Members with less than <see cref="_share"/>.</summary>
+    /// <summary>These members have fewer partitions than <see cref="_share"/>.</summary>
     private readonly List<int> _below = [];
 
-    /// <summary>Members with <see cref="_share"/> that may get one more.</summary>
+    /// <summary>These members have <see cref="_share"/> partitions, and may get one more.</summary>
     private readonly List<int> _full = [];
 
     public EqualShares(StickyInput input, bool keepsFar)
@@ -46,7 +46,7 @@ internal sealed class EqualShares
             if (_input.OwnerBefore(partition) is not StickyInput.None and var member && (_keepsFar || !_input.IsFar(member, partition)))
                 owned[member].Add(partition);
 
-        // From the end: if too many members own more than their share, the last ones keep one more, as in Kafka's example.
+        // The loop starts at the end: if too many members own more than their share, the last members keep one more, as in Kafka's example.
         for (var member = owned.Length - 1; member >= 0; member--)
         {
             var keepsExtra = owned[member].Count > _share && _extras > 0;

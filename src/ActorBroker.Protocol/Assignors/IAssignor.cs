@@ -11,8 +11,8 @@ public interface IAssignor
     /// that member has revoked it, in the next rebalance.</summary>
     bool IsCooperative => false;
 
-    /// <param name="topics">Existing topics, each once.</param>
-    /// <param name="members">Each member once.</param>
+    /// <param name="topics">The existing topics, without duplicates.</param>
+    /// <param name="members">The members, without duplicates.</param>
     /// <returns>The partitions of each member, possibly none. A partition has at most one owner.</returns>
     IReadOnlyDictionary<string, List<TopicPartition>> Assign(
         IReadOnlyCollection<AssignableTopic> topics, IReadOnlyCollection<MemberSubscription> members);
@@ -39,7 +39,7 @@ public static class AssignorList
     public static IAssignor OfConsumerGroup(string name) => All.First(a => a.Name == (name == "uniform" ? "sticky" : name));
 
     /// <param name="protocol">The protocol that the members of a group chose.</param>
-    /// <returns>Null: only the clients know how to assign partitions.</returns>
+    /// <returns>Null if only the clients know how to assign partitions.</returns>
     public static IAssignor? OfProtocol(string protocol) =>
         protocol == KafkaJsRoundRobin
             ? All.First(a => a is RoundRobinAssignor)
@@ -49,23 +49,23 @@ public static class AssignorList
 /// <summary>A topic whose partitions are assigned.</summary>
 public sealed record AssignableTopic(string Name, int Partitions)
 {
-    /// <summary>For each partition the racks of its replicas. Empty: no member has a rack.</summary>
+    /// <summary>The racks of each partition's replicas. The list is empty if no member has a rack.</summary>
     public IReadOnlyList<IReadOnlySet<string>> Racks { get; init; } = [];
 }
 
 /// <summary>The subscription of one member, and the partitions that it owns.</summary>
-/// <param name="InstanceId">Of a static member (KIP-345).</param>
+/// <param name="InstanceId">The instance id of a static member (KIP-345).</param>
 /// <param name="Owned">Partitions of the member's last assignment, for assignors that keep them.</param>
-/// <param name="OwnedGeneration">The generation of that assignment; -1: unknown. If two members claim a partition, the later generation
-/// counts.</param>
+/// <param name="OwnedGeneration">The generation of that assignment, or -1 if it is unknown. If two members claim a partition, the later
+/// generation counts.</param>
 public sealed record MemberSubscription(
     string MemberId, string? InstanceId, IReadOnlyCollection<string> Topics, IReadOnlyCollection<TopicPartition> Owned,
     int OwnedGeneration = -1)
 {
-    /// <summary><c>client.rack</c> (KIP-881); null: unknown.</summary>
+    /// <summary>The member's <c>client.rack</c> (KIP-881), or null if it is unknown.</summary>
     public string? Rack { get; init; }
 
-    /// <summary>Kafka's order: static members by instance id, then the others by member id.</summary>
+    /// <summary>Sorts as Kafka does: static members by instance id, then the other members by member id.</summary>
     internal static List<MemberSubscription> InOrder(IEnumerable<MemberSubscription> members)
     {
         var sorted = members.ToList();

@@ -2,8 +2,8 @@ namespace ActorBroker.Protocol.Assignors;
 
 internal static class Racks
 {
-    /// <summary>Can an assignor save traffic between racks (KIP-881)? Not if each partition has replicas on the same racks, nor if no member
-    /// is on one of them.</summary>
+    /// <summary>Returns whether an assignor can save traffic between racks (KIP-881). It can't if each partition has replicas on the same
+    /// racks, or if no member is on one of these racks.</summary>
     public static bool Matter(IReadOnlySet<string> ofMembers, IReadOnlyCollection<IReadOnlySet<string>> ofPartitions)
     {
         if (ofMembers.Count == 0) return false;

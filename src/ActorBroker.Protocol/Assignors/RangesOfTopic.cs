@@ -12,7 +12,7 @@ internal sealed class RangesOfTopic
     private readonly int[] _counts;
     private readonly int _share;
 
-    /// <summary>How many more members get one partition more than <see cref="_share"/>.</summary>
+    /// <summary>This many further members get one partition more than <see cref="_share"/>.</summary>
     private int _extras;
 
     public RangesOfTopic(AssignableTopic topic, List<int> subscribers, List<MemberSubscription> members)

@@ -17,7 +17,7 @@ public sealed class RoundRobinAssignor : IAssignor
         {
             var subscribed = subscribers[topic];
             if (subscribed.Count == 0) continue;
-            var turn = subscribed.FindIndex(member => member > last); // -1: the turn starts again.
+            var turn = subscribed.FindIndex(member => member > last); // With -1 the turn starts again at the first subscriber.
             for (var partition = 0; partition < sorted[topic].Partitions; partition++, turn++)
             {
                 if (turn < 0 || turn == subscribed.Count) turn = 0;

@@ -14,7 +14,7 @@ public sealed class StickyAssignor : IAssignor
         var input = new StickyInput(topics, members);
         var kept = Divide(input, keepsFar: true);
         if (!input.RacksMatter) return input.AssignmentOf(kept);
-        // Only if it saves traffic between racks. Otherwise partitions could move in each rebalance.
+        // The assignor moves partitions only if that saves traffic between racks. Otherwise partitions could move in each rebalance.
         var moved = Divide(input, keepsFar: false);
         return input.AssignmentOf(input.CountFar(moved) < input.CountFar(kept) ? moved : kept);
     }

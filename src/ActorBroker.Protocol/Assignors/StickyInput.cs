@@ -65,7 +65,7 @@ internal sealed class StickyInput
         return next;
     }
 
-    /// <summary>Does a member lose a partition to another?</summary>
+    /// <summary>Returns whether a member loses a partition to another member.</summary>
     public bool Revokes(int[] owners) => owners.Where((owner, partition) => IsOwnedByAnother(partition, owner)).Any();
 
     /// <returns>The new owners, but <see cref="None"/> for partitions that another member must revoke before.</returns>

@@ -4,15 +4,15 @@ namespace ActorBroker.Protocol.Connections;
 /// <see cref="IDisposable.Dispose"/>, which ends both their waits.</summary>
 public abstract class DuplexStream : IDisposable
 {
-    /// <summary>Called when the broker announces new metadata. It must not block.</summary>
+    /// <summary>The stream calls this action when the broker announces new metadata. The action must not block.</summary>
     public Action? MetadataChanged { get; set; }
 
     /// <param name="buffer">If empty, the method waits until bytes have arrived and returns 0.</param>
-    /// <returns>The number of received bytes; 0: the other side has closed the stream.</returns>
+    /// <returns>The number of received bytes, or 0 if the other side has closed the stream.</returns>
     /// <exception cref="IOException">The connection is broken or disposed. Within a process it is a <see cref="StreamEndedException"/>.</exception>
     public abstract ValueTask<int> ReceiveAsync(Memory<byte> buffer);
 
-    /// <summary>Returns when the bytes are no longer needed.</summary>
+    /// <summary>Sends the bytes, and returns when the stream no longer needs the buffer.</summary>
     /// <exception cref="IOException">The connection is closed, broken or disposed.</exception>
     public abstract ValueTask SendAsync(ReadOnlyMemory<byte> bytes);
 

@@ -10,7 +10,7 @@ public sealed class InProcessStream : DuplexStream, IValueTaskSource
     private readonly Inbox _inbox;
     private ManualResetValueTaskSourceCore<bool> _sending = new() { RunContinuationsAsynchronously = true };
     private InProcessStream _other = null!;
-    private int _unread; // Sent bytes that the other side has not read.
+    private int _unread; // The other side has not read this many of the sent bytes.
     private bool _isDisposed;
 
     private InProcessStream(bool continuesOnPool) => _inbox = new Inbox(count => _other.Read(count), continuesOnPool);
@@ -47,7 +47,8 @@ public sealed class InProcessStream : DuplexStream, IValueTaskSource
         _other.Close();
     }
 
-    /// <summary>The other side does not read further: a writer that is still waiting has left its buffer.</summary>
+    /// <summary>Ends this side. If a send is still waiting, the other side must not read further, because the writer gets its buffer
+    /// back.</summary>
     private void Close()
     {
         bool isSending;

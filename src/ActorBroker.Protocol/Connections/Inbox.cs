@@ -2,9 +2,9 @@ using System.Threading.Tasks.Sources;
 
 namespace ActorBroker.Protocol.Connections;
 
-/// <summary>Received bytes until a reader takes them. Thread-safe, for one reader at a time.</summary>
-/// <param name="read">Called with the number of bytes that the reader has taken, before it gets them.</param>
-/// <param name="continuesOnPool">Where a waiting reader continues: on the thread pool, or within <see cref="Add"/>.</param>
+/// <summary>Keeps received bytes until a reader takes them. It is thread-safe, for one reader at a time.</summary>
+/// <param name="read">The inbox calls this action with the number of bytes that the reader has taken, before the reader gets them.</param>
+/// <param name="continuesOnPool">A waiting reader continues on the thread pool, instead of within <see cref="Add"/>.</param>
 internal sealed class Inbox(Action<int> read, bool continuesOnPool) : IValueTaskSource<int>
 {
     private readonly Lock _gate = new();
@@ -36,7 +36,7 @@ internal sealed class Inbox(Action<int> read, bool continuesOnPool) : IValueTask
         return new(count);
     }
 
-    /// <param name="chunk">It must not change until it is read.</param>
+    /// <param name="chunk">The chunk must not change until the reader has read it.</param>
     public void Add(ReadOnlyMemory<byte> chunk)
     {
         if (chunk.IsEmpty) return;

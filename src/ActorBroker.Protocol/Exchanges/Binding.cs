@@ -5,7 +5,7 @@ using System.Text;
 namespace ActorBroker.Protocol.Exchanges;
 
 /// <summary>A header that a record must have.</summary>
-/// <param name="Value">Null: any value.</param>
+/// <param name="Value">The value that the header must have, or null for any value.</param>
 public readonly record struct HeaderCondition(string Name, string? Value);
 
 /// <summary>A route from an exchange to a topic or an actor.</summary>
@@ -25,7 +25,7 @@ public sealed record Binding(string Target, string Key, ImmutableArray<HeaderCon
     {
     }
 
-    /// <returns>Null: the text is valid. Else why not.</returns>
+    /// <returns>Null if the text is valid, or else the reason why it is not.</returns>
     public static string? Read(string text, ExchangeType type, out Binding? binding)
     {
         binding = null;

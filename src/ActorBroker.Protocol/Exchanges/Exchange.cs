@@ -20,7 +20,8 @@ public enum ExchangeType
 
 /// <summary>A topic whose records the broker sends on to other topics. It is described by configs of this topic, so each Kafka client can produce to it, and
 /// each tool that changes configs can change its bindings.</summary>
-/// <param name="Alternate">The target for records that no binding matches. Null: they are only in the exchange itself.</param>
+/// <param name="Alternate">The target for records that no binding matches. Without it, such records are only in the exchange
+/// itself.</param>
 public sealed record Exchange(ExchangeType Type, ImmutableArray<Binding> Bindings, string? Alternate)
 {
     public const string TypeKey = "exchange.type", BindingsKey = "exchange.bindings", AlternateKey = "exchange.alternate";
@@ -28,10 +29,10 @@ public sealed record Exchange(ExchangeType Type, ImmutableArray<Binding> Binding
     /// <summary>The header with the routing key. Records without it are routed by their own key.</summary>
     public const string RoutingKeyHeader = "ab-routing-key";
 
-    /// <summary>Bytes of a routing key, as in AMQP. A longer one counts as empty.</summary>
+    /// <summary>A routing key has at most this many bytes, as in AMQP. A longer key counts as empty.</summary>
     public const int MaxKeyBytes = 255;
 
-    /// <summary>Of the records of a batch that a client sends to an exchange.</summary>
+    /// <summary>The records of a batch that a client sends to an exchange have at most this many bytes without compression.</summary>
     public const int MaxDecompressedBytes = 32 << 20;
 
     /// <summary>The values of <see cref="TypeKey"/>.</summary>
@@ -51,8 +52,8 @@ public sealed record Exchange(ExchangeType Type, ImmutableArray<Binding> Binding
     public IEnumerable<string> Targets => Bindings.Select(b => b.Target).Concat(Alternate is null ? [] : [Alternate]).Distinct(StringComparer.Ordinal);
 
     /// <param name="configs">The topic's own configs.</param>
-    /// <param name="exchange">Null: the topic is no exchange.</param>
-    /// <returns>Null: the configs are valid. Else a sentence that says why not.</returns>
+    /// <param name="exchange">The exchange, or null if the topic is no exchange.</param>
+    /// <returns>Null if the configs are valid, or else a sentence that says why they are not.</returns>
     public static string? Read(IReadOnlyDictionary<string, string> configs, out Exchange? exchange)
     {
         exchange = null;

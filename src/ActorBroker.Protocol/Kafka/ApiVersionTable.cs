@@ -1,10 +1,8 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>The supported versions of one API.</summary>
-/// <param name="Min">Lowest supported version.</param>
-/// <param name="Max">Highest supported version.</param>
-/// <param name="AdvertisedMin">Lowest version in ApiVersions; below <paramref name="Min"/> only for Produce.</param>
-/// <param name="FlexibleFrom">First version with compact lengths and tagged fields (KIP-482).</param>
+/// <param name="AdvertisedMin">The lowest version that ApiVersions lists. It is below <paramref name="Min"/> only for Produce.</param>
+/// <param name="FlexibleFrom">The first version with compact lengths and tagged fields (KIP-482).</param>
 public readonly record struct ApiVersionRange(ApiKey Key, short Min, short Max, short AdvertisedMin, short FlexibleFrom);
 
 /// <summary>The supported versions of all APIs, from the <see cref="KafkaRequestAttribute{TResponse}"/> of their requests.</summary>
@@ -28,9 +26,7 @@ public static partial class ApiVersionTable
     public static bool Serves(ApiKey key, short version) =>
         TryGet(key, out var range) && version >= range.Min && version <= range.Max;
 
-    /// <summary>
-    /// Does this version have compact lengths and tagged fields? <c>false</c> for an unknown API.
-    /// </summary>
+    /// <summary>Returns whether this version has compact lengths and tagged fields. An unknown API has neither.</summary>
     public static bool IsFlexible(ApiKey key, short version) => TryGet(key, out var range) && version >= range.FlexibleFrom;
 
     private static partial ApiVersionRange[] Declared();

@@ -21,14 +21,14 @@ public readonly ref struct RequestHeader
         _hasClientId = hasClientId;
     }
 
-    /// <summary>May be an unsupported API.</summary>
+    /// <summary>The key may be that of an unsupported API.</summary>
     public ApiKey Key { get; }
 
     public short Version { get; }
 
     public int CorrelationId { get; }
 
-    /// <summary>Empty if the client id is null.</summary>
+    /// <summary>The span is empty if the client id is null.</summary>
     public ReadOnlySpan<byte> ClientIdUtf8 { get; }
 
     /// <summary>The client id; each call allocates a string.</summary>

@@ -2,12 +2,12 @@ namespace ActorBroker.Protocol.Kafka;
 
 public ref partial struct WireReader
 {
-    /// <summary>Items that are allocated before they are read. A frame can't cause a larger allocation by a wrong
-    /// count.</summary>
+    /// <summary>The reader allocates at most this many items before it has read them, so a wrong count causes no large
+    /// allocation.</summary>
     private const int TrustedCount = 256;
 
-    /// <summary>The items of all lists in a request. An item may have a single byte, but the broker needs hundreds for it and its
-    /// answer.</summary>
+    /// <summary>All lists of a request have at most this many items. An item may have a single byte, but the broker needs hundreds for the
+    /// item and its answer.</summary>
     public const int MaxRequestItems = 250_000;
 
     /// <summary>The broker hashes or copies a topic's name for each of its partitions. So each item counts with the names above it, and
@@ -15,11 +15,11 @@ public ref partial struct WireReader
     /// it.</summary>
     private const int RepeatedNamesFactor = 64, FreeRepeatedNameBytes = 1 << 20;
 
-    /// <summary>The number of items. Each has at least one byte, so a number above that of the remaining bytes is
+    /// <summary>Reads the number of items. Each item has at least one byte, so a number above that of the remaining bytes is
     /// refused.</summary>
     public int ArrayLength(bool flexible) => NotNull(NullableArrayLength(flexible));
 
-    /// <summary>Like <see cref="ArrayLength"/>; -1 is null.</summary>
+    /// <summary>Reads the number of items, which is -1 for a null list.</summary>
     public int NullableArrayLength(bool flexible)
     {
         var count = flexible ? CompactLength() : Int32();

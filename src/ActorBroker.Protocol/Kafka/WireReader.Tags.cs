@@ -11,10 +11,8 @@ public ref partial struct WireReader
             : throw new WireException($"A structure before byte {_position} has {count} tagged fields, but only {Remaining} bytes are left.");
     }
 
-    /// <summary>
-    /// Moves to the next tagged field, whose number is in <paramref name="tags"/>; <c>false</c> after the last one. The caller
-    /// reads the fields that it supports, and this skips the others.
-    /// </summary>
+    /// <summary>Moves to the next tagged field, and returns false after the last field. The caller reads the fields that it supports, and
+    /// this method skips the others.</summary>
     public bool Next(ref Tags tags)
     {
         if (_position > tags.End)
@@ -55,6 +53,6 @@ public struct Tags
 
     internal int Left { get; set; }
 
-    /// <summary>Index of the first byte after the current field.</summary>
+    /// <summary>The index of the first byte after the current field.</summary>
     internal int End { get; set; }
 }

@@ -33,14 +33,14 @@ public ref partial struct WireReader
         _frame = frame.Span;
     }
 
-    /// <summary>The largest string. Kafka's limit for requests is that of a 16-bit length, also for strings with a compact length: the classic
-    /// encoding, which the keys of records have, could not contain longer ones.</summary>
+    /// <summary>A string has at most this many bytes. Kafka's limit for requests is that of a 16-bit length, also for strings with a
+    /// compact length: the classic encoding, which the keys of records have, could not contain longer strings.</summary>
     public int MaxStringBytes { get; init; } = int.MaxValue;
 
     /// <summary>The frame is a client's request, whose lists have limits.</summary>
     public bool IsRequest { get; init; }
 
-    /// <summary>Index of the next byte in the frame.</summary>
+    /// <summary>The index of the next byte in the frame.</summary>
     public readonly int Position => _position;
 
     public readonly int Remaining => _frame.Length - _position;
@@ -82,7 +82,7 @@ public ref partial struct WireReader
         ? version
         : throw new WireException($"Version {version} of {what} is newer than this broker.");
 
-    /// <summary>Seven bits per byte, lowest first; unsigned, unlike the varints in records.</summary>
+    /// <summary>Reads seven bits from each byte, the lowest first. The number has no sign, unlike the varints in records.</summary>
     public uint UnsignedVarint()
     {
         uint value = 0;
@@ -113,7 +113,7 @@ public ref partial struct WireReader
     /// <summary>The bytes of a string in the frame, for a caller that may not need to allocate the string.</summary>
     public ReadOnlySpan<byte> Utf8String(bool flexible) => Take(NotNull(StringLength(flexible)));
 
-    /// <summary>Like <see cref="Utf8String"/>; <paramref name="isNull"/> distinguishes null from empty.</summary>
+    /// <summary>Returns the bytes of a string that may be null. <paramref name="isNull"/> distinguishes null from empty.</summary>
     public ReadOnlySpan<byte> NullableUtf8String(bool flexible, out bool isNull)
     {
         var length = StringLength(flexible);
@@ -154,7 +154,7 @@ public ref partial struct WireReader
 
     private int BytesLength(bool flexible) => flexible ? CompactLength() : Int32();
 
-    /// <summary>-1 is null. A length that is too large for a frame becomes one that <see cref="Take"/> refuses.</summary>
+    /// <summary>Returns -1 for null. A length that is too large for a frame becomes a length that <see cref="Take"/> refuses.</summary>
     private int CompactLength()
     {
         var lengthPlusOne = UnsignedVarint();
@@ -177,7 +177,7 @@ public ref partial struct WireReader
 }
 
 /// <summary>A range of bytes in a frame, for a caller that does not copy them.</summary>
-/// <param name="Start">Index of the first byte in the frame.</param>
+/// <param name="Start">The index of the first byte in the frame.</param>
 public readonly record struct ByteRange(int Start, int Length)
 {
     public int End => Start + Length;

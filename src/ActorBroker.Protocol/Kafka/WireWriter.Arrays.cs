@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 public sealed partial class WireWriter
 {
-    /// <summary>The number of items; -1 is null.</summary>
+    /// <summary>Writes the number of items, which is -1 for a null list.</summary>
     public void ArrayLength(int count, bool flexible)
     {
         if (flexible) UnsignedVarint((uint)(count + 1));
@@ -46,7 +46,7 @@ public sealed partial class WireWriter
     /// <summary>Ends a structure without tagged fields in a flexible version.</summary>
     public void NoTags() => UnsignedVarint(0);
 
-    /// <summary>The number of tagged fields, which must follow in ascending order.</summary>
+    /// <summary>Writes the number of tagged fields, which must follow in ascending order.</summary>
     public void TagCount(int count) => UnsignedVarint((uint)count);
 
     /// <summary>Starts a tagged field, whose size <see cref="EndTag"/> writes. Returns the argument for it.</summary>
@@ -73,7 +73,7 @@ public sealed partial class WireWriter
         WriteVarint(_buffer.AsSpan(start - 1), (uint)size);
     }
 
-    /// <summary>A tagged field that is a structure.</summary>
+    /// <summary>Writes a tagged field that is a structure.</summary>
     public void Tag<T>(uint number, T value, short version)
         where T : IWireValue<T>
     {

@@ -5,11 +5,8 @@ using System.Text;
 
 namespace ActorBroker.Protocol.Kafka;
 
-/// <summary>
-/// Writes the primitives of Kafka's protocol into a growing buffer from the shared pool; the counterpart of
-/// <see cref="WireReader"/>. One owner. <see cref="Clear"/> prepares it for the next message, <see cref="Dispose"/> returns the
-/// buffer.
-/// </summary>
+/// <summary>Writes the primitives of Kafka's protocol into a growing buffer from the shared pool, for <see cref="WireReader"/> to read. It
+/// is not thread-safe. <see cref="Clear"/> prepares it for the next message, and <see cref="Dispose"/> returns the buffer.</summary>
 public sealed partial class WireWriter(int capacity = 1024) : IDisposable
 {
     /// <summary>
@@ -86,7 +83,7 @@ public sealed partial class WireWriter(int capacity = 1024) : IDisposable
 
     public void Float64(double value) => BinaryPrimitives.WriteDoubleBigEndian(Next(sizeof(double)), value);
 
-    /// <summary>For how long the client is throttled, if a response itself has no such time.</summary>
+    /// <summary>The connection throttles its client for this time. A response without its own throttle time gets this value.</summary>
     public int ThrottleTimeMs { get; set; }
 
     public void ThrottleTime(int ms) => Int32(ms != 0 ? ms : ThrottleTimeMs);
@@ -152,14 +149,14 @@ public sealed partial class WireWriter(int capacity = 1024) : IDisposable
         else BytesLength(-1, flexible);
     }
 
-    /// <summary>The length of a byte string whose bytes are not in this buffer; -1 is null.</summary>
+    /// <summary>Writes the length of a byte string whose bytes are not in this buffer. The length -1 stands for null.</summary>
     public void BytesLength(int length, bool flexible)
     {
         if (flexible) UnsignedVarint((uint)(length + 1));
         else Int32(length);
     }
 
-    /// <summary>Bytes without a length.</summary>
+    /// <summary>Writes bytes without a length.</summary>
     public void Raw(ReadOnlySpan<byte> bytes) => bytes.CopyTo(Next(bytes.Length));
 
     private static int VarintLength(uint value) => (38 - BitOperations.LeadingZeroCount(value | 1)) / 7;
@@ -186,7 +183,7 @@ public sealed partial class WireWriter(int capacity = 1024) : IDisposable
         return bytes;
     }
 
-    /// <summary>At least <paramref name="count"/> free bytes after the written ones.</summary>
+    /// <summary>Returns at least <paramref name="count"/> free bytes after the written bytes.</summary>
     private Span<byte> Room(int count)
     {
         if (_buffer.Length - _length < count) Grow(count);

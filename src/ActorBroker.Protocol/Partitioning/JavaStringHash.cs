@@ -6,7 +6,7 @@ namespace ActorBroker.Protocol.Partitioning;
 /// </summary>
 public static class JavaStringHash
 {
-    /// <summary>Over UTF-16 units, modulo 2^32.</summary>
+    /// <summary>Hashes the UTF-16 units of the text, modulo 2^32.</summary>
     public static int Of(string text)
     {
         var hash = 0;
@@ -17,7 +17,7 @@ public static class JavaStringHash
     /// <summary>The partition of a group or transactional id.</summary>
     public static int PartitionOf(string text, int partitions)
     {
-        // Kafka's Utils.abs: the absolute value, and 0 for int.MinValue. For record keys Kafka clears the sign bit instead.
+        // Kafka's Utils.abs returns the absolute value, and 0 for int.MinValue. For record keys Kafka clears the sign bit instead.
         var hash = Of(text);
         return hash == int.MinValue ? 0 : Math.Abs(hash) % partitions;
     }

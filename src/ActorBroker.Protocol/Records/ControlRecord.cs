@@ -30,7 +30,7 @@ public readonly record struct ControlRecord(ControlRecordType Type, int Coordina
     }
 
     /// <summary>Reads the record of a whole control batch.</summary>
-    /// <returns>Null: the bytes are no marker of a transaction, and readers must ignore them.</returns>
+    /// <returns>Null if the bytes are no marker of a transaction. Readers must ignore such a batch.</returns>
     public static ControlRecord? Of(ReadOnlySpan<byte> batch)
     {
         using var records = RecordBatchReader.Open(batch, maxDecompressedBytes: 1 << 10);
@@ -40,7 +40,7 @@ public readonly record struct ControlRecord(ControlRecordType Type, int Coordina
     }
 
     /// <summary>Reads a control batch's record. Later versions may only add fields at the end.</summary>
-    /// <returns><c>false</c>: the record has another type, and readers must ignore it.</returns>
+    /// <returns>False if the record has another type. Readers must ignore such a record.</returns>
     public static bool TryRead(in RecordView record, out ControlRecord control)
     {
         control = default;

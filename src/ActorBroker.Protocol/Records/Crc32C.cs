@@ -38,12 +38,10 @@ public static class Crc32C
         return ~state;
     }
 
-    /// <summary>
-    /// The CRC after some bytes of a message were changed, without reading the rest. Costs the logarithm of
-    /// <paramref name="bytesAfter"/>, not its size.
-    /// </summary>
+    /// <summary>Returns the CRC after some bytes of a message were changed, without reading the rest. The cost is the logarithm of
+    /// <paramref name="bytesAfter"/>.</summary>
     /// <param name="crc">The CRC before the change.</param>
-    /// <param name="difference">Old bytes XOR new bytes.</param>
+    /// <param name="difference">The XOR of the old and the new bytes.</param>
     /// <param name="bytesAfter">The number of message bytes after the changed ones.</param>
     public static uint Patch(uint crc, ReadOnlySpan<byte> difference, long bytesAfter)
     {
@@ -72,10 +70,10 @@ public static class Crc32C
         return state;
     }
 
-    /// <summary>x to the power of <paramref name="exponent"/> modulo the polynomial, in the CRC's reflected bit order.</summary>
+    /// <summary>Returns x to the power of <paramref name="exponent"/> modulo the polynomial, in the CRC's reflected bit order.</summary>
     private static uint PowerOfX(long exponent)
     {
-        var result = 0x8000_0000u; // x^0
+        var result = 0x8000_0000u; // This is the polynomial 1.
         for (var square = 0x4000_0000u; exponent != 0; exponent >>= 1, square = Multiply(square, square))
             if ((exponent & 1) != 0) result = Multiply(result, square);
         return result;

@@ -11,9 +11,9 @@ public static class DeadLetterNames
     public const string Offset = Prefix + "offset";
     public const string Group = Prefix + "group";
 
-    /// <summary>How often the record was delivered.</summary>
+    /// <summary>This header says how often the record was delivered.</summary>
     public const string DeliveryCount = Prefix + "delivery.count";
 
-    /// <summary>Why the record is here.</summary>
+    /// <summary>This header says why the record is a dead letter.</summary>
     public const string Message = Prefix + "message";
 }

@@ -18,6 +18,6 @@ public static class DeliveryHeaders
     /// <summary>The config without which a topic delays no record.</summary>
     public const string DelayConfig = "delivery.delay.ms";
 
-    /// <summary>Whether the header decides when a record is due.</summary>
+    /// <summary>Returns whether the header decides when a record is due.</summary>
     public static bool IsDelay(string name) => name is At or After or Cancel;
 }

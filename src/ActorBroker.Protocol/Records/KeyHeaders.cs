@@ -3,10 +3,10 @@ using System.Buffers.Text;
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>The headers that a topic with <c>key.index.enable</c> understands. Their values are decimal numbers as text.</summary>
-/// <param name="Sequence"><see cref="SequenceName"/>; 0: the record has none.</param>
-/// <param name="DeleteTo"><see cref="DeleteToName"/>; 0: the record has none.</param>
-/// <param name="ExpectedSequence"><see cref="ExpectedSequenceName"/>; -1: the record has none.</param>
-/// <param name="ExpectedOffset"><see cref="ExpectedOffsetName"/>; -1: the record has none.</param>
+/// <param name="Sequence">The value of <see cref="SequenceName"/>, or 0 if the record lacks that header.</param>
+/// <param name="DeleteTo">The value of <see cref="DeleteToName"/>, or 0 if the record lacks that header.</param>
+/// <param name="ExpectedSequence">The value of <see cref="ExpectedSequenceName"/>, or -1 if the record lacks that header.</param>
+/// <param name="ExpectedOffset">The value of <see cref="ExpectedOffsetName"/>, or -1 if the record lacks that header.</param>
 public readonly record struct KeyHeaders(long Sequence, long DeleteTo, long ExpectedSequence, long ExpectedOffset)
 {
     /// <summary>The record's number among those of its key. It must be above the key's last one, and may leave a gap.</summary>
@@ -15,7 +15,8 @@ public readonly record struct KeyHeaders(long Sequence, long DeleteTo, long Expe
     /// <summary>The record is a marker that deletes the records of its key up to this sequence number. The number stays in use.</summary>
     public const string DeleteToName = "ab-delete-to";
 
-    /// <summary>The batch is appended only if this is the key's last sequence number; 0: only if the key has none.</summary>
+    /// <summary>The leader appends the batch only if this is the key's last sequence number. With 0 the key must have no sequence
+    /// number.</summary>
     public const string ExpectedSequenceName = "ab-expected-sequence";
 
     /// <summary>The batch is appended only if the record gets this offset.</summary>
@@ -31,7 +32,7 @@ public readonly record struct KeyHeaders(long Sequence, long DeleteTo, long Expe
     public static KeyHeaders OfStored(in RecordView record, in RecordBatchHeader batch) =>
         !batch.Attributes.IsTransactional && record.HasKey && TryRead(record, out var headers) ? headers : None;
 
-    /// <returns><c>false</c>: a value is no number or out of range, or the record is both numbered and a marker.</returns>
+    /// <returns>False if a value is no number or out of range, or if the record is both numbered and a marker.</returns>
     public static bool TryRead(in RecordView record, out KeyHeaders headers)
     {
         headers = None;

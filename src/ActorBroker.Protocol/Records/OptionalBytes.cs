@@ -13,7 +13,7 @@ public readonly ref struct OptionalBytes
 
     public bool HasValue { get; }
 
-    /// <summary>Empty for null.</summary>
+    /// <summary>The span is empty for null.</summary>
     public ReadOnlySpan<byte> Span { get; }
 
     public static implicit operator OptionalBytes(byte[]? bytes) => FromArray(bytes);

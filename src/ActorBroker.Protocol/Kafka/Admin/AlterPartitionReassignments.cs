@@ -9,7 +9,7 @@ public sealed partial record AlterPartitionReassignmentsRequest(
 {
     public readonly record struct Topic(string Name, Partition[] Partitions);
 
-    /// <param name="Replicas">The new replicas, the preferred leader first; <c>null</c>: cancel the running reassignment.</param>
+    /// <param name="Replicas">The new replicas, with the preferred leader first. Null cancels the running reassignment.</param>
     public readonly record struct Partition(int Index, BrokerId[]? Replicas);
 }
 

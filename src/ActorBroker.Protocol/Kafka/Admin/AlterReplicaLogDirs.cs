@@ -10,7 +10,7 @@ public sealed partial record AlterReplicaLogDirsRequest(AlterReplicaLogDirsReque
 public sealed partial record AlterReplicaLogDirsResponse(AlterReplicaLogDirsResponse.Topic[] Results, [First] int ThrottleTimeMs = 0)
 {
     /// <summary>The response with an error code for each partition of the request.</summary>
-    /// <param name="errorOf">Gets the partition and its directory.</param>
+    /// <param name="errorOf">Returns the error code for a partition and its directory.</param>
     public static AlterReplicaLogDirsResponse To(AlterReplicaLogDirsRequest request, Func<TopicPartition, string, ErrorCode> errorOf) =>
         new(
     [

@@ -10,7 +10,7 @@ public enum ConfigResourceType : sbyte
     ClientMetrics = 16,
     Group = 32,
 
-    /// <summary>Only in the controller's journal. Clients have APIs of their own for quotas.</summary>
+    /// <summary>This type exists only in the controller's journal, because clients have other APIs for quotas.</summary>
     ClientQuota = 100,
 }
 

@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol.Kafka;
 public sealed partial record CreatePartitionsRequest(CreatePartitionsRequest.Topic[] Topics, int TimeoutMs, bool ValidateOnly = false)
 {
     /// <param name="Count">The new total number of partitions.</param>
-    /// <param name="Assignments">The brokers of each new partition; <c>null</c>: the controller selects them.</param>
+    /// <param name="Assignments">The brokers of each new partition. With null the controller selects them.</param>
     public readonly record struct Topic(string Name, int Count, Assignment[]? Assignments);
 
     public readonly record struct Assignment(BrokerId[] BrokerIds);

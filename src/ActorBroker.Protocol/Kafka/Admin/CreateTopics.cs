@@ -8,13 +8,13 @@ public sealed partial record CreateTopicsRequest(CreateTopicsRequest.Topic[] Top
     {
         public required string Name { get; init; }
 
-        /// <summary>-1: the default, or the number of assignments.</summary>
+        /// <summary>With -1 the topic gets the default, or the number that its assignments give.</summary>
         public int NumPartitions { get; init; } = -1;
 
         /// <inheritdoc cref="NumPartitions"/>
         public short ReplicationFactor { get; init; } = -1;
 
-        /// <summary>The brokers of each partition; empty: the controller selects them.</summary>
+        /// <summary>The brokers of each partition. If the list is empty, the controller selects them.</summary>
         public Assignment[] Assignments { get; init; } = [];
 
         public Config[] Configs { get; init; } = [];
@@ -42,7 +42,7 @@ public sealed partial record CreateTopicsResponse(CreateTopicsResponse.Topic[] T
 
         [Versions("5+")] public short ReplicationFactor { get; init; } = -1;
 
-        /// <summary><c>null</c>: see <see cref="TopicConfigErrorCode"/>.</summary>
+        /// <summary>The topic's configs, or null if <see cref="TopicConfigErrorCode"/> has an error.</summary>
         [Versions("5+")] public Config[]? Configs { get; init; } = [];
 
         [Tag(0)] public ErrorCode TopicConfigErrorCode { get; init; }

@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<DeleteRecordsResponse>(21, "0-2", Flexible = "2+")]
 public sealed partial record DeleteRecordsRequest(DeleteRecordsRequest.Topic[] Topics, int TimeoutMs)
 {
-    /// <summary>Instead of an offset: all records below the high watermark.</summary>
+    /// <summary>This value instead of an offset deletes all records below the high watermark.</summary>
     public static readonly Offset HighWatermark = new(-1);
 
     public readonly record struct Topic(string Name, Partition[] Partitions);

@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<DeleteTopicsResponse>(20, "1-6", Flexible = "4+")]
 public sealed partial record DeleteTopicsRequest(DeleteTopicsRequest.Topic[] Topics, int TimeoutMs)
 {
-    /// <param name="Name"><c>null</c>: the topic is given by its id.</param>
+    /// <param name="Name">The topic's name, or null if the request has its id.</param>
     /// <remarks>Before v6 a topic is only a string, not a structure.</remarks>
     public readonly record struct Topic(string? Name, TopicId TopicId = default)
     {
@@ -26,7 +26,7 @@ public sealed partial record DeleteTopicsRequest(DeleteTopicsRequest.Topic[] Top
 
 public sealed partial record DeleteTopicsResponse(DeleteTopicsResponse.Topic[] Responses, [First] int ThrottleTimeMs = 0)
 {
-    /// <param name="Name"><c>null</c> (v6): the topic id is unknown.</param>
+    /// <param name="Name">The topic's name. From v6 on it is null if the topic id is unknown.</param>
     public readonly record struct Topic(
         [NullableVersions("6+")] string? Name,
         [Versions("6+")] TopicId TopicId,

@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol.Kafka;
 public sealed partial record DescribeConfigsRequest(
     DescribeConfigsRequest.Resource[] Resources, bool IncludeSynonyms = false, [Versions("3+")] bool IncludeDocumentation = false)
 {
-    /// <param name="ConfigurationKeys">Null: all.</param>
+    /// <param name="ConfigurationKeys">The keys to describe, or null for all keys.</param>
     public readonly record struct Resource(ConfigResourceType ResourceType, string ResourceName, string[]? ConfigurationKeys);
 }
 
@@ -28,7 +28,7 @@ public sealed partial record DescribeConfigsResponse(DescribeConfigsResponse.Res
     {
         public required string Name { get; init; }
 
-        /// <summary><c>null</c>: the config is sensitive or has no value.</summary>
+        /// <summary>The value, or null if the config is sensitive or has no value.</summary>
         public string? Value { get; init; }
 
         public bool ReadOnly { get; init; }

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Lists the data directories of a broker, with the sizes of their replicas and disks (KIP-113, KIP-827).</summary>
-/// <param name="Topics">Null: all partitions.</param>
+/// <param name="Topics">The partitions to describe, or null for all partitions.</param>
 [KafkaRequest<DescribeLogDirsResponse>(35, "1-4", Flexible = "2+")]
 public sealed partial record DescribeLogDirsRequest(DescribeLogDirsRequest.Topic[]? Topics)
 {
@@ -29,9 +29,9 @@ public sealed partial record DescribeLogDirsResponse(
     }
 
     /// <summary>One data directory.</summary>
-    /// <param name="ErrorCode"><see cref="ErrorCode.KafkaStorageError"/>: the directory has failed.</param>
-    /// <param name="TotalBytes">Size of the disk; -1: unknown.</param>
-    /// <param name="UsableBytes">Free space on the disk; -1: unknown.</param>
+    /// <param name="ErrorCode">The error is <see cref="ErrorCode.KafkaStorageError"/> if the directory has failed.</param>
+    /// <param name="TotalBytes">The size of the disk, or -1 if it is unknown.</param>
+    /// <param name="UsableBytes">The free space on the disk, or -1 if it is unknown.</param>
     public readonly record struct Result(
         ErrorCode ErrorCode,
         string LogDir,
@@ -41,7 +41,7 @@ public sealed partial record DescribeLogDirsResponse(
 
     public readonly record struct Topic(string Name, Partition[] Partitions);
 
-    /// <param name="PartitionSize">Size of all segments.</param>
-    /// <param name="OffsetLag">Missing records of a log that is being moved to this directory.</param>
+    /// <param name="PartitionSize">The bytes of all segments.</param>
+    /// <param name="OffsetLag">The number of records that a log still lacks while it is being moved to this directory.</param>
     public readonly record struct Partition(int PartitionIndex, long PartitionSize, long OffsetLag, bool IsFutureKey);
 }

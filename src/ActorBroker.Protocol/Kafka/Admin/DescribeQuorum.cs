@@ -7,7 +7,7 @@ public sealed partial record DescribeQuorumRequest(DescribeQuorumRequest.Topic[]
     /// <summary>Partition 0 of this name stands for the controller's journal.</summary>
     public const string MetadataTopic = "__cluster_metadata";
 
-    /// <summary>The only request that has an answer.</summary>
+    /// <summary>Returns the only request that the broker answers without an error.</summary>
     public static DescribeQuorumRequest OfMetadata() => new([new(MetadataTopic, [new(0)])]);
 
     public readonly record struct Topic(string Name, Partition[] Partitions);
@@ -33,8 +33,9 @@ public sealed partial record DescribeQuorumResponse(
         Replica[] CurrentVoters,
         Replica[] Observers);
 
-    /// <param name="LastFetchTimestamp">-1: not known.</param>
-    /// <param name="LastCaughtUpTimestamp">-1: not known. ActorBroker gives -1 for a voter whose vote does not count now.</param>
+    /// <param name="LastFetchTimestamp">The time of the last fetch, or -1 if it is unknown.</param>
+    /// <param name="LastCaughtUpTimestamp">The time is -1 if it is unknown. ActorBroker also sends -1 for a voter whose vote does not count
+    /// now.</param>
     public readonly record struct Replica(
         BrokerId Id,
         [Versions("2+")] TopicId DirectoryId,

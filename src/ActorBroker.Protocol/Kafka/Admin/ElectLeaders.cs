@@ -1,15 +1,15 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Makes the controller elect the leaders of partitions (KIP-460).</summary>
-/// <param name="ElectionType"><see cref="Preferred"/> or <see cref="Unclean"/>.</param>
-/// <param name="Topics">Null: all partitions.</param>
+/// <param name="ElectionType">The type is <see cref="Preferred"/> or <see cref="Unclean"/>.</param>
+/// <param name="Topics">The partitions that get a leader, or null for all partitions.</param>
 [KafkaRequest<ElectLeadersResponse>(43, "0-2", Flexible = "2+")]
 public sealed partial record ElectLeadersRequest([Versions("1+")] sbyte ElectionType, ElectLeadersRequest.Topic[]? Topics, int TimeoutMs)
 {
-    /// <summary>The first replica, if it is in sync.</summary>
+    /// <summary>The controller elects the first replica, if that replica is in sync.</summary>
     public const sbyte Preferred = 0;
 
-    /// <summary>Any live replica, for a partition without a leader.</summary>
+    /// <summary>The controller elects any live replica for a partition without a leader.</summary>
     public const sbyte Unclean = 1;
 
     public readonly record struct Topic(string Name, int[] Partitions);

@@ -7,7 +7,7 @@ public sealed partial record IncrementalAlterConfigsRequest(
 {
     public readonly record struct Resource(ConfigResourceType ResourceType, string ResourceName, Config[] Configs);
 
-    /// <param name="ConfigOperation">May be a value that the enumeration does not define.</param>
+    /// <param name="ConfigOperation">A client may send a value that the enumeration does not define.</param>
     public readonly record struct Config(string Name, ConfigOperation ConfigOperation, string? Value);
 }
 

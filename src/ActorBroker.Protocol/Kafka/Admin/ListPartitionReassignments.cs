@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Lists the partitions whose replicas are being moved (KIP-455).</summary>
-/// <param name="Topics">Null: all partitions.</param>
+/// <param name="Topics">The partitions to list, or null for all partitions.</param>
 [KafkaRequest<ListPartitionReassignmentsResponse>(46, "0", Flexible = "0+")]
 public sealed partial record ListPartitionReassignmentsRequest(ListPartitionReassignmentsRequest.Topic[]? Topics, [First] int TimeoutMs)
 {

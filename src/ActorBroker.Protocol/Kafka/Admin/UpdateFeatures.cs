@@ -11,7 +11,7 @@ public sealed partial record UpdateFeaturesRequest(
 
     public const sbyte SafeDowngrade = 2;
 
-    /// <param name="Level">0: the feature is to be switched off.</param>
+    /// <param name="Level">The new level. Level 0 switches the feature off.</param>
     public readonly record struct Update(string Feature, short Level, [Codec(typeof(UpgradeTypes))] sbyte UpgradeType = Upgrade);
 
     /// <summary>Version 0 has only a boolean, which allows a downgrade.</summary>

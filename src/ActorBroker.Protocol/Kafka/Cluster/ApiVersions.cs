@@ -4,11 +4,11 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<ApiVersionsResponse>(18, "0-4", Flexible = "3+")]
 public sealed partial record ApiVersionsRequest([Versions("3+")] string ClientSoftwareName, [Versions("3+")] string ClientSoftwareVersion)
 {
-    /// <summary>Are name and version safe for metrics and logs? If not, the response is InvalidRequest.</summary>
+    /// <summary>Returns whether the name and the version are safe for metrics and logs. Otherwise the response is InvalidRequest.</summary>
     public bool HasValidSoftware(short version) =>
         version < 3 || (IsSoftwareWord(ClientSoftwareName) && IsSoftwareWord(ClientSoftwareVersion));
 
-    /// <summary>Letters and digits, with dots and dashes inside.</summary>
+    /// <summary>A valid word has letters and digits, and may have dots and dashes inside.</summary>
     private static bool IsSoftwareWord(string word) =>
         word.Length > 0
         && char.IsAsciiLetterOrDigit(word[0])
@@ -26,7 +26,7 @@ public sealed partial record ApiVersionsResponse
 
     [Tag(0)] public SupportedFeature[] SupportedFeatures { get; init; } = [];
 
-    /// <summary>-1: <see cref="FinalizedFeatures"/> are unknown.</summary>
+    /// <summary>The epoch is -1 if the <see cref="FinalizedFeatures"/> are unknown.</summary>
     [Tag(1)] public long FinalizedFeaturesEpoch { get; init; } = -1;
 
     [Tag(2)] public FinalizedFeature[] FinalizedFeatures { get; init; } = [];
@@ -36,10 +36,10 @@ public sealed partial record ApiVersionsResponse
     /// <summary>The cluster-wide version. Its levels are ActorBroker's own, not those of Kafka's releases.</summary>
     public const string MetadataVersion = "metadata.version";
 
-    /// <summary>Each transaction has an epoch of its own (KIP-890).</summary>
+    /// <summary>With this feature each transaction has an epoch of its own (KIP-890).</summary>
     private const string TransactionVersion = "transaction.version";
 
-    /// <summary>Share groups (KIP-932).</summary>
+    /// <summary>This feature stands for share groups (KIP-932).</summary>
     private const string ShareVersion = "share.version";
 
     /// <summary>The response with all APIs of <see cref="ApiVersionTable"/>.</summary>

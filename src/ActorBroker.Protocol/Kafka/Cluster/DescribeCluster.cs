@@ -10,7 +10,7 @@ public sealed partial record DescribeClusterRequest
 
     public bool IncludeClusterAuthorizedOperations { get; init; }
 
-    /// <summary><see cref="Brokers"/> or <see cref="Controllers"/>.</summary>
+    /// <summary>The type is <see cref="Brokers"/> or <see cref="Controllers"/>.</summary>
     [Versions("1+")] public sbyte EndpointType { get; init; } = Brokers;
 
     [Versions("2+")] public bool IncludeFencedBrokers { get; init; }
@@ -36,7 +36,7 @@ public sealed partial record DescribeClusterResponse
 
     public readonly record struct Broker(BrokerId BrokerId, string Host, int Port, string? Rack, [Versions("2+")] bool IsFenced = false)
     {
-        /// <summary>Only in ActorBroker: the broker is being decommissioned.</summary>
+        /// <summary>The broker is being decommissioned. Only ActorBroker has this field.</summary>
         [Tag(10_000)] public bool IsDraining { get; init; }
     }
 }

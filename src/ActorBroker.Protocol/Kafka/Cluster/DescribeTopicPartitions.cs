@@ -1,8 +1,8 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Describes topics and their partitions, in pages (KIP-966).</summary>
-/// <param name="Topics">Names in ascending order; empty: all.</param>
-/// <param name="Cursor">The start of the next page; <c>null</c>: the first page.</param>
+/// <param name="Topics">The names in ascending order. An empty list means all topics.</param>
+/// <param name="Cursor">The start of the page, or null for the first page.</param>
 [KafkaRequest<DescribeTopicPartitionsResponse>(75, "0", Flexible = "0+")]
 public sealed partial record DescribeTopicPartitionsRequest(
     [Codec(typeof(DescribeTopicPartitionsRequest.TopicName))] string[] Topics,
@@ -57,7 +57,8 @@ public sealed partial record DescribeTopicPartitionsResponse(
 
         public BrokerId[] IsrNodes { get; init; } = [];
 
-        /// <summary>Replicas that may become leader although they are not in sync; <c>null</c>: not supported.</summary>
+        /// <summary>The replicas that may become leader although they are not in sync, or null if the broker does not support
+        /// them.</summary>
         public BrokerId[]? EligibleLeaderReplicas { get; init; }
 
         public BrokerId[]? LastKnownElr { get; init; }

@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<MetadataResponse>(3, "0-13", Flexible = "9+")]
 public sealed partial record MetadataRequest
 {
-    /// <summary><c>null</c>: all topics; empty: none. In v0 an empty list means all topics, and is read as <c>null</c>.</summary>
+    /// <summary>Null means all topics, and an empty list means none. In v0 an empty list means all topics, and is read as null.</summary>
     public Topic[]? Topics { get; init; }
 
     [Versions("4+")] public bool AllowAutoTopicCreation { get; init; } = true;
@@ -18,7 +18,7 @@ public sealed partial record MetadataRequest
 
     internal MetadataRequest BeforeWrite(short version) => version == 0 && Topics is null ? this with { Topics = [] } : this;
 
-    /// <param name="Name"><c>null</c> (v12): the client requests the topic by its id.</param>
+    /// <param name="Name">From v12 on the name is null if the client requests the topic by its id.</param>
     public readonly record struct Topic([NullableVersions("10+")] string? Name, [First, Versions("10+")] TopicId TopicId = default);
 }
 
@@ -44,7 +44,7 @@ public sealed partial record MetadataResponse
     {
         public ErrorCode ErrorCode { get; init; }
 
-        /// <summary><c>null</c> (v12): the requested topic id is unknown.</summary>
+        /// <summary>From v12 on the name is null if the requested topic id is unknown.</summary>
         [NullableVersions("12+")] public string? Name { get; init; }
 
         [Versions("10+")] public TopicId TopicId { get; init; }
@@ -80,12 +80,12 @@ public static class AuthorizedOperations
     /// <summary>The client did not request the field.</summary>
     public const int NotRequested = int.MinValue;
 
-    /// <summary>Read, write, create, delete, alter, describe, describe and alter configs.</summary>
+    /// <summary>The bits of Read, Write, Create, Delete, Alter, Describe, DescribeConfigs and AlterConfigs.</summary>
     public const int AllOfTopic = 1 << 3 | 1 << 4 | 1 << 5 | 1 << 6 | 1 << 7 | 1 << 8 | 1 << 10 | 1 << 11;
 
-    /// <summary>Read, delete, describe.</summary>
+    /// <summary>The bits of Read, Delete and Describe.</summary>
     public const int AllOfGroup = 1 << 3 | 1 << 6 | 1 << 8;
 
-    /// <summary>Create, alter, describe, cluster action, describe and alter configs, idempotent write.</summary>
+    /// <summary>The bits of Create, Alter, Describe, ClusterAction, DescribeConfigs, AlterConfigs and IdempotentWrite.</summary>
     public const int AllOfCluster = 1 << 5 | 1 << 7 | 1 << 8 | 1 << 9 | 1 << 10 | 1 << 11 | 1 << 12;
 }

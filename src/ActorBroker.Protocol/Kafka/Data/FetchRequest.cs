@@ -1,10 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
-/// <summary>
-/// Fetch: key 1, versions 4-18. v5 adds the follower's log start, v7 sessions (KIP-227), v9 leader epochs (KIP-320), v11 the
-/// rack (KIP-392), v12 is flexible and adds the last fetched epoch (KIP-595), v13 names topics by id, v15 moves the replica
-/// into a tagged field and adds its epoch (KIP-903), v17 the follower's directory (KIP-853), v18 its high watermark (KIP-1166).
-/// </summary>
+/// <summary>A consumer or a follower reads records by this request (KIP-227, KIP-320, KIP-392, KIP-595, KIP-853, KIP-903, KIP-1166). The
+/// codec is written by hand, because the request is on the hot path.</summary>
 /// <remarks>Only followers use v18, so ApiVersions does not list it.</remarks>
 [KafkaRequest<FetchResponse>(1, "4-17", Flexible = "12+")]
 public sealed partial record FetchRequest
@@ -15,7 +12,8 @@ public sealed partial record FetchRequest
 
     public string? ClusterId { get; init; }
 
-    /// <summary>The follower that fetches; none for a consumer. From v15 on a field of <c>ReplicaState</c>.</summary>
+    /// <summary>The follower that fetches, or none for a consumer. From v15 on, the wire has it in the tagged field
+    /// <c>ReplicaState</c>.</summary>
     public BrokerId ReplicaId { get; init; } = BrokerId.None;
 
     /// <summary>The follower's broker epoch, from v15 on.</summary>
@@ -31,7 +29,7 @@ public sealed partial record FetchRequest
 
     public int SessionId { get; init; }
 
-    /// <summary>-1: the request does not belong to a session.</summary>
+    /// <summary>The epoch is -1 if the request does not belong to a session.</summary>
     public int SessionEpoch { get; init; } = -1;
 
     public Topic[] Topics { get; init; } = [];
@@ -112,8 +110,7 @@ public sealed partial record FetchRequest
         }
     }
 
-    /// <param name="Name">Empty from v13 on.</param>
-    /// <param name="TopicId">From v13 on.</param>
+    /// <param name="Name">The name is empty from v13 on, where the topic has its id instead.</param>
     public readonly record struct Topic(string Name, TopicId TopicId, Partition[] Partitions) : IWireValue<Topic>
     {
         public static Topic Read(ref WireReader wire, short version)
@@ -150,7 +147,7 @@ public sealed partial record FetchRequest
 
         public Epoch LastFetchedEpoch { get; init; } = Epoch.None;
 
-        /// <summary>For a follower only.</summary>
+        /// <summary>Only a follower sends the start of its log.</summary>
         public Offset LogStartOffset { get; init; } = Offset.None;
 
         public int PartitionMaxBytes { get; init; }
@@ -226,7 +223,7 @@ public sealed partial record FetchRequest
         }
     }
 
-    /// <summary>Partitions to remove from the session.</summary>
+    /// <summary>The broker removes these partitions from the session.</summary>
     public readonly record struct ForgottenTopic(string Name, TopicId TopicId, int[] Partitions) : IWireValue<ForgottenTopic>
     {
         public static ForgottenTopic Read(ref WireReader wire, short version)

@@ -1,19 +1,15 @@
 namespace ActorBroker.Protocol.Kafka;
 
-/// <summary>
-/// Fetch: key 1, versions 4-18. v5 adds the log start, v7 sessions, v11 the preferred read replica, v12 is flexible and adds
-/// the diverging epoch and the current leader, v13 names topics by id, v16 adds the leaders' addresses (KIP-951).
-/// </summary>
-/// <remarks>
-/// For clients and tests. The broker uses <see cref="FetchResponseWriter"/>, which does not copy the records.
-/// </remarks>
+/// <summary>The records of each partition, with its offsets or its error. From v16 on, the response has the addresses of new leaders
+/// (KIP-951).</summary>
+/// <remarks>Clients and tests use this type. The broker uses <see cref="FetchResponseWriter"/>, which does not copy the records.</remarks>
 public sealed partial record FetchResponse
 {
     public int ThrottleTimeMs { get; init; }
 
     public ErrorCode ErrorCode { get; init; }
 
-    /// <summary>0: no session.</summary>
+    /// <summary>The id is 0 if the fetch has no session.</summary>
     public int SessionId { get; init; }
 
     public Topic[] Responses { get; init; } = [];
@@ -51,8 +47,7 @@ public sealed partial record FetchResponse
         writer.End(NodeEndpoints);
     }
 
-    /// <param name="Name">Empty from v13 on.</param>
-    /// <param name="TopicId">From v13 on.</param>
+    /// <param name="Name">The name is empty from v13 on, where the topic has its id instead.</param>
     public readonly record struct Topic(string Name, TopicId TopicId, Partition[] Partitions) : IWireValue<Topic>
     {
         public static Topic Read(ref WireReader wire, short version)
@@ -76,7 +71,7 @@ public sealed partial record FetchResponse
     }
 
     /// <param name="Head">All fields except the records.</param>
-    /// <param name="Records">Valid as long as the frame. Null is read as empty.</param>
+    /// <param name="Records">The bytes are valid as long as the frame. Null is read as empty.</param>
     public readonly record struct Partition(PartitionHead Head, ReadOnlyMemory<byte> Records) : IWireValue<Partition>
     {
         public static Partition Read(ref WireReader wire, short version)
@@ -109,7 +104,7 @@ public sealed partial record FetchResponse
 
         public Offset LogStartOffset { get; init; } = Offset.None;
 
-        /// <summary><c>null</c> with <see cref="IsolationLevel.ReadUncommitted"/>.</summary>
+        /// <summary>The list is null with <see cref="IsolationLevel.ReadUncommitted"/>.</summary>
         public AbortedTransaction[]? AbortedTransactions { get; init; }
 
         public BrokerId PreferredReadReplica { get; init; } = BrokerId.None;

@@ -22,8 +22,7 @@ public readonly ref struct FetchResponseWriter(WireWriter wire, short version)
         wire.ArrayLength(topics, _flexible);
     }
 
-    /// <param name="name">Written up to v12.</param>
-    /// <param name="id">Written from v13 on.</param>
+    /// <param name="name">Versions up to 12 have the name, and later versions the id.</param>
     public void Topic(string name, TopicId id, int partitions)
     {
         if (version <= 12) wire.String(name, _flexible);
@@ -31,7 +30,7 @@ public readonly ref struct FetchResponseWriter(WireWriter wire, short version)
         wire.ArrayLength(partitions, _flexible);
     }
 
-    /// <summary>The fields before the records, and the length of the records.</summary>
+    /// <summary>Writes the fields before the records, and the length of the records.</summary>
     public void Partition(in FetchResponse.PartitionHead head, int recordsLength)
     {
         wire.Int32(head.Index);
@@ -44,7 +43,7 @@ public readonly ref struct FetchResponseWriter(WireWriter wire, short version)
         wire.BytesLength(recordsLength, _flexible);
     }
 
-    /// <summary>The fields after the records.</summary>
+    /// <summary>Writes the fields after the records.</summary>
     public void EndPartition(in FetchResponse.PartitionHead head)
     {
         if (!_flexible) return;

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Asks for a producer id and epoch (KIP-98, KIP-360). Version 6, for two-phase commit (KIP-939), is not supported.</summary>
-/// <param name="TransactionalId"><c>null</c>: the producer is idempotent, but not transactional.</param>
+/// <param name="TransactionalId">The id is null if the producer is idempotent, but not transactional.</param>
 [KafkaRequest<InitProducerIdResponse>(22, "0-5", Flexible = "2+")]
 public sealed partial record InitProducerIdRequest(
     string? TransactionalId,

@@ -4,22 +4,22 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<ListOffsetsResponse>(2, "1-10", Flexible = "6+")]
 public sealed partial record ListOffsetsRequest
 {
-    /// <summary>Instead of a timestamp: the high watermark, or with ReadCommitted the last stable offset.</summary>
+    /// <summary>This timestamp asks for the high watermark, or with ReadCommitted for the last stable offset.</summary>
     public const long LatestTimestamp = -1;
 
-    /// <summary>Instead of a timestamp: the log start.</summary>
+    /// <summary>This timestamp asks for the log start.</summary>
     public const long EarliestTimestamp = -2;
 
-    /// <summary>Instead of a timestamp: the record with the highest timestamp (v7).</summary>
+    /// <summary>This timestamp asks for the record with the highest timestamp (v7).</summary>
     public const long MaxTimestamp = -3;
 
-    /// <summary>Instead of a timestamp: the first offset on the broker's own disks (v8).</summary>
+    /// <summary>This timestamp asks for the first offset on the broker's own disks (v8).</summary>
     public const long EarliestLocalTimestamp = -4;
 
-    /// <summary>Instead of a timestamp: the last offset in the remote tier (v9).</summary>
+    /// <summary>This timestamp asks for the last offset in the remote tier (v9).</summary>
     public const long LatestTieredTimestamp = -5;
 
-    /// <summary>Instead of a timestamp: the first offset that is not yet in the remote tier (v11).</summary>
+    /// <summary>This timestamp asks for the first offset that is not yet in the remote tier (v11).</summary>
     public const long EarliestPendingUploadTimestamp = -6;
 
     /// <summary>The follower that sends the request; none for a consumer.</summary>
@@ -41,8 +41,8 @@ public sealed partial record ListOffsetsResponse(ListOffsetsResponse.Topic[] Top
 {
     public readonly record struct Topic(string Name, Partition[] Partitions);
 
-    /// <param name="Timestamp">That of the record at <paramref name="Offset"/>; -1 if there is none, or the request had no
-    /// timestamp.</param>
+    /// <param name="Timestamp">The timestamp of the record at <paramref name="Offset"/>. It is -1 if there is no record, or if the request
+    /// had no timestamp.</param>
     public readonly record struct Partition(
         int Index, ErrorCode ErrorCode, long Timestamp, Offset Offset, [Versions("4+")] Epoch LeaderEpoch)
     {

@@ -13,7 +13,7 @@ public sealed partial record OffsetForLeaderEpochRequest
 
     public readonly record struct Topic(string Name, Partition[] Partitions);
 
-    /// <param name="CurrentLeaderEpoch">The present epoch as the client knows it; none: the broker does not check it.</param>
+    /// <param name="CurrentLeaderEpoch">The present epoch as the client knows it. With none the broker does not check the epoch.</param>
     /// <param name="LeaderEpoch">The epoch whose end offset the client requests.</param>
     public readonly record struct Partition(int Index, Epoch CurrentLeaderEpoch, Epoch LeaderEpoch);
 }

@@ -1,19 +1,15 @@
 namespace ActorBroker.Protocol.Kafka;
 
-/// <summary>
-/// Produce: key 0, versions 3-13. v9 is flexible, v12 implies AddPartitionsToTxn (KIP-890), v13 names topics by id.
-/// </summary>
-/// <remarks>
-/// For clients and tests. The broker uses <see cref="ProduceRequestReader"/>, which does not allocate. As in Kafka 4, ApiVersions
-/// lists the unsupported versions 0-2: to a broker with a higher minimum, librdkafka before 2.11.1 silently sends uncompressed batches
-/// (KAFKA-18659).
-/// </remarks>
+/// <summary>A producer appends batches by this request. From v12 on, it also adds their partitions to its transaction (KIP-890).</summary>
+/// <remarks>Clients and tests use this type. The broker uses <see cref="ProduceRequestReader"/>, which does not allocate. As in Kafka 4,
+/// ApiVersions lists the unsupported versions 0-2: to a broker with a higher minimum, librdkafka before 2.11.1 silently sends uncompressed
+/// batches (KAFKA-18659).</remarks>
 [KafkaRequest<ProduceResponse>(0, "3-13", Flexible = "9+", AdvertisedMin = 0)]
 public sealed partial record ProduceRequest
 {
     public string? TransactionalId { get; init; }
 
-    /// <summary>0: no response; 1: after the append of the leader; -1: after that of all in-sync replicas.</summary>
+    /// <summary>The broker responds never (0), after the leader's append (1), or after the append of all in-sync replicas (-1).</summary>
     public short Acks { get; init; }
 
     public int TimeoutMs { get; init; }
@@ -44,8 +40,7 @@ public sealed partial record ProduceRequest
         if (flexible) wire.NoTags();
     }
 
-    /// <param name="Name">Empty from v13 on.</param>
-    /// <param name="TopicId">From v13 on.</param>
+    /// <param name="Name">The name is empty from v13 on, where the topic has its id instead.</param>
     public readonly record struct Topic(string Name, TopicId TopicId, Partition[] PartitionData) : IWireValue<Topic>
     {
         public static Topic Read(ref WireReader wire, short version)
@@ -69,7 +64,7 @@ public sealed partial record ProduceRequest
         }
     }
 
-    /// <param name="Records">Record batches, valid as long as the frame.</param>
+    /// <param name="Records">The record batches, which are valid as long as the frame.</param>
     public readonly record struct Partition(int Index, ReadOnlyMemory<byte>? Records) : IWireValue<Partition>
     {
         public static Partition Read(ref WireReader wire, short version)
@@ -90,10 +85,7 @@ public sealed partial record ProduceRequest
     }
 }
 
-/// <summary>
-/// Produce: key 0, versions 3-13. v5 adds the log start, v8 record errors (KIP-467), v9 is flexible, v10 adds the current
-/// leader (KIP-951), v13 names topics by id. The broker uses <see cref="ProduceResponseWriter"/>.
-/// </summary>
+/// <summary>The offset or the error of each batch (KIP-467, KIP-951). The broker uses <see cref="ProduceResponseWriter"/>.</summary>
 public sealed partial record ProduceResponse
 {
     public Topic[] Responses { get; init; } = [];

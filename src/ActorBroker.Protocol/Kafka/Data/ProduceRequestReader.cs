@@ -22,7 +22,7 @@ public ref struct ProduceRequestReader
     private bool _inTopic;
     private bool _ended;
 
-    /// <param name="wire">Its position is the start of the request's body.</param>
+    /// <param name="wire">The reader stands at the start of the request's body.</param>
     /// <exception cref="WireException">The bytes are not a Produce request of this version. All methods may throw it.</exception>
     public ProduceRequestReader(WireReader wire, short version)
     {
@@ -57,7 +57,7 @@ public ref struct ProduceRequestReader
 
     public int PartitionIndex { get; private set; }
 
-    /// <summary>The position of the partition's record batches in the frame. <c>null</c>: the client sent none.</summary>
+    /// <summary>The position of the partition's record batches in the frame, or null if the client sent none.</summary>
     public ByteRange? Records { get; private set; }
 
     /// <summary>The number of all remaining partitions. Reads to the end without changing the position.</summary>

@@ -10,8 +10,7 @@ public readonly ref struct ProduceResponseWriter(WireWriter wire, short version)
 
     public void Begin(int topics) => wire.ArrayLength(topics, _flexible);
 
-    /// <param name="name">Written up to v12.</param>
-    /// <param name="id">Written from v13 on.</param>
+    /// <param name="name">Versions up to 12 have the name, and later versions the id.</param>
     public void Topic(string name, TopicId id, int partitions)
     {
         if (version <= 12) wire.String(name, _flexible);

@@ -5,30 +5,32 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<ReadKeyResponse>(1002, "0", Flexible = "0+")]
 public sealed partial record ReadKeyRequest(string Topic, int Partition, byte[] RecordKey)
 {
-    /// <summary>A value of <see cref="FromSequence"/>: all records, also those without a sequence number and deletion markers.</summary>
+    /// <summary>This <see cref="FromSequence"/> asks for all records, also for deletion markers and records without a sequence
+    /// number.</summary>
     public const long AllRecords = 0;
 
-    /// <summary>A value of <see cref="FromSequence"/>: only the last record that the isolation level shows.</summary>
+    /// <summary>This <see cref="FromSequence"/> asks only for the last record that the isolation level shows.</summary>
     public const long LastRecord = -1;
 
     /// <summary>Records before this offset are left out.</summary>
     public Offset FromOffset { get; init; } = Offset.Zero;
 
-    /// <summary>From 1 on: only records with this sequence number or a higher one, and none that a marker has deleted.</summary>
+    /// <summary>A value from 1 on asks only for the records with this sequence number or a higher one that no marker has deleted.</summary>
     public long FromSequence { get; init; }
 
-    /// <summary>The response ends with the batch that exceeds this size; 0: it has no records, but the key's sequence numbers.</summary>
+    /// <summary>The response ends with the batch that exceeds this size. With 0 it has no records, but only the key's sequence
+    /// numbers.</summary>
     public int MaxBytes { get; init; } = 1 << 20;
 
     public IsolationLevel IsolationLevel { get; init; }
 }
 
-/// <param name="ErrorCode">INVALID_CONFIG: the topic has no key index.</param>
+/// <param name="ErrorCode">The error is INVALID_CONFIG if the topic has no key index.</param>
 public sealed partial record ReadKeyResponse(ErrorCode ErrorCode, string? ErrorMessage = null)
 {
     [First] public int ThrottleTimeMs { get; init; }
 
-    /// <summary>The highest sequence number of the key, also if its record is deleted; 0: it has none.</summary>
+    /// <summary>The highest sequence number of the key, also if its record is deleted. It is 0 if the key has none.</summary>
     public long LastSequence { get; init; }
 
     /// <summary>Markers have deleted the records up to this sequence number. The value may be lower if that makes no difference to the
@@ -38,9 +40,9 @@ public sealed partial record ReadKeyResponse(ErrorCode ErrorCode, string? ErrorM
     /// <summary>The response describes the log before this offset: the high watermark, or the last stable offset.</summary>
     public Offset EndOffset { get; init; } = Offset.None;
 
-    /// <summary>The offset from which to ask for the other records; <see cref="EndOffset"/>: there are none.</summary>
+    /// <summary>The offset from which the client asks for the other records. It equals <see cref="EndOffset"/> if there are none.</summary>
     public Offset NextOffset { get; init; } = Offset.None;
 
-    /// <summary>Large batches may be compressed. All have only the key's records, with their offsets and timestamps.</summary>
+    /// <summary>The batches have only the key's records, with their offsets and timestamps. Large batches may be compressed.</summary>
     public byte[] Records { get; init; } = [];
 }

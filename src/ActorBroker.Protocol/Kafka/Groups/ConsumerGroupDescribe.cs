@@ -43,9 +43,9 @@ public enum ConsumerMemberType : sbyte
     /// <summary>The response has version 0.</summary>
     Unknown = -1,
 
-    /// <summary>JoinGroup and SyncGroup.</summary>
+    /// <summary>The member uses JoinGroup and SyncGroup.</summary>
     Classic = 0,
 
-    /// <summary>ConsumerGroupHeartbeat.</summary>
+    /// <summary>The member uses ConsumerGroupHeartbeat.</summary>
     Consumer = 1,
 }

@@ -8,17 +8,17 @@ public sealed partial record ConsumerGroupHeartbeatRequest
 {
     public required string GroupId { get; init; }
 
-    /// <summary>Empty in v0 for a new member.</summary>
+    /// <summary>In v0 a new member sends an empty id.</summary>
     public string MemberId { get; init; } = "";
 
-    /// <summary>0: the member joins; -1: it leaves; -2: a static member leaves and will return.</summary>
+    /// <summary>With 0 the member joins, and with -1 it leaves. With -2 a static member leaves and will return.</summary>
     public int MemberEpoch { get; init; }
 
     public string? InstanceId { get; init; }
 
     public string? RackId { get; init; }
 
-    /// <summary>The member's time to give up partitions. -1: not changed.</summary>
+    /// <summary>The time in which the member must revoke partitions, or -1 if it has not changed.</summary>
     public int RebalanceTimeoutMs { get; init; } = -1;
 
     public string[]? SubscribedTopicNames { get; init; }
@@ -40,14 +40,14 @@ public sealed partial record ConsumerGroupHeartbeatResponse
 
     public string? ErrorMessage { get; init; }
 
-    /// <summary>Null with an error.</summary>
+    /// <summary>The id is null after an error.</summary>
     public string? MemberId { get; init; }
 
     public int MemberEpoch { get; init; }
 
     public int HeartbeatIntervalMs { get; init; }
 
-    /// <summary>All partitions that the member may use now; null: not changed.</summary>
+    /// <summary>All partitions that the member may use now, or null if they have not changed.</summary>
     [InStructure] public TopicIdPartitions[]? Assignment { get; init; }
 }
 

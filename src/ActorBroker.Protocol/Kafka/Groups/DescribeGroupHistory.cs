@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<DescribeGroupHistoryResponse>(1001, "0", Flexible = "0+")]
 public sealed partial record DescribeGroupHistoryRequest(string GroupId);
 
-/// <param name="Rebalances">Oldest first.</param>
+/// <param name="Rebalances">The rebalances, with the oldest first.</param>
 public sealed partial record DescribeGroupHistoryResponse(
     ErrorCode ErrorCode, DescribeGroupHistoryResponse.Rebalance[] Rebalances, [First] int ThrottleTimeMs = 0)
 {

@@ -14,12 +14,12 @@ public sealed partial record DescribeGroupsResponse(DescribeGroupsResponse.Group
 
         public required string GroupId { get; init; }
 
-        /// <summary>Kafka's name for the state (<c>Stable</c>, <c>Empty</c>, <c>Dead</c>, ...); empty with an error.</summary>
+        /// <summary>Kafka's name for the state, such as <c>Stable</c> or <c>Empty</c>. It is empty after an error.</summary>
         public string GroupState { get; init; } = "";
 
         public string ProtocolType { get; init; } = "";
 
-        /// <summary>Name of the chosen assignment protocol.</summary>
+        /// <summary>The name of the chosen assignment protocol.</summary>
         public string ProtocolData { get; init; } = "";
 
         public Member[] Members { get; init; } = [];

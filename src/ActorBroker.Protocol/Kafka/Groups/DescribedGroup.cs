@@ -9,7 +9,7 @@ public sealed record DescribedGroup<TMember>
 
     public required string GroupId { get; init; }
 
-    /// <summary>Kafka's name for the state (<c>Empty</c>, <c>Stable</c>, <c>Assigning</c>, <c>Reconciling</c>, ...); empty with an error.</summary>
+    /// <summary>Kafka's name for the state, such as <c>Stable</c> or <c>Reconciling</c>. It is empty after an error.</summary>
     public string GroupState { get; init; } = "";
 
     public int GroupEpoch { get; init; }

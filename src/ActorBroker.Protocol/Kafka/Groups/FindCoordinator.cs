@@ -10,7 +10,7 @@ public enum CoordinatorType : sbyte
 
 /// <summary>Asks which broker coordinates a group or a transactional id. From v4 on, a request has several keys (KIP-699). The older
 /// versions have their fields in another order, so the codecs are written by hand.</summary>
-/// <param name="CoordinatorKeys">Group or transactional ids; exactly one up to v3.</param>
+/// <param name="CoordinatorKeys">The group ids or transactional ids. Versions up to 3 have exactly one.</param>
 [KafkaRequest<FindCoordinatorResponse>(10, "0-6", Flexible = "3+")]
 public sealed partial record FindCoordinatorRequest(CoordinatorType KeyType, string[] CoordinatorKeys)
 {
@@ -34,7 +34,7 @@ public sealed partial record FindCoordinatorRequest(CoordinatorType KeyType, str
     }
 }
 
-/// <param name="Coordinators">Up to v3 exactly one, without its key.</param>
+/// <param name="Coordinators">Versions up to 3 have exactly one coordinator, without its key.</param>
 public sealed partial record FindCoordinatorResponse(int ThrottleTimeMs, FindCoordinatorResponse.Coordinator[] Coordinators)
 {
     public static FindCoordinatorResponse Read(ref WireReader wire, short version)
@@ -89,7 +89,7 @@ public sealed partial record FindCoordinatorResponse(int ThrottleTimeMs, FindCoo
             wire.NoTags();
         }
 
-        /// <summary>Up to v3: the fields in another order, at the top level of the response.</summary>
+        /// <summary>Versions up to 3 have the fields in another order, at the top level of the response.</summary>
         internal static Coordinator ReadSingle(ref WireReader wire, short version)
         {
             var flexible = version >= 3;

@@ -8,10 +8,10 @@ public sealed partial record JoinGroupRequest
 
     public int SessionTimeoutMs { get; init; }
 
-    /// <summary>-1 in v0, where the session timeout is used.</summary>
+    /// <summary>The timeout is -1 in v0, where the broker uses the session timeout.</summary>
     [Versions("1+")] public int RebalanceTimeoutMs { get; init; } = -1;
 
-    /// <summary>Empty for a new member.</summary>
+    /// <summary>A new member sends an empty id.</summary>
     public string MemberId { get; init; } = "";
 
     [Versions("5+")] public string? GroupInstanceId { get; init; }
@@ -23,7 +23,7 @@ public sealed partial record JoinGroupRequest
 
     [Versions("8+")] public string? Reason { get; init; }
 
-    /// <param name="Metadata">Opaque to the broker.</param>
+    /// <param name="Metadata">The subscription, in the format of the group's protocol type.</param>
     public readonly record struct Protocol(string Name, byte[] Metadata);
 }
 
@@ -46,7 +46,7 @@ public sealed partial record JoinGroupResponse
 
     public string MemberId { get; init; } = "";
 
-    /// <summary>All members, for the leader only.</summary>
+    /// <summary>All members of the group. Only the group's leader gets them.</summary>
     public Member[] Members { get; init; } = [];
 
     public readonly record struct Member(string MemberId, [Versions("5+")] string? GroupInstanceId, byte[] Metadata);

@@ -10,7 +10,7 @@ public sealed partial record LeaveGroupRequest(string GroupId, [SingleItem("0-2"
         [Versions("5+")] string? Reason = null);
 }
 
-/// <param name="Members">Up to v2 exactly one, whose error is written as that of the response.</param>
+/// <param name="Members">Versions up to 2 have no list. The error of the only member becomes the error of the response.</param>
 public sealed partial record LeaveGroupResponse(
     ErrorCode ErrorCode,
     [Versions("3+")] LeaveGroupResponse.Member[] Members,

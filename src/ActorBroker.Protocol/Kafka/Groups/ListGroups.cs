@@ -4,10 +4,10 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<ListGroupsResponse>(16, "0-5", Flexible = "3+")]
 public sealed partial record ListGroupsRequest
 {
-    /// <summary>Empty: groups in any state.</summary>
+    /// <summary>An empty filter selects groups in any state.</summary>
     [Versions("4+")] public string[] StatesFilter { get; init; } = [];
 
-    /// <summary>Empty: groups of any type.</summary>
+    /// <summary>An empty filter selects groups of any type.</summary>
     [Versions("5+")] public string[] TypesFilter { get; init; } = [];
 }
 

@@ -6,14 +6,14 @@ public sealed partial record OffsetCommitRequest
 {
     public required string GroupId { get; init; }
 
-    /// <summary>-1: the client only stores offsets and is not a member.</summary>
+    /// <summary>The value is -1 if the client only stores offsets and is not a member.</summary>
     public int GenerationIdOrMemberEpoch { get; init; } = -1;
 
     public string MemberId { get; init; } = "";
 
     [Versions("7+")] public string? GroupInstanceId { get; init; }
 
-    /// <summary>v2-v4: the offsets' retention time; -1: that of the broker.</summary>
+    /// <summary>The retention time of the offsets, or -1 for the broker's retention time.</summary>
     [Versions("0-4")] public long RetentionTimeMs { get; init; } = -1;
 
     public Topic[] Topics { get; init; } = [];

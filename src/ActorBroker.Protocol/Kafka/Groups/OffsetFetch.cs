@@ -6,7 +6,7 @@ public sealed partial record OffsetFetchRequest(
     [SingleItem("1-7")] OffsetFetchRequest.Group[] Groups,
     [Versions("7+")] bool RequireStable = false)
 {
-    /// <param name="Topics">Null (from v2 on): all topics with an offset.</param>
+    /// <param name="Topics">From v2 on, null means all topics with an offset.</param>
     public readonly record struct Group(
         string GroupId,
         [NullableVersions("2+")] Topic[]? Topics,
@@ -19,7 +19,7 @@ public sealed partial record OffsetFetchRequest(
         [Before(nameof(PartitionIndexes)), Versions("10+")] TopicId TopicId = default);
 }
 
-/// <param name="Groups">Up to v7 exactly one, without its id, and in v1 also without its error.</param>
+/// <param name="Groups">Versions up to 7 have exactly one group, without its id.</param>
 public sealed partial record OffsetFetchResponse(
     [SingleItem("1-7")] OffsetFetchResponse.Group[] Groups,
     [First, Versions("3+")] int ThrottleTimeMs = 0)
@@ -34,7 +34,7 @@ public sealed partial record OffsetFetchResponse(
         Partition[] Partitions,
         [Before(nameof(Partitions)), Versions("10+")] TopicId TopicId = default);
 
-    /// <param name="CommittedOffset">None if the group has not committed an offset, which is no error.</param>
+    /// <param name="CommittedOffset">The offset is none if the group has not committed one, which is no error.</param>
     public readonly record struct Partition(
         int Index, Offset CommittedOffset, [Versions("5+")] Epoch CommittedLeaderEpoch, string? Metadata, ErrorCode ErrorCode)
     {

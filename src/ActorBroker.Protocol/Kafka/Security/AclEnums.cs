@@ -5,12 +5,12 @@ public enum AclResourceType : sbyte
 {
     Unknown = 0,
 
-    /// <summary>Only in filters.</summary>
+    /// <summary>Only filters have this value.</summary>
     Any = 1,
     Topic = 2,
     Group = 3,
 
-    /// <summary>Its only resource is <c>kafka-cluster</c>.</summary>
+    /// <summary>The only resource of this type is <c>kafka-cluster</c>.</summary>
     Cluster = 4,
     TransactionalId = 5,
     DelegationToken = 6,
@@ -24,13 +24,13 @@ public enum AclPatternType : sbyte
 {
     Unknown = 0,
 
-    /// <summary>Only in filters: patterns of all types with this name.</summary>
+    /// <summary>In a filter, this value selects the patterns of all types with this name.</summary>
     Any = 1,
 
-    /// <summary>Only in filters: all patterns that match a resource of this name.</summary>
+    /// <summary>In a filter, this value selects all patterns that match a resource of this name.</summary>
     Match = 2,
 
-    /// <summary>The same name; <c>*</c> matches each name.</summary>
+    /// <summary>The pattern matches the same name, and <c>*</c> matches each name.</summary>
     Literal = 3,
     Prefixed = 4,
 }
@@ -39,7 +39,7 @@ public enum AclOperation : sbyte
 {
     Unknown = 0,
 
-    /// <summary>Only in filters.</summary>
+    /// <summary>Only filters have this value.</summary>
     Any = 1,
     All = 2,
     Read = 3,
@@ -61,7 +61,7 @@ public enum AclPermission : sbyte
 {
     Unknown = 0,
 
-    /// <summary>Only in filters.</summary>
+    /// <summary>Only filters have this value.</summary>
     Any = 1,
     Deny = 2,
     Allow = 3,

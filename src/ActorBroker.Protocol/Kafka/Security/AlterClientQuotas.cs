@@ -6,7 +6,7 @@ public sealed partial record AlterClientQuotasRequest(AlterClientQuotasRequest.E
 {
     public readonly record struct Entry(QuotaEntityPart[] Entity, Op[] Ops);
 
-    /// <param name="Value">Ignored with <paramref name="Remove"/>.</param>
+    /// <param name="Value">The broker ignores the value if <paramref name="Remove"/> is set.</param>
     public readonly record struct Op(string Key, double Value, bool Remove);
 }
 
@@ -16,6 +16,6 @@ public sealed partial record AlterClientQuotasResponse(AlterClientQuotasResponse
 }
 
 /// <summary>A user, a client id or an address with quotas.</summary>
-/// <param name="EntityType"><c>user</c>, <c>client-id</c> or <c>ip</c>.</param>
-/// <param name="EntityName">Null: each one without a quota of its own.</param>
+/// <param name="EntityType">The type is <c>user</c>, <c>client-id</c> or <c>ip</c>.</param>
+/// <param name="EntityName">Null stands for each entity without a quota of its own.</param>
 public readonly record struct QuotaEntityPart(string EntityType, string? EntityName);

@@ -4,11 +4,11 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<DeleteAclsResponse>(31, "1-3", Flexible = "2+")]
 public sealed partial record DeleteAclsRequest(AclFilter[] Filters);
 
-/// <param name="FilterResults">In the order of the request.</param>
+/// <param name="FilterResults">The results are in the order of the request.</param>
 public sealed partial record DeleteAclsResponse(DeleteAclsResponse.FilterResult[] FilterResults, [First] int ThrottleTimeMs = 0)
 {
     public readonly record struct FilterResult(ErrorCode ErrorCode, string? ErrorMessage, MatchingAcl[] MatchingAcls);
 
-    /// <param name="ErrorCode">None: the ACL is deleted.</param>
+    /// <param name="ErrorCode">Without an error the broker has deleted the ACL.</param>
     public readonly record struct MatchingAcl(ErrorCode ErrorCode, string? ErrorMessage, [Inline] Acl Acl);
 }

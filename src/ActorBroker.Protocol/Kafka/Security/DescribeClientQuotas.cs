@@ -1,8 +1,8 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Lists quotas (KIP-546).</summary>
-/// <param name="Components">All must match.</param>
-/// <param name="Strict">Only entities without other parts than those of <paramref name="Components"/>.</param>
+/// <param name="Components">An entity must match all components.</param>
+/// <param name="Strict">The response has only entities without other parts than those of <paramref name="Components"/>.</param>
 [KafkaRequest<DescribeClientQuotasResponse>(48, "0-1", Flexible = "1+")]
 public sealed partial record DescribeClientQuotasRequest(DescribeClientQuotasRequest.Component[] Components, bool Strict = false)
 {
@@ -21,7 +21,7 @@ public sealed partial record DescribeClientQuotasResponse
 
     public string? ErrorMessage { get; init; }
 
-    /// <summary><c>null</c> after an error.</summary>
+    /// <summary>The list is null after an error.</summary>
     public Entry[]? Entries { get; init; }
 
     public readonly record struct Entry(QuotaEntityPart[] Entity, QuotaValue[] Values);

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Lists the users that have passwords (KIP-554).</summary>
-/// <param name="Users">Null or empty: all users with credentials.</param>
+/// <param name="Users">Null or an empty list means all users with credentials.</param>
 [KafkaRequest<DescribeUserScramCredentialsResponse>(50, "0", Flexible = "0+")]
 public sealed partial record DescribeUserScramCredentialsRequest(DescribeUserScramCredentialsRequest.UserName[]? Users)
 {

@@ -4,6 +4,6 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<SaslAuthenticateResponse>(36, "0-2", Flexible = "2+")]
 public sealed partial record SaslAuthenticateRequest(byte[] AuthBytes);
 
-/// <param name="SessionLifetimeMs">The client must authenticate again within this time; 0: never.</param>
+/// <param name="SessionLifetimeMs">The client must authenticate again within this time. With 0 it need not.</param>
 public sealed partial record SaslAuthenticateResponse(
     ErrorCode ErrorCode, string? ErrorMessage, byte[] AuthBytes, [Versions("1+")] long SessionLifetimeMs = 0);

@@ -5,5 +5,5 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<SaslHandshakeResponse>(17, "0-1")]
 public sealed partial record SaslHandshakeRequest(string Mechanism);
 
-/// <param name="Mechanisms">Those that the listener allows.</param>
+/// <param name="Mechanisms">The mechanisms that the listener allows.</param>
 public sealed partial record SaslHandshakeResponse(ErrorCode ErrorCode, string[] Mechanisms);

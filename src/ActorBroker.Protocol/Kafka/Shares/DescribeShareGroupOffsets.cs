@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<DescribeShareGroupOffsetsResponse>(90, "0", Flexible = "0+")]
 public sealed partial record DescribeShareGroupOffsetsRequest(DescribeShareGroupOffsetsRequest.Group[] Groups)
 {
-    /// <param name="Topics">Null: all partitions from which the group has read.</param>
+    /// <param name="Topics">Null means all partitions from which the group has read.</param>
     public readonly record struct Group(string GroupId, Topic[]? Topics);
 
     public readonly record struct Topic(string TopicName, int[] Partitions);
@@ -17,7 +17,8 @@ public sealed partial record DescribeShareGroupOffsetsResponse(
 
     public readonly record struct Topic(string TopicName, TopicId TopicId, Partition[] Partitions);
 
-    /// <param name="StartOffset">The first record that the group has not finished. None: it has not read from the partition.</param>
+    /// <param name="StartOffset">The first record that the group has not finished, or none if the group has not read from the
+    /// partition.</param>
     public readonly record struct Partition(
         int PartitionIndex, Offset StartOffset, Epoch LeaderEpoch, ErrorCode ErrorCode, string? ErrorMessage);
 }

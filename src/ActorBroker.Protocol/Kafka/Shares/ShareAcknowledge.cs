@@ -1,12 +1,12 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>A member of a share group acknowledges records without a fetch (KIP-932).</summary>
-/// <param name="ShareSessionEpoch">-1: close the session; otherwise one more than in the last request.</param>
+/// <param name="ShareSessionEpoch">The epoch -1 closes the session. Otherwise the epoch is one more than in the last request.</param>
 [KafkaRequest<ShareAcknowledgeResponse>(79, "1-2", Flexible = "0+")]
 public sealed partial record ShareAcknowledgeRequest(
     string? GroupId, string? MemberId, int ShareSessionEpoch, ShareAcknowledgeRequest.Topic[] Topics)
 {
-    /// <summary>From version 2 on (KIP-1222): the request renews locks.</summary>
+    /// <summary>The request renews locks (KIP-1222).</summary>
     [Before(nameof(Topics)), Versions("2+")] public bool IsRenewAck { get; init; }
 
     public readonly record struct Topic(TopicId TopicId, Partition[] Partitions);
@@ -15,8 +15,8 @@ public sealed partial record ShareAcknowledgeRequest(
 }
 
 /// <summary>What a member did with consecutive records.</summary>
-/// <param name="LastOffset">Inclusive.</param>
-/// <param name="AcknowledgeTypes">One for all records, or one for each.</param>
+/// <param name="LastOffset">The range includes this offset.</param>
+/// <param name="AcknowledgeTypes">The list has one type for all records, or one type for each record.</param>
 public readonly record struct AcknowledgementBatch(
     Offset FirstOffset, Offset LastOffset, [Codec(typeof(AcknowledgeTypeBytes))] AcknowledgeType[] AcknowledgeTypes);
 
@@ -37,10 +37,10 @@ public enum AcknowledgeType : sbyte
     Gap = 0,
     Accept = 1,
 
-    /// <summary>Deliver it again.</summary>
+    /// <summary>The broker delivers the record again.</summary>
     Release = 2,
 
-    /// <summary>Never deliver it again.</summary>
+    /// <summary>The broker never delivers the record again.</summary>
     Reject = 3,
 
     /// <summary>The member needs more time (KIP-1222).</summary>
@@ -55,7 +55,7 @@ public sealed partial record ShareAcknowledgeResponse
 
     public string? ErrorMessage { get; init; }
 
-    /// <summary>From version 2 on: for how long the member has the records whose locks it has renewed.</summary>
+    /// <summary>The member has the records whose locks it has renewed for this time.</summary>
     [Versions("2+")] public int AcquisitionLockTimeoutMs { get; init; }
 
     public Topic[] Responses { get; init; } = [];
@@ -64,6 +64,6 @@ public sealed partial record ShareAcknowledgeResponse
 
     public readonly record struct Topic(TopicId TopicId, Partition[] Partitions);
 
-    /// <param name="CurrentLeader">With <see cref="ErrorCode.NotLeaderOrFollower"/>.</param>
+    /// <param name="CurrentLeader">The leader is set with the error <see cref="ErrorCode.NotLeaderOrFollower"/>.</param>
     public readonly record struct Partition(int PartitionIndex, ErrorCode ErrorCode, string? ErrorMessage, LeaderIdAndEpoch CurrentLeader);
 }

@@ -8,7 +8,7 @@ public sealed partial record ShareFetchRequest
 
     public string? MemberId { get; init; }
 
-    /// <summary>0: open a session; -1: close it; otherwise one more than in the last request.</summary>
+    /// <summary>The epoch 0 opens a session, and -1 closes it. Otherwise the epoch is one more than in the last request.</summary>
     public int ShareSessionEpoch { get; init; }
 
     public int MaxWaitMs { get; init; }
@@ -17,16 +17,15 @@ public sealed partial record ShareFetchRequest
 
     public int MaxBytes { get; init; } = int.MaxValue;
 
-    /// <summary>The response may have more, to the end of a batch, unless <see cref="ShareAcquireMode"/> forbids it.</summary>
+    /// <summary>The response may have more records, up to the end of a batch, unless <see cref="ShareAcquireMode"/> forbids it.</summary>
     public int MaxRecords { get; init; }
 
     /// <summary>The best number of records for a range in <see cref="AcquiredRecords"/>.</summary>
     public int BatchSize { get; init; }
 
-    /// <summary>From version 2 on (KIP-1206).</summary>
     [Versions("2+")] public ShareAcquireMode ShareAcquireMode { get; init; }
 
-    /// <summary>From version 2 on (KIP-1222): the request renews locks, and fetches nothing.</summary>
+    /// <summary>The request renews locks, and fetches nothing (KIP-1222).</summary>
     [Versions("2+")] public bool IsRenewAck { get; init; }
 
     /// <summary>Partitions that are new in the session, and those with acknowledgements.</summary>
@@ -35,15 +34,15 @@ public sealed partial record ShareFetchRequest
     /// <summary>Partitions that leave the session.</summary>
     public TopicIdPartitions[] ForgottenTopicsData { get; init; } = [];
 
-    /// <summary>A tagged field that only ActorBroker knows: a new group without a <c>share.auto.offset.reset</c> of its own starts at the
-    /// oldest record instead of the end.</summary>
+    /// <summary>A new group without its own <c>share.auto.offset.reset</c> starts at the oldest record. Only ActorBroker has this
+    /// field.</summary>
     [Tag(10_000)] public bool StartsAtOldest { get; init; }
 }
 
-/// <summary>Whether a member may get more records than it has asked for.</summary>
+/// <summary>Says whether a member may get more records than it has asked for (KIP-1206).</summary>
 public enum ShareAcquireMode : sbyte
 {
-    /// <summary>Up to the end of a batch.</summary>
+    /// <summary>The member gets the records up to the end of a batch.</summary>
     BatchOptimized = 0,
 
     RecordLimit = 1,
@@ -57,7 +56,7 @@ public sealed partial record ShareFetchResponse
 
     public string? ErrorMessage { get; init; }
 
-    /// <summary>For how long the member has the records.</summary>
+    /// <summary>The member has the records for this time.</summary>
     public int AcquisitionLockTimeoutMs { get; init; }
 
     public Topic[] Responses { get; init; } = [];
@@ -78,11 +77,11 @@ public sealed partial record ShareFetchResponse
 
         public string? AcknowledgeErrorMessage { get; init; }
 
-        /// <summary>With <see cref="ErrorCode.NotLeaderOrFollower"/>.</summary>
+        /// <summary>The leader is set with the error <see cref="ErrorCode.NotLeaderOrFollower"/>.</summary>
         public LeaderIdAndEpoch CurrentLeader { get; init; } = new(BrokerId.None, Epoch.None);
 
-        /// <summary>Whole batches. The member has only the records in <see cref="AcquiredRecords"/>. The bytes are
-        /// valid as long as the frame. The broker never writes null here, which librdkafka would refuse.</summary>
+        /// <summary>The bytes are whole batches, of which the member has only the <see cref="AcquiredRecords"/>. They are valid as long as
+        /// the frame. The broker never writes null here, which librdkafka would refuse.</summary>
         public ReadOnlyMemory<byte> Records { get; init; }
 
         public AcquiredRecords[] AcquiredRecords { get; init; } = [];
@@ -90,6 +89,6 @@ public sealed partial record ShareFetchResponse
 }
 
 /// <summary>Consecutive records that a member has acquired.</summary>
-/// <param name="LastOffset">Inclusive.</param>
-/// <param name="DeliveryCount">With this delivery.</param>
+/// <param name="LastOffset">The range includes this offset.</param>
+/// <param name="DeliveryCount">The count includes this delivery.</param>
 public readonly record struct AcquiredRecords(Offset FirstOffset, Offset LastOffset, short DeliveryCount);

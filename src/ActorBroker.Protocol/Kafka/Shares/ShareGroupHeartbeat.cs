@@ -7,10 +7,10 @@ public sealed partial record ShareGroupHeartbeatRequest
 {
     public required string GroupId { get; init; }
 
-    /// <summary>The client chooses it.</summary>
+    /// <summary>The client chooses its id.</summary>
     public string MemberId { get; init; } = "";
 
-    /// <summary>0: the member joins; -1: it leaves.</summary>
+    /// <summary>With 0 the member joins, and with -1 it leaves.</summary>
     public int MemberEpoch { get; init; }
 
     public string? RackId { get; init; }
@@ -26,13 +26,13 @@ public sealed partial record ShareGroupHeartbeatResponse
 
     public string? ErrorMessage { get; init; }
 
-    /// <summary>Null with an error.</summary>
+    /// <summary>The id is null after an error.</summary>
     public string? MemberId { get; init; }
 
     public int MemberEpoch { get; init; }
 
     public int HeartbeatIntervalMs { get; init; }
 
-    /// <summary>All partitions that the member may use now; null: not changed.</summary>
+    /// <summary>All partitions that the member may use now, or null if they have not changed.</summary>
     [InStructure] public TopicIdPartitions[]? Assignment { get; init; }
 }

@@ -10,7 +10,7 @@ public sealed partial record DescribeProducersResponse(DescribeProducersResponse
 
     public readonly record struct Partition(int Index, ErrorCode ErrorCode, string? ErrorMessage, Producer[] ActiveProducers);
 
-    /// <param name="OpenTransaction">The first offset of its open transaction; none: it has none.</param>
+    /// <param name="OpenTransaction">The first offset of the producer's open transaction, or none if no transaction is open.</param>
     public readonly record struct Producer(
         long ProducerId, int ProducerEpoch, int LastSequence, long LastTimestampMs, int CoordinatorEpoch, Offset OpenTransaction);
 }

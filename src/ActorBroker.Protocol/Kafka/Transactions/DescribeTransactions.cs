@@ -7,9 +7,9 @@ public sealed partial record DescribeTransactionsRequest(string[] TransactionalI
 public sealed partial record DescribeTransactionsResponse(
     DescribeTransactionsResponse.Transaction[] Transactions, [First] int ThrottleTimeMs = 0)
 {
-    /// <param name="State">Kafka's name, for example <c>Ongoing</c>.</param>
-    /// <param name="StartedAtMs">-1: the producer has begun no transaction.</param>
-    /// <param name="Topics">While the transaction ends: the partitions whose marker is missing.</param>
+    /// <param name="State">Kafka's name for the state, for example <c>Ongoing</c>.</param>
+    /// <param name="StartedAtMs">The time is -1 if the producer has begun no transaction.</param>
+    /// <param name="Topics">While the transaction ends, these are the partitions whose marker is missing.</param>
     public readonly record struct Transaction(
         ErrorCode ErrorCode,
         string TransactionalId,

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Commits or aborts a transaction. From v5 on, the producer gets a new epoch with each transaction (KIP-890).</summary>
-/// <param name="Committed"><c>false</c>: the transaction is aborted.</param>
+/// <param name="Committed">False aborts the transaction.</param>
 [KafkaRequest<EndTxnResponse>(26, "0-5", Flexible = "3+")]
 public sealed partial record EndTxnRequest(string TransactionalId, long ProducerId, short ProducerEpoch, bool Committed);
 

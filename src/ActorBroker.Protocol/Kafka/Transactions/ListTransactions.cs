@@ -1,10 +1,11 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Lists the transactional ids that a broker coordinates (KIP-664).</summary>
-/// <param name="StateFilters">Empty: all states.</param>
-/// <param name="ProducerIdFilters">Empty: all producers.</param>
-/// <param name="DurationFilterMs">Only transactions that are open for longer; -1: all.</param>
-/// <param name="IdPattern">A regular expression; null or empty: all.</param>
+/// <param name="StateFilters">An empty filter selects all states.</param>
+/// <param name="ProducerIdFilters">An empty filter selects all producers.</param>
+/// <param name="DurationFilterMs">The filter selects the transactions that are open for longer than this time. With -1 it selects
+/// all.</param>
+/// <param name="IdPattern">A regular expression for the transactional ids. Null or an empty pattern selects all ids.</param>
 [KafkaRequest<ListTransactionsResponse>(66, "0-2", Flexible = "0+")]
 public sealed partial record ListTransactionsRequest(
     string[] StateFilters,
@@ -19,6 +20,6 @@ public sealed partial record ListTransactionsResponse(
     ListTransactionsResponse.Transaction[] Transactions,
     [First] int ThrottleTimeMs = 0)
 {
-    /// <param name="State">Kafka's name, for example <c>Ongoing</c>.</param>
+    /// <param name="State">Kafka's name for the state, for example <c>Ongoing</c>.</param>
     public readonly record struct Transaction(string TransactionalId, long ProducerId, string State);
 }

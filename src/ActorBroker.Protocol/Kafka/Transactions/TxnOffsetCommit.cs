@@ -9,7 +9,7 @@ public sealed partial record TxnOffsetCommitRequest(
     short ProducerEpoch,
     TxnOffsetCommitRequest.Topic[] Topics)
 {
-    /// <summary>-1: the producer does not know its consumer's generation.</summary>
+    /// <summary>The value is -1 if the producer does not know its consumer's generation.</summary>
     [Before(nameof(Topics)), Versions("3+")] public int GenerationId { get; init; } = -1;
 
     [Before(nameof(Topics)), Versions("3+")] public string MemberId { get; init; } = "";

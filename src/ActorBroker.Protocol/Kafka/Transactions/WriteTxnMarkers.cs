@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<WriteTxnMarkersResponse>(27, "1-2", Flexible = "1+")]
 public sealed partial record WriteTxnMarkersRequest(WriteTxnMarkersRequest.Marker[] Markers)
 {
-    /// <param name="Commits"><c>false</c>: the transaction is aborted.</param>
+    /// <param name="Commits">False aborts the transaction.</param>
     public readonly record struct Marker(
         long ProducerId,
         short ProducerEpoch,

@@ -37,10 +37,10 @@ public static class Compressors
     }
 }
 
-/// <summary>Compresses and decompresses the records of batches. Stateless, so safe for several threads.</summary>
+/// <summary>Compresses and decompresses the records of batches. A compressor has no state, so several threads may use it.</summary>
 public interface ICompressor
 {
-    /// <param name="level">The codec's compression level; <c>null</c>: Kafka's default. Snappy has no levels.</param>
+    /// <param name="level">The codec's compression level, or null for Kafka's default. Snappy has no levels.</param>
     void Compress(ReadOnlySpan<byte> records, PooledBuffer output, int? level = null);
 
     /// <summary>Fails when the output exceeds its maximum size, and never allocates more than that.</summary>

@@ -2,10 +2,10 @@ using System.IO.Compression;
 
 namespace ActorBroker.Protocol.Records.Compression;
 
-/// <summary>gzip (RFC 1952), with .NET's zlib.</summary>
+/// <summary>Implements gzip (RFC 1952) with .NET's zlib.</summary>
 internal sealed class GzipCompressor : ICompressor
 {
-    private const int DefaultLevel = -1; // zlib's default, which is 6, as is that of CompressionLevel.Optimal
+    private const int DefaultLevel = -1; // This selects zlib's default of 6, as CompressionLevel.Optimal does.
 
     /// <summary>.NET 8 lacks this type. Only a broker chooses a level, and brokers run on a later release.</summary>
     private static readonly Type? LevelOptions = typeof(GZipStream).Assembly.GetType("System.IO.Compression.ZLibCompressionOptions");

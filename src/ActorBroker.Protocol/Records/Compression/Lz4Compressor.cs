@@ -3,9 +3,7 @@ using K4os.Compression.LZ4;
 
 namespace ActorBroker.Protocol.Records.Compression;
 
-/// <summary>
-/// lz4 frames (KIP-57). Blocks are independent and of 64 KiB, because Java's client can read no others.
-/// </summary>
+/// <summary>Implements lz4 frames (KIP-57). Blocks are independent and have 64 KiB, because Java's client can read no others.</summary>
 internal sealed class Lz4Compressor : ICompressor
 {
     private const int BlockBytes = 64 << 10;
@@ -14,7 +12,7 @@ internal sealed class Lz4Compressor : ICompressor
     /// one.</summary>
     private const int DefaultLevel = 9;
 
-    /// <summary>Magic, flags (version 1, independent blocks), block size, checksum of these two.</summary>
+    /// <summary>The header has the magic number, the flags (version 1, independent blocks), the block size, and a checksum.</summary>
     private static ReadOnlySpan<byte> FrameHeader => [0x04, 0x22, 0x4D, 0x18, 0x60, 0x40, 0x82];
 
     public void Compress(ReadOnlySpan<byte> records, PooledBuffer output, int? level = null)

@@ -15,7 +15,7 @@ namespace ActorBroker.Protocol.Records.Compression;
 /// </remarks>
 internal static class Lz4FrameReader
 {
-    /// <summary>Set in the size of a block that is not compressed.</summary>
+    /// <summary>This bit is set in the size of a block that is not compressed.</summary>
     public const uint StoredBlock = 1u << 31;
 
     private const uint Magic = 0x184D2204;
@@ -116,12 +116,12 @@ internal static class Lz4FrameReader
         public bool HasBlockChecksums => (Flags & 0x10) != 0;
         public bool HasContentChecksum => (Flags & 0x04) != 0;
 
-        /// <summary>64 KiB, 256 KiB, 1 MiB or 4 MiB.</summary>
+        /// <summary>A block has at most 64 KiB, 256 KiB, 1 MiB or 4 MiB.</summary>
         public int MaxBlockBytes => 1 << (8 + (2 * (BlockSize >> 4)));
 
         private bool HasContentSize => (Flags & 0x08) != 0;
 
-        /// <summary>Version 1, no dictionary, a known block size, no reserved bit.</summary>
+        /// <summary>A known descriptor has version 1, no dictionary, a known block size and no reserved bit.</summary>
         private bool IsKnown => (Flags & 0xC3) == 0x40 && BlockSize is 0x40 or 0x50 or 0x60 or 0x70;
 
         public static Descriptor Take(ref ReadOnlySpan<byte> source)

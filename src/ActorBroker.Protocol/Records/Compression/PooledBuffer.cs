@@ -2,9 +2,8 @@ using System.Buffers;
 
 namespace ActorBroker.Protocol.Records.Compression;
 
-/// <summary>
-/// A growing buffer from the shared pool with a maximum size. One owner, who returns the memory once by <see cref="Dispose"/>.
-/// </summary>
+/// <summary>A growing buffer from the shared pool with a maximum size. Its only owner returns the memory by
+/// <see cref="Dispose"/>.</summary>
 public sealed class PooledBuffer(int maxBytes = int.MaxValue, int initialBytes = 4096) : IBufferWriter<byte>, IRecordSink, IDisposable
 {
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(Math.Max(1, Math.Min(initialBytes, maxBytes)));
@@ -19,7 +18,7 @@ public sealed class PooledBuffer(int maxBytes = int.MaxValue, int initialBytes =
 
     internal Span<byte> Written => _bytes.AsSpan(0, Length);
 
-    /// <summary>The size that needs no new memory.</summary>
+    /// <summary>The room that the buffer has without new memory.</summary>
     private Span<byte> Free => _bytes.AsSpan(Length, Math.Min(_bytes.Length, MaxBytes) - Length);
 
     public Memory<byte> GetMemory(int sizeHint = 0)

@@ -3,10 +3,8 @@ using Snappier;
 
 namespace ActorBroker.Protocol.Records.Compression;
 
-/// <summary>
-/// Snappy, written as by Java's client in the format of xerial's snappy-java: a 16-byte header, then blocks of 32 KiB, each after
-/// its compressed size. It can also read one raw block.
-/// </summary>
+/// <summary>Implements Snappy. It writes the format of xerial's snappy-java, as Java's client does: a 16-byte header, then blocks of 32
+/// KiB, each after its compressed size. It can also read one raw block.</summary>
 internal sealed class SnappyCompressor : ICompressor
 {
     private const int BlockBytes = 32 << 10;
@@ -24,7 +22,7 @@ internal sealed class SnappyCompressor : ICompressor
         var header = output.GetSpan(FrameHeaderBytes);
         Magic.CopyTo(header);
         BinaryPrimitives.WriteInt32BigEndian(header[8..], FrameVersion);
-        BinaryPrimitives.WriteInt32BigEndian(header[12..], FrameVersion); // The oldest version that can read the format.
+        BinaryPrimitives.WriteInt32BigEndian(header[12..], FrameVersion); // This field has the oldest version that can read the format.
         output.Advance(FrameHeaderBytes);
         while (!records.IsEmpty)
         {

@@ -3,7 +3,7 @@ using ZstdSharp.Unsafe;
 
 namespace ActorBroker.Protocol.Records.Compression;
 
-/// <summary>zstd (KIP-110).</summary>
+/// <summary>Implements zstd (KIP-110).</summary>
 internal sealed class ZstdCompressor : ICompressor
 {
     private const int DefaultLevel = 3;
