@@ -1,12 +1,15 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
-using ActorBroker.Protocol.Kafka;
+using ActorBroker.Core.Replicas;
+using ActorBroker.Protocol;
 using static ActorBroker.Core.Configs.ConfigRule;
-using static ActorBroker.Protocol.Kafka.ConfigType;
+using static ActorBroker.Core.Configs.ConfigTypes;
 
 namespace ActorBroker.Core.Configs;
 
 /// <summary>The configs of brokers, with Kafka's names. Their defaults and documentation are in hocon/reference.conf.</summary>
+/// <remarks>The field declares a key, and code reads the value by it: <c>BrokerConfigs.NumPartitions.Of(settings)</c>. Its type says
+/// whether the value is fixed at the start, can change while the broker runs, or can differ for each group.</remarks>
 public static class BrokerConfigs
 {
     /// <summary>Start of the configs of a single listener.</summary>
@@ -17,8 +20,6 @@ public static class BrokerConfigs
 
     private static readonly string[] Mechanisms = ["plain.", "scram-sha-256.", "scram-sha-512.", "oauthbearer."];
 
-    private const double MaxInt = int.MaxValue;
-
     /// <summary>Kafka 4.0 names its assignors by their classes.</summary>
     private const string UniformAssignorClass = "org.apache.kafka.coordinator.group.assignor.UniformAssignor";
     private const string RangeAssignorClass = "org.apache.kafka.coordinator.group.assignor.RangeAssignor";
@@ -28,233 +29,260 @@ public static class BrokerConfigs
     private const string OlderTokenHandlerClass =
         "org.apache.kafka.common.security.oauthbearer.secured.OAuthBearerValidatorCallbackHandler";
 
+    private static readonly List<ConfigKey> Declared = [];
+    private static readonly List<GroupConfigKey> DeclaredForGroups = [];
+
+    // Identity, addresses and directories.
+    public static readonly BrokerKey<int> Id = new(Int("broker.id", AtLeast(0)));
+    public static readonly BrokerKey<string?> BrokerRack = new(OptionalText("broker.rack"));
+    public static readonly BrokerKey<string[]> Listeners = new(Items("listeners"));
+    public static readonly BrokerKey<string[]> AdvertisedListeners = new(Items("advertised.listeners"));
+    public static readonly BrokerKey<string[]> ListenerSecurityProtocolMap = new(Items("listener.security.protocol.map"));
+    public static readonly BrokerKey<string[]> UnauthenticatedListeners = new(Items("unauthenticated.listeners"));
+    public static readonly BrokerKey<string[]> ControllerListenerNames = new(Items("controller.listener.names"));
+    public static readonly BrokerKey<string[]> ProcessRoles = new(Items("process.roles", ListOf("broker", "controller")));
+    public static readonly BrokerKey<string> LogDir = new(Text("log.dir"));
+    public static readonly BrokerKey<string[]> LogDirs = new(Items("log.dirs"));
+
+    // The cluster.
+    public static readonly BrokerKey<bool> AutoLeaderRebalanceEnable = new(Flag("auto.leader.rebalance.enable"));
+    public static readonly BrokerKey<bool> AutoReplicaRebalanceEnable = new(Flag("auto.replica.rebalance.enable"));
+    public static readonly BrokerKey<TimeSpan> BrokerHeartbeatInterval = new(Time("broker.heartbeat.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> BrokerSessionTimeout = new(Time("broker.session.timeout.ms", AtLeast(0)));
+    public static readonly BrokerKey<string?> ClusterId = new(OptionalText("cluster.id"));
+    public static readonly BrokerKey<bool> ControlledShutdownEnable = new(Flag("controlled.shutdown.enable"));
+    public static readonly BrokerKey<int> ControlledShutdownMaxRetries = new(Int("controlled.shutdown.max.retries", AtLeast(0)));
+    public static readonly BrokerKey<TimeSpan> ControlledShutdownRetryBackoff =
+        new(LongTime("controlled.shutdown.retry.backoff.ms", AtLeast(1)));
+    public static readonly BrokerKey<string[]> ControllerQuorumBootstrapServers = new(Items("controller.quorum.bootstrap.servers"));
+    public static readonly BrokerKey<TimeSpan> ControllerQuorumElectionTimeout =
+        new(Time("controller.quorum.election.timeout.ms", AtLeast(1)));
+    public static readonly BrokerKey<int> ControllerQuorumFetchMaxBytes = new(Int("controller.quorum.fetch.max.bytes", AtLeast(1)));
+    public static readonly BrokerKey<int> ControllerQuorumFetchSnapshotMaxBytes =
+        new(Int("controller.quorum.fetch.snapshot.max.bytes", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> ControllerQuorumRequestTimeout =
+        new(Time("controller.quorum.request.timeout.ms", AtLeast(1)));
+    public static readonly BrokerKey<string[]> ControllerQuorumVoters = new(Items("controller.quorum.voters"));
+    public static readonly BrokerKey<TimeSpan> ControllerRetry = new(Time("controller.retry.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> LeaderImbalanceCheckInterval =
+        new(LongTime("leader.imbalance.check.interval.seconds", AtLeast(1)));
+    public static readonly BrokerKey<int> LeaderImbalancePerBrokerPercentage =
+        new(Int("leader.imbalance.per.broker.percentage", Between(0, 100)));
+
+    // Topics.
+    public static readonly BrokerKey<bool> AutoCreateTopicsEnable = new(Flag("auto.create.topics.enable"));
+    public static readonly BrokerKey<int> DefaultReplicationFactor = new(Short("default.replication.factor", AtLeast(1)));
+    public static readonly BrokerKey<bool> DeleteTopicEnable = new(Flag("delete.topic.enable"));
+    public static readonly BrokerKey<int> NumPartitions = new(Int("num.partitions", AtLeast(1)));
+    public static readonly DynamicKey<int> MinInSyncReplicas = new(Int("min.insync.replicas", AtLeast(1)));
+    public static readonly DynamicKey<bool> UncleanLeaderElectionEnable = new(Flag("unclean.leader.election.enable"));
+
+    /// <summary>The defaults of the topics' configs, which <see cref="TopicConfigs"/> declares, are listed here.</summary>
+    private static readonly int TopicDefaultsAt = Declared.Count;
+
+    // Background work on logs.
+    public static readonly BrokerKey<TimeSpan> LogCleanerBackoff = new(LongTime("log.cleaner.backoff.ms", AtLeast(1)));
+    public static readonly BrokerKey<long> LogCleanerDedupeBufferSize = new(Long("log.cleaner.dedupe.buffer.size", AtLeast(1024)));
+    public static readonly BrokerKey<bool> LogCleanerEnable = new(Flag("log.cleaner.enable"));
+    public static readonly BrokerKey<double?> LogCleanerIoMaxBytesPerSecond =
+        new(Optional(Number("log.cleaner.io.max.bytes.per.second", AtLeast(1))));
+    public static readonly BrokerKey<TimeSpan> LogFlushOffsetCheckpointInterval =
+        new(Time("log.flush.offset.checkpoint.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> LogFlushSchedulerInterval = new(LongTime("log.flush.scheduler.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> LogFlushStartOffsetCheckpointInterval =
+        new(Time("log.flush.start.offset.checkpoint.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> LogRetentionCheckInterval = new(LongTime("log.retention.check.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<int> NumRecoveryThreadsPerDataDir = new(Int("num.recovery.threads.per.data.dir", AtLeast(1)));
+
+    // Connections and requests.
+    public static readonly BrokerKey<TimeSpan> ConnectionsMaxIdle = new(LongTime("connections.max.idle.ms", AtLeast(1)));
+    public static readonly BrokerKey<long> QueuedMaxRequestBytes = new(Long("queued.max.request.bytes", AtLeast(-1)));
+    public static readonly BrokerKey<int> PipelinedMaxRequests = new(Int("pipelined.max.requests", Between(1, 4096)));
+    public static readonly BrokerKey<int> PipelinedMaxRequestBytes = new(Int("pipelined.max.request.bytes", AtLeast(1)));
+    public static readonly BrokerKey<int> FetchMaxBytes = new(Int("fetch.max.bytes", Between(1024, int.MaxValue)));
+    public static readonly BrokerKey<int> MaxIncrementalFetchSessionCacheSlots =
+        new(Int("max.incremental.fetch.session.cache.slots", AtLeast(0)));
+    public static readonly DynamicKey<int> MaxConnections = new(Int("max.connections", AtLeast(0)));
+    public static readonly DynamicKey<int> MaxConnectionsPerIp = new(Int("max.connections.per.ip", AtLeast(0)));
+    public static readonly BrokerKey<int> SocketListenBacklogSize = new(Int("socket.listen.backlog.size", AtLeast(1)));
+    public static readonly BrokerKey<int> SocketReceiveBufferBytes = new(Int("socket.receive.buffer.bytes", AtLeast(-1)));
+    public static readonly BrokerKey<int> SocketRequestMaxBytes = new(Int("socket.request.max.bytes", AtLeast(1)));
+    public static readonly BrokerKey<int> SocketSendBufferBytes = new(Int("socket.send.buffer.bytes", AtLeast(-1)));
+
+    // Rights of clients.
+    public static readonly BrokerKey<string?> AuthorizerClassName = new(OptionalText("authorizer.class.name",
+        OneOf("acls", "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer")));
+    public static readonly BrokerKey<string?> SuperUsers = new(OptionalText("super.users"));
+    public static readonly BrokerKey<bool> AllowEveryoneIfNoAclFound = new(Flag("allow.everyone.if.no.acl.found"));
+
+    // Authentication. A listener can have its own value, see Find.
+    public static readonly BrokerKey<TimeSpan> AuthenticationTimeout = new(Time("authentication.timeout.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> ConnectionFailedAuthenticationDelay =
+        new(Time("connection.failed.authentication.delay.ms", AtLeast(0)));
+    public static readonly BrokerKey<TimeSpan> ConnectionsMaxReauth = new(LongTime("connections.max.reauth.ms", AtLeast(0)));
+    public static readonly BrokerKey<string[]> SaslEnabledMechanisms =
+        new(Items("sasl.enabled.mechanisms", ListOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER")));
+    public static readonly BrokerKey<string?> SaslInterBrokerUsername = new(OptionalText("sasl.inter.broker.username"));
+    public static readonly BrokerKey<string?> SaslJaasConfig = new(Secret("sasl.jaas.config"));
+    public static readonly BrokerKey<string?> SaslMechanismInterBrokerProtocol =
+        new(OptionalText("sasl.mechanism.inter.broker.protocol", OneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")));
+    public static readonly BrokerKey<TimeSpan> SaslOAuthBearerClockSkew = new(Time("sasl.oauthbearer.clock.skew.seconds", AtLeast(0)));
+    public static readonly BrokerKey<string[]> SaslOAuthBearerExpectedAudience = new(Items("sasl.oauthbearer.expected.audience"));
+    public static readonly BrokerKey<string?> SaslOAuthBearerExpectedIssuer = new(OptionalText("sasl.oauthbearer.expected.issuer"));
+    public static readonly BrokerKey<TimeSpan> SaslOAuthBearerJwksEndpointRefresh =
+        new(LongTime("sasl.oauthbearer.jwks.endpoint.refresh.ms", AtLeast(1)));
+    public static readonly BrokerKey<string?> SaslOAuthBearerJwksEndpointUrl = new(OptionalText("sasl.oauthbearer.jwks.endpoint.url"));
+    public static readonly BrokerKey<string> SaslOAuthBearerSubClaimName = new(Text("sasl.oauthbearer.sub.claim.name"));
+    public static readonly BrokerKey<string?> SaslServerCallbackHandlerClass =
+        new(OptionalText("sasl.server.callback.handler.class", OneOf(TokenHandlerClass, OlderTokenHandlerClass)));
+    public static readonly BrokerKey<int> SaslServerMaxReceiveSize = new(Int("sasl.server.max.receive.size", AtLeast(1)));
+
+    // TLS.
+    public static readonly BrokerKey<string> SslClientAuth = new(Text("ssl.client.auth", OneOf("none", "requested", "required")));
+    public static readonly BrokerKey<string[]> SslEnabledProtocols = new(Items("ssl.enabled.protocols", ListOf("TLSv1.2", "TLSv1.3")));
+    public static readonly BrokerKey<string> SslEndpointIdentificationAlgorithm = new(Text("ssl.endpoint.identification.algorithm"));
+    public static readonly BrokerKey<string?> SslKeyPassword = new(Secret("ssl.key.password"));
+    public static readonly BrokerKey<string?> SslKeystoreCertificateChain = new(Secret("ssl.keystore.certificate.chain"));
+    public static readonly BrokerKey<string?> SslKeystoreKey = new(Secret("ssl.keystore.key"));
+    public static readonly BrokerKey<string?> SslKeystoreLocation = new(OptionalText("ssl.keystore.location"));
+    public static readonly BrokerKey<string?> SslKeystorePassword = new(Secret("ssl.keystore.password"));
+    public static readonly BrokerKey<string> SslPrincipalMappingRules = new(Text("ssl.principal.mapping.rules"));
+    public static readonly BrokerKey<string?> SslTruststoreCertificates = new(Secret("ssl.truststore.certificates"));
+    public static readonly BrokerKey<string?> SslTruststoreLocation = new(OptionalText("ssl.truststore.location"));
+    public static readonly BrokerKey<string?> SslTruststorePassword = new(Secret("ssl.truststore.password"));
+
+    // Replication.
+    public static readonly DynamicKey<long> FollowerReplicationThrottledRate = new(Long(ThrottledReplicas.FollowerRate, AtLeast(0)));
+    public static readonly BrokerKey<string?> InterBrokerListenerName = new(OptionalText("inter.broker.listener.name"));
+    public static readonly DynamicKey<long> LeaderReplicationThrottledRate = new(Long(ThrottledReplicas.LeaderRate, AtLeast(0)));
+    public static readonly BrokerKey<string?> SecurityInterBrokerProtocol =
+        new(OptionalText("security.inter.broker.protocol", OneOf("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")));
+    public static readonly DynamicKey<int> NumReplicaFetchers = new(Int("num.replica.fetchers", AtLeast(1)));
+    public static readonly DynamicKey<long> ReplicaAlterLogDirsIoMaxBytesPerSecond =
+        new(Long("replica.alter.log.dirs.io.max.bytes.per.second", AtLeast(0)));
+    public static readonly BrokerKey<TimeSpan> ReplicaFetchBackoff = new(Time("replica.fetch.backoff.ms", AtLeast(0)));
+    public static readonly BrokerKey<int> ReplicaFetchMaxBytes = new(Int("replica.fetch.max.bytes", AtLeast(0)));
+    public static readonly BrokerKey<int> ReplicaFetchMinBytes = new(Int("replica.fetch.min.bytes", AtLeast(1)));
+    public static readonly BrokerKey<int> ReplicaFetchResponseMaxBytes = new(Int("replica.fetch.response.max.bytes", AtLeast(0)));
+    public static readonly BrokerKey<TimeSpan> ReplicaFetchWaitMax = new(Time("replica.fetch.wait.max.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> ReplicaHighWatermarkCheckpointInterval =
+        new(LongTime("replica.high.watermark.checkpoint.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> ReplicaLagTimeMax = new(LongTime("replica.lag.time.max.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> ReplicaRebalanceCheckInterval =
+        new(Time("replica.rebalance.check.interval.ms", AtLeast(100)));
+    public static readonly BrokerKey<TimeSpan> ReplicaRebalanceDeadBroker = new(Time("replica.rebalance.dead.broker.ms", AtLeast(0)));
+    public static readonly BrokerKey<long> ReplicaRebalanceThrottledRate = new(Long("replica.rebalance.throttled.rate", AtLeast(1)));
+    public static readonly BrokerKey<string?> ReplicaSelectorClass =
+        new(OptionalText("replica.selector.class", OneOf("org.apache.kafka.common.replica.RackAwareReplicaSelector")));
+    public static readonly BrokerKey<int> ReplicaSocketReceiveBufferBytes = new(Int("replica.socket.receive.buffer.bytes", AtLeast(-1)));
+    public static readonly BrokerKey<TimeSpan> ReplicaSocketTimeout = new(Time("replica.socket.timeout.ms", AtLeast(1)));
+
+    // Producers.
+    public static readonly BrokerKey<TimeSpan> ProducerIdExpirationCheckInterval =
+        new(Time("producer.id.expiration.check.interval.ms", AtLeast(1)));
+    public static readonly DynamicKey<int> ProducerIdExpirationMs = new(Int("producer.id.expiration.ms", AtLeast(1)));
+
+    // Transactions.
+    public static readonly BrokerKey<TimeSpan> TransactionAbortTimedOutTransactionCleanupInterval =
+        new(Time("transaction.abort.timed.out.transaction.cleanup.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> TransactionMaxTimeout = new(Time("transaction.max.timeout.ms", AtLeast(1)));
+    public static readonly BrokerKey<int> TransactionStateLogLoadBufferSize =
+        new(Int("transaction.state.log.load.buffer.size", AtLeast(1)));
+    public static readonly BrokerKey<int> TransactionStateLogMinIsr = new(Int("transaction.state.log.min.isr", AtLeast(1)));
+    public static readonly BrokerKey<int> TransactionStateLogNumPartitions = new(Int("transaction.state.log.num.partitions", AtLeast(1)));
+    public static readonly BrokerKey<int> TransactionStateLogReplicationFactor =
+        new(Short("transaction.state.log.replication.factor", AtLeast(1)));
+    public static readonly BrokerKey<int> TransactionStateLogSegmentBytes = new(Int("transaction.state.log.segment.bytes", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> TransactionalIdExpiration = new(Time("transactional.id.expiration.ms", AtLeast(1)));
+
+    // Delayed records.
+    public static readonly BrokerKey<int> ScheduledRecordsMax = new(Int("scheduled.records.max", AtLeast(1)));
+
+    // Groups.
+    public static readonly GroupKey<string> GroupAssignment =
+        new(Text("group.assignment", OneOf("broker", "client")), name: "group.assignment");
+    public static readonly GroupKey<TimeSpan> GroupConsumerAssignmentInterval =
+        new(Time("group.consumer.assignment.interval.ms", AtLeast(0)));
+    public static readonly BrokerKey<string[]> GroupConsumerAssignors = new(
+        Items("group.consumer.assignors", ListOf("uniform", "range", "roundrobin", "sticky", UniformAssignorClass, RangeAssignorClass)));
+    public static readonly GroupKey<TimeSpan> GroupConsumerHeartbeatInterval =
+        new(Time("group.consumer.heartbeat.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> GroupConsumerMaxAssignmentInterval =
+        new(Time("group.consumer.max.assignment.interval.ms", AtLeast(0)));
+    public static readonly BrokerKey<TimeSpan> GroupConsumerMaxHeartbeatInterval =
+        new(Time("group.consumer.max.heartbeat.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> GroupConsumerMaxSessionTimeout =
+        new(Time("group.consumer.max.session.timeout.ms", AtLeast(1)));
+    public static readonly BrokerKey<int> GroupConsumerMaxSize = new(Int("group.consumer.max.size", AtLeast(1)));
+    public static readonly BrokerKey<string> GroupConsumerMigrationPolicy =
+        new(Text("group.consumer.migration.policy", OneOf("bidirectional", "upgrade", "downgrade", "disabled")));
+    public static readonly BrokerKey<TimeSpan> GroupConsumerMinAssignmentInterval =
+        new(Time("group.consumer.min.assignment.interval.ms", AtLeast(0)));
+    public static readonly BrokerKey<TimeSpan> GroupConsumerMinHeartbeatInterval =
+        new(Time("group.consumer.min.heartbeat.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> GroupConsumerMinSessionTimeout =
+        new(Time("group.consumer.min.session.timeout.ms", AtLeast(1)));
+    public static readonly GroupKey<TimeSpan> GroupConsumerSessionTimeout = new(Time("group.consumer.session.timeout.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> GroupInitialRebalanceDelay = new(Time("group.initial.rebalance.delay.ms", AtLeast(0)));
+    public static readonly BrokerKey<TimeSpan> GroupMaxSessionTimeout = new(Time("group.max.session.timeout.ms", AtLeast(1)));
+    public static readonly BrokerKey<int> GroupMaxSize = new(Int("group.max.size", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> GroupMinSessionTimeout = new(Time("group.min.session.timeout.ms", AtLeast(1)));
+    public static readonly BrokerKey<int> OffsetMetadataMaxBytes = new(Int("offset.metadata.max.bytes", AtLeast(0)));
+    public static readonly BrokerKey<TimeSpan> OffsetsCommitTimeout = new(Time("offsets.commit.timeout.ms", AtLeast(1)));
+    public static readonly BrokerKey<int> OffsetsLoadBufferSize = new(Int("offsets.load.buffer.size", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> OffsetsRetentionCheckInterval =
+        new(LongTime("offsets.retention.check.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> OffsetsRetention = new(Time("offsets.retention.minutes", AtLeast(1)));
+    public static readonly BrokerKey<int> OffsetsTopicNumPartitions = new(Int("offsets.topic.num.partitions", AtLeast(1)));
+    public static readonly BrokerKey<int> OffsetsTopicReplicationFactor = new(Short("offsets.topic.replication.factor", AtLeast(1)));
+    public static readonly BrokerKey<int> OffsetsTopicSegmentBytes = new(Int("offsets.topic.segment.bytes", AtLeast(1)));
+
+    // Share groups.
+    public static readonly GroupKey<bool> GroupErrorsDeadLetterQueueCopyRecordEnable =
+        new(Flag("group.errors.deadletterqueue.copy.record.enable"));
+    public static readonly GroupKey<string> GroupErrorsDeadLetterQueueTopicName = new(Text("group.errors.deadletterqueue.topic.name"));
+    public static readonly GroupKey<string> GroupShareAutoOffsetReset = new(Text("group.share.auto.offset.reset", OffsetReset));
+    public static readonly GroupKey<int> GroupShareDeliveryCountLimit =
+        new(Int("group.share.delivery.count.limit", Between(1, short.MaxValue - 1)));
+    public static readonly GroupKey<TimeSpan> GroupShareHeartbeatInterval = new(Time("group.share.heartbeat.interval.ms", AtLeast(1)));
+    public static readonly GroupKey<string> GroupShareIsolationLevel =
+        new(Text("group.share.isolation.level", OneOf("read_uncommitted", "read_committed")));
+    public static readonly BrokerKey<TimeSpan> GroupShareMaxRecordLockDuration =
+        new(Time("group.share.max.record.lock.duration.ms", AtLeast(1)));
+    public static readonly BrokerKey<int> GroupShareMaxShareSessions = new(Int("group.share.max.share.sessions", AtLeast(1)));
+    public static readonly BrokerKey<int> GroupShareMaxSize = new(Int("group.share.max.size", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> GroupShareMinRecordLockDuration =
+        new(Time("group.share.min.record.lock.duration.ms", AtLeast(1)));
+    // The state must fit into a message between brokers.
+    public static readonly GroupKey<int> GroupSharePartitionMaxRecordLocks =
+        new(Int("group.share.partition.max.record.locks", Between(1, 50_000)));
+    public static readonly GroupKey<TimeSpan> GroupShareRecordLockDuration = new(Time("group.share.record.lock.duration.ms", AtLeast(1)));
+    public static readonly GroupKey<TimeSpan> GroupShareRetryBackoffMax = new(Time("group.share.retry.backoff.max.ms", AtLeast(0)));
+    public static readonly GroupKey<TimeSpan> GroupShareRetryBackoff = new(Time("group.share.retry.backoff.ms", AtLeast(0)));
+    public static readonly GroupKey<double> GroupShareRetryBackoffMultiplier =
+        new(Number("group.share.retry.backoff.multiplier", Between(1, 100)));
+    public static readonly GroupKey<TimeSpan> GroupShareSessionTimeout = new(Time("group.share.session.timeout.ms", AtLeast(1)));
+    public static readonly BrokerKey<int> ShareCoordinatorLoadBufferSize = new(Int("share.coordinator.load.buffer.size", AtLeast(1)));
+    public static readonly BrokerKey<int> ShareCoordinatorStateTopicMinIsr = new(Int("share.coordinator.state.topic.min.isr", AtLeast(1)));
+    public static readonly BrokerKey<int> ShareCoordinatorStateTopicNumPartitions =
+        new(Int("share.coordinator.state.topic.num.partitions", AtLeast(1)));
+    public static readonly BrokerKey<int> ShareCoordinatorStateTopicReplicationFactor =
+        new(Short("share.coordinator.state.topic.replication.factor", AtLeast(1)));
+    public static readonly BrokerKey<int> ShareCoordinatorStateTopicSegmentBytes =
+        new(Int("share.coordinator.state.topic.segment.bytes", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> ShareCoordinatorWriteTimeout = new(Time("share.coordinator.write.timeout.ms", AtLeast(1)));
+
     public static readonly ImmutableArray<ConfigKey> All =
     [
-        // Identity, addresses and directories.
-        new("broker.id", Int, AtLeast(0)),
-        new("broker.rack", ConfigType.String, Any),
-        new("listeners", List, Any),
-        new("advertised.listeners", List, Any),
-        new("listener.security.protocol.map", List, Any),
-        new("unauthenticated.listeners", List, Any),
-        new("controller.listener.names", List, Any),
-        new("process.roles", List, ListOf("broker", "controller")),
-        new("log.dir", ConfigType.String, Any),
-        new("log.dirs", List, Any),
-
-        // The cluster.
-        new("auto.leader.rebalance.enable", ConfigType.Boolean, Any),
-        new("auto.replica.rebalance.enable", ConfigType.Boolean, Any),
-        new("broker.heartbeat.interval.ms", Int, AtLeast(1)),
-        new("broker.session.timeout.ms", Int, AtLeast(0)),
-        new("cluster.id", ConfigType.String, Any),
-        new("controlled.shutdown.enable", ConfigType.Boolean, Any),
-        new("controlled.shutdown.max.retries", Int, AtLeast(0)),
-        new("controlled.shutdown.retry.backoff.ms", Long, AtLeast(1)),
-        new("controller.quorum.bootstrap.servers", List, Any),
-        new("controller.quorum.election.timeout.ms", Int, AtLeast(1)),
-        new("controller.quorum.fetch.max.bytes", Int, AtLeast(1)),
-        new("controller.quorum.fetch.snapshot.max.bytes", Int, AtLeast(1)),
-        new("controller.quorum.request.timeout.ms", Int, AtLeast(1)),
-        new("controller.quorum.voters", List, Any),
-        new("controller.retry.ms", Int, AtLeast(1)),
-        new("leader.imbalance.check.interval.seconds", Long, AtLeast(1)),
-        new("leader.imbalance.per.broker.percentage", Int, Between(0, 100)),
-
-        // Topics.
-        new("auto.create.topics.enable", ConfigType.Boolean, Any),
-        new("default.replication.factor", Short, AtLeast(1)),
-        new("delete.topic.enable", ConfigType.Boolean, Any),
-        new("num.partitions", Int, AtLeast(1)),
-        new("min.insync.replicas", Int, AtLeast(1), IsDynamic: true),
-        new("unclean.leader.election.enable", ConfigType.Boolean, Any, IsDynamic: true),
-
-        // Defaults of the topics' configs.
-        new("compression.gzip.level", Int, Between(-1, 9), IsDynamic: true),
-        new("compression.lz4.level", Int, Between(1, 17), IsDynamic: true),
-        new(
-            "compression.type", ConfigType.String, OneOf("uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"),
-            IsDynamic: true),
-        new("compression.zstd.level", Int, Between(-131072, 22), IsDynamic: true),
-        new("log.cleaner.delete.retention.ms", Long, AtLeast(0), IsDynamic: true),
-        new("log.cleaner.max.compaction.lag.ms", Long, AtLeast(1), IsDynamic: true),
-        new("log.cleaner.min.cleanable.ratio", ConfigType.Double, Between(0, 1), IsDynamic: true),
-        new("log.cleaner.min.compaction.lag.ms", Long, AtLeast(0), IsDynamic: true),
-        new("log.cleanup.policy", List, ListOf("delete", "compact"), IsDynamic: true),
-        new("log.flush.interval.messages", Long, AtLeast(1), IsDynamic: true),
-        new("log.flush.interval.ms", Long, AtLeast(0), IsDynamic: true),
-        new("log.index.interval.bytes", Int, AtLeast(0), IsDynamic: true),
-        new("log.index.size.max.bytes", Int, AtLeast(4), IsDynamic: true),
-        new("log.message.timestamp.after.max.ms", Long, AtLeast(0), IsDynamic: true),
-        new("log.message.timestamp.before.max.ms", Long, AtLeast(0), IsDynamic: true),
-        new("log.message.timestamp.type", ConfigType.String, OneOf("CreateTime", "LogAppendTime"), IsDynamic: true),
-        new("log.preallocate", ConfigType.Boolean, Any, IsDynamic: true),
-        new("log.retention.bytes", Long, AtLeast(-1), IsDynamic: true),
-        new("log.retention.hours", Int, AtLeast(-1)),
-        new("log.retention.minutes", Int, AtLeast(-1)),
-        new("log.retention.ms", Long, AtLeast(-1), IsDynamic: true),
-        new("log.roll.hours", Int, AtLeast(1)),
-        new("log.roll.jitter.hours", Int, AtLeast(0)),
-        new("log.roll.jitter.ms", Long, AtLeast(0), IsDynamic: true),
-        new("log.roll.ms", Long, AtLeast(1), IsDynamic: true),
-        new("log.segment.bytes", Int, AtLeast(14), IsDynamic: true),
-        new("log.segment.delete.delay.ms", Long, AtLeast(0), IsDynamic: true),
-        new("message.max.bytes", Int, AtLeast(0), IsDynamic: true),
-
-        // Background work on logs.
-        new("log.cleaner.backoff.ms", Long, AtLeast(1)),
-        new("log.cleaner.dedupe.buffer.size", Long, AtLeast(1024)),
-        new("log.cleaner.enable", ConfigType.Boolean, Any),
-        new("log.cleaner.io.max.bytes.per.second", ConfigType.Double, AtLeast(1)),
-        new("log.flush.offset.checkpoint.interval.ms", Int, AtLeast(1)),
-        new("log.flush.scheduler.interval.ms", Long, AtLeast(1)),
-        new("log.flush.start.offset.checkpoint.interval.ms", Int, AtLeast(1)),
-        new("log.retention.check.interval.ms", Long, AtLeast(1)),
-        new("num.recovery.threads.per.data.dir", Int, AtLeast(1)),
-
-        // Connections and requests.
-        new("connections.max.idle.ms", Long, AtLeast(1)),
-        new("queued.max.request.bytes", Long, AtLeast(-1)),
-        new("pipelined.max.requests", Int, Between(1, 4096)),
-        new("pipelined.max.request.bytes", Int, AtLeast(1)),
-        new("fetch.max.bytes", Int, Between(1024, MaxInt)),
-        new("max.incremental.fetch.session.cache.slots", Int, AtLeast(0)),
-        new("max.connections", Int, AtLeast(0), IsDynamic: true),
-        new("max.connections.per.ip", Int, AtLeast(0), IsDynamic: true),
-        new("socket.listen.backlog.size", Int, AtLeast(1)),
-        new("socket.receive.buffer.bytes", Int, AtLeast(-1)),
-        new("socket.request.max.bytes", Int, AtLeast(1)),
-        new("socket.send.buffer.bytes", Int, AtLeast(-1)),
-
-        // Rights of clients.
-        new(
-            "authorizer.class.name", ConfigType.String,
-            OneOf("acls", "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "kafka.security.authorizer.AclAuthorizer")),
-        new("super.users", ConfigType.String, Any),
-        new("allow.everyone.if.no.acl.found", ConfigType.Boolean, Any),
-
-        // Authentication. A listener can have its own value, see Find.
-        new("authentication.timeout.ms", Int, AtLeast(1)),
-        new("connection.failed.authentication.delay.ms", Int, AtLeast(0)),
-        new("connections.max.reauth.ms", Long, AtLeast(0)),
-        new("sasl.enabled.mechanisms", List, ListOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "OAUTHBEARER")),
-        new("sasl.inter.broker.username", ConfigType.String, Any),
-        new("sasl.jaas.config", Password, Any),
-        new("sasl.mechanism.inter.broker.protocol", ConfigType.String, OneOf("PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512")),
-        new("sasl.oauthbearer.clock.skew.seconds", Int, AtLeast(0)),
-        new("sasl.oauthbearer.expected.audience", List, Any),
-        new("sasl.oauthbearer.expected.issuer", ConfigType.String, Any),
-        new("sasl.oauthbearer.jwks.endpoint.refresh.ms", Long, AtLeast(1)),
-        new("sasl.oauthbearer.jwks.endpoint.url", ConfigType.String, Any),
-        new("sasl.oauthbearer.sub.claim.name", ConfigType.String, Any),
-        new("sasl.server.callback.handler.class", ConfigType.String, OneOf(TokenHandlerClass, OlderTokenHandlerClass)),
-        new("sasl.server.max.receive.size", Int, AtLeast(1)),
-
-        // TLS.
-        new("ssl.client.auth", ConfigType.String, OneOf("none", "requested", "required")),
-        new("ssl.enabled.protocols", List, ListOf("TLSv1.2", "TLSv1.3")),
-        new("ssl.endpoint.identification.algorithm", ConfigType.String, Any),
-        new("ssl.key.password", Password, Any),
-        new("ssl.keystore.certificate.chain", Password, Any),
-        new("ssl.keystore.key", Password, Any),
-        new("ssl.keystore.location", ConfigType.String, Any),
-        new("ssl.keystore.password", Password, Any),
-        new("ssl.principal.mapping.rules", ConfigType.String, Any),
-        new("ssl.truststore.certificates", Password, Any),
-        new("ssl.truststore.location", ConfigType.String, Any),
-        new("ssl.truststore.password", Password, Any),
-
-        // Replication.
-        new("follower.replication.throttled.rate", Long, AtLeast(0), IsDynamic: true),
-        new("inter.broker.listener.name", ConfigType.String, Any),
-        new("leader.replication.throttled.rate", Long, AtLeast(0), IsDynamic: true),
-        new("security.inter.broker.protocol", ConfigType.String, OneOf("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL")),
-        new("num.replica.fetchers", Int, AtLeast(1), IsDynamic: true),
-        new("replica.alter.log.dirs.io.max.bytes.per.second", Long, AtLeast(0), IsDynamic: true),
-        new("replica.fetch.backoff.ms", Int, AtLeast(0)),
-        new("replica.fetch.max.bytes", Int, AtLeast(0)),
-        new("replica.fetch.min.bytes", Int, AtLeast(1)),
-        new("replica.fetch.response.max.bytes", Int, AtLeast(0)),
-        new("replica.fetch.wait.max.ms", Int, AtLeast(1)),
-        new("replica.high.watermark.checkpoint.interval.ms", Long, AtLeast(1)),
-        new("replica.lag.time.max.ms", Long, AtLeast(1)),
-        new("replica.rebalance.check.interval.ms", Int, AtLeast(100)),
-        new("replica.rebalance.dead.broker.ms", Int, AtLeast(0)),
-        new("replica.rebalance.throttled.rate", Long, AtLeast(1)),
-        new("replica.selector.class", ConfigType.String, OneOf("org.apache.kafka.common.replica.RackAwareReplicaSelector")),
-        new("replica.socket.receive.buffer.bytes", Int, AtLeast(-1)),
-        new("replica.socket.timeout.ms", Int, AtLeast(1)),
-
-        // Producers.
-        new("producer.id.expiration.check.interval.ms", Int, AtLeast(1)),
-        new("producer.id.expiration.ms", Int, AtLeast(1), IsDynamic: true),
-
-        // Transactions.
-        new("transaction.abort.timed.out.transaction.cleanup.interval.ms", Int, AtLeast(1)),
-        new("transaction.max.timeout.ms", Int, AtLeast(1)),
-        new("transaction.state.log.load.buffer.size", Int, AtLeast(1)),
-        new("transaction.state.log.min.isr", Int, AtLeast(1)),
-        new("transaction.state.log.num.partitions", Int, AtLeast(1)),
-        new("transaction.state.log.replication.factor", Short, AtLeast(1)),
-        new("transaction.state.log.segment.bytes", Int, AtLeast(1)),
-        new("transactional.id.expiration.ms", Int, AtLeast(1)),
-
-        // Delayed records.
-        new("scheduled.records.max", Int, AtLeast(1)),
-
-        // Groups.
-        new("group.assignment", ConfigType.String, OneOf("broker", "client")),
-        new("group.consumer.assignment.interval.ms", Int, AtLeast(0)),
-        new(
-            "group.consumer.assignors", List,
-            ListOf("uniform", "range", "roundrobin", "sticky", UniformAssignorClass, RangeAssignorClass)),
-        new("group.consumer.heartbeat.interval.ms", Int, AtLeast(1)),
-        new("group.consumer.max.assignment.interval.ms", Int, AtLeast(0)),
-        new("group.consumer.max.heartbeat.interval.ms", Int, AtLeast(1)),
-        new("group.consumer.max.session.timeout.ms", Int, AtLeast(1)),
-        new("group.consumer.max.size", Int, AtLeast(1)),
-        new("group.consumer.migration.policy", ConfigType.String, OneOf("bidirectional", "upgrade", "downgrade", "disabled")),
-        new("group.consumer.min.assignment.interval.ms", Int, AtLeast(0)),
-        new("group.consumer.min.heartbeat.interval.ms", Int, AtLeast(1)),
-        new("group.consumer.min.session.timeout.ms", Int, AtLeast(1)),
-        new("group.consumer.session.timeout.ms", Int, AtLeast(1)),
-        new("group.initial.rebalance.delay.ms", Int, AtLeast(0)),
-        new("group.max.session.timeout.ms", Int, AtLeast(1)),
-        new("group.max.size", Int, AtLeast(1)),
-        new("group.min.session.timeout.ms", Int, AtLeast(1)),
-        new("offset.metadata.max.bytes", Int, AtLeast(0)),
-        new("offsets.commit.timeout.ms", Int, AtLeast(1)),
-        new("offsets.load.buffer.size", Int, AtLeast(1)),
-        new("offsets.retention.check.interval.ms", Long, AtLeast(1)),
-        new("offsets.retention.minutes", Int, AtLeast(1)),
-        new("offsets.topic.num.partitions", Int, AtLeast(1)),
-        new("offsets.topic.replication.factor", Short, AtLeast(1)),
-        new("offsets.topic.segment.bytes", Int, AtLeast(1)),
-
-        // Share groups.
-        new("group.errors.deadletterqueue.copy.record.enable", ConfigType.Boolean, Any),
-        new("group.errors.deadletterqueue.topic.name", ConfigType.String, Any),
-        new("group.share.auto.offset.reset", ConfigType.String, OffsetReset),
-        new("group.share.delivery.count.limit", Int, Between(1, short.MaxValue - 1)),
-        new("group.share.heartbeat.interval.ms", Int, AtLeast(1)),
-        new("group.share.isolation.level", ConfigType.String, OneOf("read_uncommitted", "read_committed")),
-        new("group.share.max.record.lock.duration.ms", Int, AtLeast(1)),
-        new("group.share.max.share.sessions", Int, AtLeast(1)),
-        new("group.share.max.size", Int, AtLeast(1)),
-        new("group.share.min.record.lock.duration.ms", Int, AtLeast(1)),
-        new("group.share.partition.max.record.locks", Int, Between(1, 50_000)), // The state must fit into a message between brokers.
-        new("group.share.record.lock.duration.ms", Int, AtLeast(1)),
-        new("group.share.retry.backoff.max.ms", Int, AtLeast(0)),
-        new("group.share.retry.backoff.ms", Int, AtLeast(0)),
-        new("group.share.retry.backoff.multiplier", ConfigType.Double, Between(1, 100)),
-        new("group.share.session.timeout.ms", Int, AtLeast(1)),
-        new("share.coordinator.load.buffer.size", Int, AtLeast(1)),
-        new("share.coordinator.state.topic.min.isr", Int, AtLeast(1)),
-        new("share.coordinator.state.topic.num.partitions", Int, AtLeast(1)),
-        new("share.coordinator.state.topic.replication.factor", Short, AtLeast(1)),
-        new("share.coordinator.state.topic.segment.bytes", Int, AtLeast(1)),
-        new("share.coordinator.write.timeout.ms", Int, AtLeast(1)),
+        .. Declared[..TopicDefaultsAt],
+        .. TopicConfigs.All.SelectMany(key => key.BrokerKeys).ExceptBy(Declared.Select(key => key.Name), key => key.Name)
+            .OrderBy(key => key.Name, StringComparer.Ordinal),
+        .. Declared[TopicDefaultsAt..],
     ];
+
+    /// <summary>The configs that a group can have (KIP-848, KIP-932, KIP-1191). Those of consumer groups are first.</summary>
+    public static readonly ImmutableArray<GroupConfigKey> OfGroups =
+        [.. DeclaredForGroups.OrderBy(key => !key.Name.StartsWith("consumer.", StringComparison.Ordinal))];
 
     public static readonly FrozenDictionary<string, ConfigKey> ByName = All.ToFrozenDictionary(
         k => k.Name, StringComparer.Ordinal);
@@ -266,22 +294,27 @@ public static class BrokerConfigs
     public static ConfigKey? Find(string name)
     {
         if (ByName.TryGetValue(name, out var key)) return key;
-        if (name.StartsWith(UserPrefix, StringComparison.Ordinal) && name.Length > UserPrefix.Length) return new(name, Password, Any);
+        if (name.StartsWith(UserPrefix, StringComparison.Ordinal) && name.Length > UserPrefix.Length) return Secret(name);
         if (!name.StartsWith(ListenerPrefix, StringComparison.Ordinal)) return null;
         var rest = name[(name.IndexOf('.', ListenerPrefix.Length) + 1)..];
         if (Array.Find(Mechanisms, m => rest.StartsWith(m, StringComparison.Ordinal)) is { } mechanism) rest = rest[mechanism.Length..];
         return ByName.TryGetValue(rest, out key) && IsOfListener(rest) ? key with { Name = name } : null;
     }
 
+    /// <summary>Adds a key to <see cref="All"/>, and to <see cref="OfGroups"/> if it has a name there. Returns its name.</summary>
+    internal static string Declare(ConfigKey key, string? nameInGroup = null)
+    {
+        Invariant.Holds(All.IsDefault); // A key is a field of this class, above All.
+        Declared.Add(key);
+        if (nameInGroup is not null) DeclaredForGroups.Add(new(key with { Name = nameInGroup }, key.Name));
+        return nameInGroup ?? key.Name;
+    }
+
     private static bool IsOfListener(string key) =>
         key.StartsWith("sasl.", StringComparison.Ordinal) || key.StartsWith("ssl.", StringComparison.Ordinal) || key is "connections.max.reauth.ms";
 
     /// <summary>A config of Kafka that has no effect here. It is stored and listed, because Kafka's tools expect that.</summary>
-    public static ConfigKey Unused(string name)
-    {
-        var type = IsSecret(name) ? Password : ConfigType.String;
-        return new ConfigKey(name, type, Any, IsDynamic: true);
-    }
+    public static ConfigKey Unused(string name) => (IsSecret(name) ? Secret(name) : OptionalText(name)) with { IsDynamic = true };
 
     /// <summary>May the value of an unknown config be a secret? Then no message may contain it.</summary>
     public static bool IsSecret(string name) =>

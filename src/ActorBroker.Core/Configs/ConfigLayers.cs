@@ -35,10 +35,6 @@ public static class ConfigLayers
         return values.DrainToImmutable();
     }
 
-    /// <summary>The value of a broker's config that has a default and is a whole number.</summary>
-    public static long NumberOfBroker(string key, MetadataImage image, BrokerId broker, BrokerSettings settings) =>
-        long.Parse(OfBroker(key, image, broker, settings)[0].Value, CultureInfo.InvariantCulture);
-
     /// <summary>The values of a topic's config in all sources, each in the unit of its key there. The first one counts.</summary>
     public static ImmutableArray<ConfigValue> OfTopic(
         TopicConfigKey key, ImmutableSortedDictionary<string, string> overrides, MetadataImage image, BrokerId broker,

@@ -1,5 +1,6 @@
-using System.Globalization;
+using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
+using static ActorBroker.Core.Configs.BrokerConfigs;
 
 namespace ActorBroker.Core.Configs;
 
@@ -12,43 +13,34 @@ namespace ActorBroker.Core.Configs;
 public sealed record GroupConfigValues(
     bool AssignsPartitions, TimeSpan SessionTimeout, TimeSpan HeartbeatInterval, TimeSpan AssignmentInterval)
 {
-    private const string SessionTimeoutKey = "consumer.session.timeout.ms";
-    private const string HeartbeatIntervalKey = "consumer.heartbeat.interval.ms";
-    private const string AssignmentIntervalKey = "consumer.assignment.interval.ms";
-    private const string AssignmentKey = "group.assignment";
-
     /// <summary>The values of groups without configs of their own.</summary>
-    public static GroupConfigValues OfBroker(BrokerSettings settings) => new(
-        AssignsPartitions: settings.Text(AssignmentKey) == "broker",
-        SessionTimeout: settings.Time("group." + SessionTimeoutKey),
-        HeartbeatInterval: settings.Time("group." + HeartbeatIntervalKey),
-        AssignmentInterval: settings.Time("group." + AssignmentIntervalKey));
+    public static GroupConfigValues OfBroker(BrokerSettings settings) => From(ImmutableDictionary<string, string>.Empty, settings);
 
     /// <summary>The values of one group. These are the defaults.</summary>
-    public GroupConfigValues Of(string group, MetadataImage image) => With(image.ConfigsOf(ConfigResource.Group(group)));
+    public GroupConfigValues Of(string group, MetadataImage image) =>
+        image.ConfigsOf(ConfigResource.Group(group)) is not { IsEmpty: false } own ? this : new(
+            GroupAssignment.Of(own, AssignsPartitions ? "broker" : "client") == "broker",
+            GroupConsumerSessionTimeout.Of(own, SessionTimeout), GroupConsumerHeartbeatInterval.Of(own, HeartbeatInterval),
+            GroupConsumerAssignmentInterval.Of(own, AssignmentInterval));
 
     /// <summary>Finds a config that is outside of the broker's limits. Its default is the broker's config <c>group.KEY</c>.</summary>
-    public (string Key, string Why)? ProblemWith(BrokerSettings settings)
-    {
-        return Outside(SessionTimeoutKey, SessionTimeout) ?? Outside(HeartbeatIntervalKey, HeartbeatInterval)
-            ?? Outside(AssignmentIntervalKey, AssignmentInterval)
-            ?? (SessionTimeout > HeartbeatInterval ? null : (SessionTimeoutKey, "must be longer than the heartbeat interval."));
+    public (string Key, string Why)? ProblemWith(BrokerSettings settings) =>
+        Outside(GroupConsumerSessionTimeout, SessionTimeout, GroupConsumerMinSessionTimeout, GroupConsumerMaxSessionTimeout, settings)
+        ?? Outside(
+            GroupConsumerHeartbeatInterval, HeartbeatInterval, GroupConsumerMinHeartbeatInterval, GroupConsumerMaxHeartbeatInterval,
+            settings)
+        ?? Outside(
+            GroupConsumerAssignmentInterval, AssignmentInterval, GroupConsumerMinAssignmentInterval, GroupConsumerMaxAssignmentInterval,
+            settings)
+        ?? (SessionTimeout > HeartbeatInterval ? null : (GroupConsumerSessionTimeout.Name, "must be longer than the heartbeat interval."));
 
-        (string, string)? Outside(string key, TimeSpan value)
-        {
-            var (min, max) = (key.Replace("consumer.", "group.consumer.min."), key.Replace("consumer.", "group.consumer.max."));
-            return value >= settings.Time(min) && value <= settings.Time(max)
-                ? null
-                : (key, $"must be at least {settings[min]} ({min}) and at most {settings[max]} ({max}).");
-        }
-    }
+    internal static GroupConfigValues From(IReadOnlyDictionary<string, string> own, BrokerSettings settings) => new(
+        GroupAssignment.Of(own, settings) == "broker", GroupConsumerSessionTimeout.Of(own, settings),
+        GroupConsumerHeartbeatInterval.Of(own, settings), GroupConsumerAssignmentInterval.Of(own, settings));
 
-    internal GroupConfigValues With(IReadOnlyDictionary<string, string> configs) => configs.Count == 0 ? this : new(
-        configs.TryGetValue(AssignmentKey, out var side) ? side == "broker" : AssignsPartitions,
-        TimeOf(configs, SessionTimeoutKey) ?? SessionTimeout,
-        TimeOf(configs, HeartbeatIntervalKey) ?? HeartbeatInterval,
-        TimeOf(configs, AssignmentIntervalKey) ?? AssignmentInterval);
-
-    private static TimeSpan? TimeOf(IReadOnlyDictionary<string, string> configs, string key) =>
-        configs.TryGetValue(key, out var value) ? TimeSpan.FromMilliseconds(int.Parse(value, CultureInfo.InvariantCulture)) : null;
+    internal static (string Key, string Why)? Outside(
+        string key, TimeSpan value, BrokerKey<TimeSpan> min, BrokerKey<TimeSpan> max, BrokerSettings settings) =>
+        value >= min.Of(settings) && value <= max.Of(settings)
+            ? null
+            : (key, $"must be at least {settings[min]} ({min}) and at most {settings[max]} ({max}).");
 }

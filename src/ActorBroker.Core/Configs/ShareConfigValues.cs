@@ -1,7 +1,7 @@
-using System.Globalization;
 using System.Xml;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Shares;
+using static ActorBroker.Core.Configs.BrokerConfigs;
 
 namespace ActorBroker.Core.Configs;
 
@@ -16,12 +16,6 @@ public sealed record ShareConfigValues(
     bool CopiesDeadLetters, ShareSettings Deliveries)
 {
     private const string ByDuration = "by_duration:";
-    internal const string DeadLetterTopicKey = "errors.deadletterqueue.topic.name";
-    private const string OffsetResetKey = "share.auto.offset.reset";
-    private const string LockDurationKey = "share.record.lock.duration.ms";
-
-    /// <summary>The values of groups without configs of their own.</summary>
-    public static ShareConfigValues OfBroker(BrokerSettings settings) => From(key => settings.Text("group." + key));
 
     /// <summary>The values of one group. These are the defaults of the broker.</summary>
     public static ShareConfigValues Of(string group, MetadataImage image, BrokerSettings settings) =>
@@ -32,13 +26,15 @@ public sealed record ShareConfigValues(
     public static ShareConfigValues Of(string group, string topic, MetadataImage image, BrokerSettings settings)
     {
         var values = Of(group, image, settings);
-        return image.ConfigsOf(ConfigResource.Topic(topic)).GetValueOrDefault(TopicConfigs.RetentionConsumed) == "true"
-            && !image.ConfigsOf(ConfigResource.Group(group)).ContainsKey(OffsetResetKey) ? values with { OffsetReset = "earliest" } : values;
+        return TopicConfigs.RetentionConsumed.Of(image, topic)
+            && !image.ConfigsOf(ConfigResource.Group(group)).ContainsKey(GroupShareAutoOffsetReset)
+                ? values with { OffsetReset = "earliest" }
+                : values;
     }
 
     /// <summary>Whether the group starts at the end only by default, so that its first member may ask for the oldest record.</summary>
     public bool IsLatestByDefault(string group, MetadataImage image) =>
-        OffsetReset == "latest" && !image.ConfigsOf(ConfigResource.Group(group)).ContainsKey(OffsetResetKey);
+        OffsetReset == "latest" && !image.ConfigsOf(ConfigResource.Group(group)).ContainsKey(GroupShareAutoOffsetReset);
 
     /// <summary>Records that are older than this are not delivered; null: the reset is not by duration.</summary>
     public TimeSpan? ResetAge => AgeOf(OffsetReset);
@@ -46,16 +42,14 @@ public sealed record ShareConfigValues(
     /// <summary>Finds a config of a group that is outside of the broker's limits.</summary>
     internal static (string Key, string Why)? ProblemWith(IReadOnlyDictionary<string, string> configs, BrokerSettings settings)
     {
-        const string min = "group.share.min.record.lock.duration.ms", max = "group.share.max.record.lock.duration.ms";
         var values = With(configs, settings);
-        if (configs.ContainsKey(LockDurationKey)
-            && (values.Deliveries.LockDuration < settings.Time(min) || values.Deliveries.LockDuration > settings.Time(max)))
-            return (LockDurationKey, $"must be at least {settings[min]} ({min}) and at most {settings[max]} ({max}).");
-        return values.SessionTimeout > values.HeartbeatInterval ? null : ("share.session.timeout.ms", "must be longer than the heartbeat interval.");
+        var (key, min, max) = (GroupShareRecordLockDuration, GroupShareMinRecordLockDuration, GroupShareMaxRecordLockDuration);
+        if (configs.ContainsKey(key) && GroupConfigValues.Outside(key, values.Deliveries.LockDuration, min, max, settings) is { } outside)
+            return outside;
+        return values.SessionTimeout > values.HeartbeatInterval
+            ? null
+            : (GroupShareSessionTimeout.Name, "must be longer than the heartbeat interval.");
     }
-
-    internal static ShareConfigValues With(IReadOnlyDictionary<string, string> configs, BrokerSettings settings) =>
-        From(key => configs.TryGetValue(key, out var value) ? value : settings.Text("group." + key));
 
     /// <returns>Null if the value is not <c>by_duration:</c> with a duration by ISO 8601, such as PT1H.</returns>
     internal static TimeSpan? AgeOf(string reset)
@@ -71,20 +65,18 @@ public sealed record ShareConfigValues(
         }
     }
 
-    private static ShareConfigValues From(Func<string, string> text)
+    private static ShareConfigValues With(IReadOnlyDictionary<string, string> own, BrokerSettings settings)
     {
-        var deadLetterTopic = text(DeadLetterTopicKey);
+        var deadLetterTopic = Value(GroupErrorsDeadLetterQueueTopicName);
         return new(
-            Time("share.session.timeout.ms"), Time("share.heartbeat.interval.ms"), text(OffsetResetKey),
-            OnlyCommitted: text("share.isolation.level") == "read_committed", deadLetterTopic,
-            CopiesDeadLetters: text("errors.deadletterqueue.copy.record.enable") == "true",
+            Value(GroupShareSessionTimeout), Value(GroupShareHeartbeatInterval), Value(GroupShareAutoOffsetReset),
+            OnlyCommitted: Value(GroupShareIsolationLevel) == "read_committed", deadLetterTopic,
+            CopiesDeadLetters: Value(GroupErrorsDeadLetterQueueCopyRecordEnable),
             new(
-                Time(LockDurationKey), Int("share.delivery.count.limit"), Int("share.partition.max.record.locks"),
-                Time("share.retry.backoff.ms"), double.Parse(text("share.retry.backoff.multiplier"), CultureInfo.InvariantCulture),
-                Time("share.retry.backoff.max.ms"), HasDeadLetterTopic: deadLetterTopic.Length > 0));
+                Value(GroupShareRecordLockDuration), Value(GroupShareDeliveryCountLimit), Value(GroupSharePartitionMaxRecordLocks),
+                Value(GroupShareRetryBackoff), Value(GroupShareRetryBackoffMultiplier), Value(GroupShareRetryBackoffMax),
+                HasDeadLetterTopic: deadLetterTopic.Length > 0));
 
-        int Int(string key) => int.Parse(text(key), CultureInfo.InvariantCulture);
-
-        TimeSpan Time(string key) => TimeSpan.FromMilliseconds(Int(key));
+        T Value<T>(GroupKey<T> key) => key.Of(own, settings);
     }
 }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
@@ -7,110 +6,54 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Configs;
 
-/// <summary>The values of a topic's configs: its own, or the broker's defaults. Times are in ms, sizes in bytes; -1 means no limit.</summary>
-/// <param name="Compression">Null: batches keep the producer's compression.</param>
-public sealed record TopicSettings(
-    bool Delete,
-    bool Compact,
-    bool CompactsBySequence,
-    StoredCompression? Compression,
-    long DeleteRetentionMs,
-    long DeliveryDelayMs,
-    long FileDeleteDelayMs,
-    long FlushMessages,
-    long FlushMs,
-    bool HasKeyIndex,
-    int IndexIntervalBytes,
-    bool IsExchange,
-    long MaxCompactionLagMs,
-    int MaxMessageBytes,
-    long TimestampAfterMaxMs,
-    long TimestampBeforeMaxMs,
-    bool LogAppendTime,
-    double MinCleanableDirtyRatio,
-    long MinCompactionLagMs,
-    int MinInSyncReplicas,
-    bool Preallocate,
-    long RetentionBytes,
-    long RetentionMs,
-    int SegmentBytes,
-    int SegmentIndexBytes,
-    long SegmentJitterMs,
-    long SegmentMs,
-    bool UncleanLeaderElection)
+/// <summary>The sources of a topic's configs on one broker. The fields of <see cref="TopicConfigs"/> read their values from it.</summary>
+public sealed class TopicSettings(string topic, MetadataImage image, BrokerId broker, BrokerSettings settings)
 {
+    public bool Delete => TopicConfigs.CleanupPolicy.Of(this).Contains("delete");
+
+    public bool Compact => TopicConfigs.CleanupPolicy.Of(this).Contains("compact");
+
+    public bool CompactsBySequence => TopicConfigs.CompactionStrategy.Of(image, topic) == "sequence";
+
+    public bool HasKeyIndex => TopicConfigs.KeyIndex.Of(image, topic);
+
     /// <summary>What each batch for the topic must obey.</summary>
     public TopicRecordRules RecordRules => new(
-        MaxMessageBytes, SegmentBytes, RequiresKeys: Compact, LogAppendTime ? TimestampType.LogAppendTime : TimestampType.CreateTime,
-        TimestampBeforeMaxMs, TimestampAfterMaxMs, MaxDecompressedBytes, Compression, DeliveryDelayMs, AllowsDeletion: Delete,
-        HasKeyIndex);
+        MaxMessageBytes, TopicConfigs.SegmentBytes.Of(this), RequiresKeys: Compact,
+        TopicConfigs.MessageTimestampType.Of(this) == "LogAppendTime" ? TimestampType.LogAppendTime : TimestampType.CreateTime,
+        TimestampLimit(TopicConfigs.MessageTimestampBeforeMaxMs), TimestampLimit(TopicConfigs.MessageTimestampAfterMaxMs),
+        MaxDecompressedBytes, Compression, DeliveryDelayMs, AllowsDeletion: Delete, HasKeyIndex);
+
+    private ImmutableSortedDictionary<string, string> Own { get; } = image.ConfigsOf(ConfigResource.Topic(topic));
+
+    private int MaxMessageBytes => TopicConfigs.MaxMessageBytes.Of(this);
+
+    private long DeliveryDelayMs => TopicConfigs.DeliveryDelay.Of(image, topic) ?? -1;
+
+    /// <summary>Null: batches keep the producer's compression.</summary>
+    private StoredCompression? Compression => TopicConfigs.CompressionType.Of(this) switch
+    {
+        "uncompressed" => new(CompressionCodec.None),
+        "gzip" => new(CompressionCodec.Gzip, TopicConfigs.CompressionGzipLevel.Of(this)),
+        "snappy" => new(CompressionCodec.Snappy),
+        "lz4" => new(CompressionCodec.Lz4, TopicConfigs.CompressionLz4Level.Of(this)),
+        "zstd" => new(CompressionCodec.Zstd, TopicConfigs.CompressionZstdLevel.Of(this)),
+        _ => null,
+    };
 
     /// <summary>To change a batch's codec, or to delay or index it, the broker holds all its records in memory, as an exchange does. Such
     /// topics get the lower limit of exchanges, unless they accept larger batches anyway.</summary>
     private int MaxDecompressedBytes =>
-        IsExchange ? Exchange.MaxDecompressedBytes
+        TopicConfigs.ExchangeType.Of(image, topic) is not null ? Exchange.MaxDecompressedBytes
         : Compression is null && DeliveryDelayMs < 0 && !HasKeyIndex ? TopicRecordRules.Default.MaxDecompressedBytes
         : Math.Clamp(MaxMessageBytes, Exchange.MaxDecompressedBytes, TopicRecordRules.Default.MaxDecompressedBytes);
 
-    public static TopicSettings Of(string topic, MetadataImage image, BrokerId broker, BrokerSettings settings)
-    {
-        var overrides = image.ConfigsOf(ConfigResource.Topic(topic));
-        var policy = ConfigRule.Elements(Text("cleanup.policy"));
-        return new TopicSettings(
-            Delete: policy.Contains("delete"),
-            Compact: policy.Contains("compact"),
-            CompactsBySequence: overrides.GetValueOrDefault(TopicConfigs.CompactionStrategy) == "sequence",
-            Compression: CompressionOf(Text("compression.type")),
-            DeleteRetentionMs: Long("delete.retention.ms"),
-            DeliveryDelayMs: overrides.TryGetValue(TopicConfigs.DeliveryDelay, out var delay) ? long.Parse(delay, CultureInfo.InvariantCulture) : -1,
-            FileDeleteDelayMs: Long("file.delete.delay.ms"),
-            FlushMessages: Long("flush.messages"),
-            FlushMs: Long("flush.ms"),
-            HasKeyIndex: overrides.GetValueOrDefault(TopicConfigs.KeyIndex) == "true",
-            IndexIntervalBytes: Int("index.interval.bytes"),
-            IsExchange: overrides.ContainsKey(Exchange.TypeKey),
-            MaxCompactionLagMs: Long("max.compaction.lag.ms"),
-            MaxMessageBytes: Int("max.message.bytes"),
-            TimestampAfterMaxMs: TimestampLimit("message.timestamp.after.max.ms"),
-            TimestampBeforeMaxMs: TimestampLimit("message.timestamp.before.max.ms"),
-            LogAppendTime: Text("message.timestamp.type") == "LogAppendTime",
-            MinCleanableDirtyRatio: double.Parse(Text("min.cleanable.dirty.ratio"), CultureInfo.InvariantCulture),
-            MinCompactionLagMs: Long("min.compaction.lag.ms"),
-            MinInSyncReplicas: Int("min.insync.replicas"),
-            Preallocate: Text("preallocate") == "true",
-            RetentionBytes: Long("retention.bytes"),
-            RetentionMs: Long("retention.ms"),
-            SegmentBytes: Int("segment.bytes"),
-            SegmentIndexBytes: Int("segment.index.bytes"),
-            SegmentJitterMs: Long("segment.jitter.ms"),
-            SegmentMs: Long("segment.ms"),
-            UncleanLeaderElection: Text("unclean.leader.election.enable") == "true");
+    /// <summary>The defaults of topics when the broker starts, before it has dynamic configs.</summary>
+    public static TopicSettings AtStart(BrokerSettings settings) => new("", MetadataImage.Empty, BrokerId.None, settings);
 
-        string Text(string name)
-        {
-            var key = TopicConfigs.ByName[name];
-            if (overrides.TryGetValue(name, out var own)) return own;
-            var values = ConfigLayers.OfTopic(key, overrides, image, broker, settings);
-            return values.IsEmpty
-                ? throw new KeyNotFoundException($"Neither {name} nor its broker's default has a value.")
-                : ConfigLayers.InTopicUnit(key, values[0]);
-        }
+    internal string? TextOf(TopicConfigKey key) =>
+        ConfigLayers.OfTopic(key, Own, image, broker, settings) is [var first, ..] ? ConfigLayers.InTopicUnit(key, first) : null;
 
-        StoredCompression? CompressionOf(string type) => type switch
-        {
-            "uncompressed" => new(CompressionCodec.None),
-            "gzip" => new(CompressionCodec.Gzip, Int("compression.gzip.level")),
-            "snappy" => new(CompressionCodec.Snappy),
-            "lz4" => new(CompressionCodec.Lz4, Int("compression.lz4.level")),
-            "zstd" => new(CompressionCodec.Zstd, Int("compression.zstd.level")),
-            _ => null, // producer
-        };
-
-        long TimestampLimit(string name) => overrides.ContainsKey(name) || !overrides.ContainsKey(TopicConfigs.TimestampDifference)
-            ? Long(name)
-            : Long(TopicConfigs.TimestampDifference);
-
-        long Long(string name) => long.Parse(Text(name), CultureInfo.InvariantCulture);
-        int Int(string name) => int.Parse(Text(name), CultureInfo.InvariantCulture);
-    }
+    private long TimestampLimit(TopicKey<long> key) =>
+        Own.ContainsKey(key) ? key.Of(this) : TopicConfigs.TimestampDifference.Of(image, topic) ?? key.Of(this);
 }

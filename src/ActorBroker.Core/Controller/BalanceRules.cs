@@ -12,11 +12,11 @@ namespace ActorBroker.Core.Controller;
 public sealed record BalancePolicy(TimeSpan Interval, TimeSpan DeadAfter, long BytesPerSecond)
 {
     /// <returns>Null: the controller does not balance replicas.</returns>
-    public static BalancePolicy? From(BrokerSettings settings) => settings.Bool("auto.replica.rebalance.enable")
+    public static BalancePolicy? From(BrokerSettings settings) => BrokerConfigs.AutoReplicaRebalanceEnable.Of(settings)
         ? new(
-            settings.Time("replica.rebalance.check.interval.ms"),
-            TimeSpan.FromMilliseconds(settings.Int("replica.rebalance.dead.broker.ms")),
-            settings.Long("replica.rebalance.throttled.rate"))
+            BrokerConfigs.ReplicaRebalanceCheckInterval.Of(settings),
+            BrokerConfigs.ReplicaRebalanceDeadBroker.Of(settings),
+            BrokerConfigs.ReplicaRebalanceThrottledRate.Of(settings))
         : null;
 }
 

@@ -28,18 +28,18 @@ public sealed record ControllerPolicy(
     public BalancePolicy? Balance { get; init; }
 
     public static ControllerPolicy From(BrokerSettings settings) => new(
-        NumPartitions: settings.Int("num.partitions"),
-        DefaultReplicationFactor: settings.Int("default.replication.factor"),
-        DeleteTopicEnabled: settings.Bool("delete.topic.enable"),
+        NumPartitions: BrokerConfigs.NumPartitions.Of(settings),
+        DefaultReplicationFactor: BrokerConfigs.DefaultReplicationFactor.Of(settings),
+        DeleteTopicEnabled: BrokerConfigs.DeleteTopicEnable.Of(settings),
         settings)
     {
-        RebalanceInterval = settings.Bool("auto.leader.rebalance.enable")
-            ? TimeSpan.FromSeconds(settings.Long("leader.imbalance.check.interval.seconds"))
+        RebalanceInterval = BrokerConfigs.AutoLeaderRebalanceEnable.Of(settings)
+            ? BrokerConfigs.LeaderImbalanceCheckInterval.Of(settings)
             : null,
         InternalTopics = InternalReplication.From(settings),
         Balance = BalancePolicy.From(settings),
-        ImbalancePercentage = settings.Int("leader.imbalance.per.broker.percentage"),
-        BrokerSessionTimeout = settings.Time("broker.session.timeout.ms"),
+        ImbalancePercentage = BrokerConfigs.LeaderImbalancePerBrokerPercentage.Of(settings),
+        BrokerSessionTimeout = BrokerConfigs.BrokerSessionTimeout.Of(settings),
     };
 }
 

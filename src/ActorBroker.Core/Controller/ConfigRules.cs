@@ -144,8 +144,8 @@ public static class ConfigRules
         }
         if (resource.Type == ConfigResourceType.Group)
         {
-            if (!GroupConfigs.ByName.TryGetValue(name, out var groupKey))
-                return UnknownKey("group", name, GroupConfigs.All.Select(k => k.Name));
+            if (BrokerConfigs.OfGroups.FirstOrDefault(k => k.Name == name) is not { } groupKey)
+                return UnknownKey("group", name, BrokerConfigs.OfGroups.Select(k => k.Name));
             key = groupKey.Key;
             return Verdict.Ok;
         }

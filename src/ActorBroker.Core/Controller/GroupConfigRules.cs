@@ -25,14 +25,14 @@ internal static class GroupConfigRules
             return new Verdict(
                 ErrorCode.InvalidRequest, $"Only groups with an id of at most {MaxIdLength} characters can have configs of their own.");
         if (CheckCount(image, group) is { IsOk: false } tooMany) return tooMany;
-        if (changes.GetValueOrDefault(ShareConfigValues.DeadLetterTopicKey) is { Length: > 0 } topic && DeadLetterTopic.ProblemWith(topic, image) is { } problem)
+        if (changes.GetValueOrDefault(BrokerConfigs.GroupErrorsDeadLetterQueueTopicName.Name) is { Length: > 0 } topic
+            && DeadLetterTopic.ProblemWith(topic, image) is { } problem)
             return new Verdict(
                 ErrorCode.InvalidConfig, $"'{topic}' can't get dead letters: {problem}. First create a topic with {TopicConfigs.AcceptsDeadLetters}=true.");
         var after = changes.Aggregate(
             configs, (c, change) => change.Value is { } value ? c.SetItem(change.Key, value) : c.Remove(change.Key));
-        return (GroupConfigValues.OfBroker(settings).With(after).ProblemWith(settings) ?? ShareConfigValues.ProblemWith(after, settings)) is var (key, why)
-            ? new Verdict(ErrorCode.InvalidConfig, $"{key} {why}")
-            : Verdict.Ok;
+        var outside = GroupConfigValues.From(after, settings).ProblemWith(settings) ?? ShareConfigValues.ProblemWith(after, settings);
+        return outside is var (key, why) ? new Verdict(ErrorCode.InvalidConfig, $"{key} {why}") : Verdict.Ok;
     }
 
     /// <summary>Also for clients with quotas.</summary>

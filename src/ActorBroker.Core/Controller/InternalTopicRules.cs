@@ -12,13 +12,13 @@ public sealed record InternalReplication(string Topic, int Replicas, int? MinInS
 {
     public static ImmutableArray<InternalReplication> From(BrokerSettings settings) =>
     [
-        new(TopicImage.ConsumerOffsets, settings.Int("offsets.topic.replication.factor"), null),
+        new(TopicImage.ConsumerOffsets, BrokerConfigs.OffsetsTopicReplicationFactor.Of(settings), null),
         new(
-            TopicImage.TransactionState, settings.Int("transaction.state.log.replication.factor"),
-            settings.Int("transaction.state.log.min.isr")),
+            TopicImage.TransactionState, BrokerConfigs.TransactionStateLogReplicationFactor.Of(settings),
+            BrokerConfigs.TransactionStateLogMinIsr.Of(settings)),
         new(
-            TopicImage.ShareGroupState, settings.Int("share.coordinator.state.topic.replication.factor"),
-            settings.Int("share.coordinator.state.topic.min.isr")),
+            TopicImage.ShareGroupState, BrokerConfigs.ShareCoordinatorStateTopicReplicationFactor.Of(settings),
+            BrokerConfigs.ShareCoordinatorStateTopicMinIsr.Of(settings)),
     ];
 }
 

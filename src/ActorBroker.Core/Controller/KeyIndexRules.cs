@@ -31,7 +31,7 @@ internal static class KeyIndexRules
 
     /// <summary>With more partitions, a key would move away from its records, and its sequence numbers would start again.</summary>
     public static Verdict CheckMorePartitions(MetadataImage image, string topic) =>
-        image.ConfigsOf(ConfigResource.Topic(topic)).GetValueOrDefault(TopicConfigs.KeyIndex) == "true"
+        TopicConfigs.KeyIndex.Of(image, topic)
             ? new(
                 ErrorCode.InvalidPartitions,
                 $"'{topic}' has {TopicConfigs.KeyIndex}=true: with more partitions, its keys would lose their sequence numbers.")

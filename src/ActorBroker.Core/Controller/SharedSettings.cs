@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
+using static ActorBroker.Core.Configs.BrokerConfigs;
 
 namespace ActorBroker.Core.Controller;
 
@@ -11,9 +12,9 @@ public static class SharedSettings
 {
     private static readonly string[] Keys =
     [
-        "num.partitions", "default.replication.factor", "delete.topic.enable", TopicPolicy.UncleanKey, "offsets.topic.replication.factor",
-        "transaction.state.log.replication.factor", "transaction.state.log.min.isr", "share.coordinator.state.topic.replication.factor",
-        "share.coordinator.state.topic.min.isr",
+        NumPartitions, DefaultReplicationFactor, DeleteTopicEnable, TopicPolicy.UncleanKey, OffsetsTopicReplicationFactor,
+        TransactionStateLogReplicationFactor, TransactionStateLogMinIsr, ShareCoordinatorStateTopicReplicationFactor,
+        ShareCoordinatorStateTopicMinIsr,
     ];
 
     /// <summary>What a broker registers: the keys that its user has set, and always the minimum with which it commits records.</summary>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups.Classic;
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Groups.Records;
@@ -300,22 +299,6 @@ public enum GroupState
     /// <summary>The group was deleted, or another broker coordinates it. Clients must look up the coordinator again.</summary>
     Dead,
 }
-
-/// <summary>The broker's configs of all groups.</summary>
-/// <param name="MinSessionTimeout"><c>group.min.session.timeout.ms</c>.</param>
-/// <param name="MaxSessionTimeout"><c>group.max.session.timeout.ms</c>.</param>
-/// <param name="MaxSize"><c>group.max.size</c>: members of one group.</param>
-/// <param name="InitialRebalanceDelay"><c>group.initial.rebalance.delay.ms</c>: how long an empty group waits for more members.</param>
-/// <param name="NewMemberJoinTimeout">How long the first join of a member may wait. Then the group removes the member.</param>
-/// <param name="Defaults">For groups without configs of their own.</param>
-/// <param name="MaxOffsetMetadataBytes"><c>offset.metadata.max.bytes</c>.</param>
-/// <param name="OffsetsRetention"><c>offsets.retention.minutes</c>.</param>
-/// <param name="Consumers">The configs of KIP-848.</param>
-/// <param name="ShareMaxSize"><c>group.share.max.size</c>: members of a share group.</param>
-/// <param name="Broker">Has the defaults of share groups.</param>
-public sealed record GroupSettings(TimeSpan MinSessionTimeout, TimeSpan MaxSessionTimeout, int MaxSize,
-    TimeSpan InitialRebalanceDelay, TimeSpan NewMemberJoinTimeout, GroupConfigValues Defaults, int MaxOffsetMetadataBytes, TimeSpan OffsetsRetention,
-    ConsumerGroupSettings Consumers, int ShareMaxSize, BrokerSettings Broker);
 
 /// <summary>A group as <c>DescribeGroups</c> shows it.</summary>
 /// <param name="Protocol">The chosen protocol; empty unless the group is stable.</param>

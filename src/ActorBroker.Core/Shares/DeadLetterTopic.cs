@@ -12,7 +12,7 @@ public static class DeadLetterTopic
         ArgumentNullException.ThrowIfNull(image);
         return image.Topic(topic) is not { } found ? "the topic does not exist"
             : found.IsInternal ? "the topic is internal"
-            : image.ConfigsOf(ConfigResource.Topic(topic)).GetValueOrDefault(TopicConfigs.AcceptsDeadLetters) != "true"
+            : !TopicConfigs.AcceptsDeadLetters.Of(image, topic)
                 ? $"the topic does not have the config {TopicConfigs.AcceptsDeadLetters}=true"
             : null;
     }

@@ -33,6 +33,5 @@ internal sealed class ConnectionLimits(EmbeddedBroker broker)
 
     /// <summary>It can change while the broker runs.</summary>
     private long MaxPerAddress() =>
-        ConfigLayers.NumberOfBroker(
-            "max.connections.per.ip", broker.Host.Metadata.Current, broker.Host.Options.Id, broker.Host.Options.Settings);
+        BrokerConfigs.MaxConnectionsPerIp.Of(broker.Host.Metadata.Current, broker.Host.Options.Id, broker.Host.Options.Settings);
 }

@@ -18,7 +18,7 @@ internal sealed class KnownRules(BrokerId self, MetadataCache metadata, BrokerSe
         if (!ReferenceEquals(image.Configs, _configs)) _rules.Clear();
         _configs = image.Configs;
         if (!_rules.TryGetValue(topic, out var rules))
-            _rules.Add(topic, rules = TopicSettings.Of(topic, image, self, settings).RecordRules);
+            _rules.Add(topic, rules = new TopicSettings(topic, image, self, settings).RecordRules);
         return rules;
     }
 }

@@ -3,6 +3,7 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
+using static ActorBroker.Core.Configs.BrokerConfigs;
 
 namespace ActorBroker.Controller;
 
@@ -11,46 +12,35 @@ internal static class InternalTopics
 {
     /// <summary>A topic that is created when a client first uses it: an internal topic with its own settings, others with the broker's
     /// defaults.</summary>
-    public static NewTopic Auto(string name, TopicId id, BrokerOptions options, int brokers) => name switch
+    public static NewTopic Auto(string name, TopicId id, BrokerOptions options, int brokers)
     {
-        TopicImage.ConsumerOffsets => ConsumerOffsets(id, options.Groups, brokers),
-        TopicImage.TransactionState => TransactionState(id, options.Transactions, brokers),
-        TopicImage.ShareGroupState => ShareGroupState(id, options.Settings, brokers),
-        _ => NewTopic.Named(name, id),
-    };
+        return name switch
+        {
+            TopicImage.ConsumerOffsets => Compacted(
+                OffsetsTopicNumPartitions, OffsetsTopicReplicationFactor, OffsetsTopicSegmentBytes, minInSync: null),
+            TopicImage.TransactionState => Compacted(
+                TransactionStateLogNumPartitions, TransactionStateLogReplicationFactor, TransactionStateLogSegmentBytes,
+                TransactionStateLogMinIsr),
+            TopicImage.ShareGroupState => Compacted(
+                ShareCoordinatorStateTopicNumPartitions, ShareCoordinatorStateTopicReplicationFactor,
+                ShareCoordinatorStateTopicSegmentBytes, ShareCoordinatorStateTopicMinIsr),
+            _ => NewTopic.Named(name, id),
+        };
 
-    private static NewTopic ConsumerOffsets(TopicId id, GroupOptions options, int brokers) => Compacted(
-        TopicImage.ConsumerOffsets, id, options.OffsetsPartitions, Math.Min(options.OffsetsReplicationFactor, Math.Max(brokers, 1)),
-        options.OffsetsSegmentBytes);
-
-    private static NewTopic TransactionState(TopicId id, TransactionOptions options, int brokers) => WithMinInSync(
-        TopicImage.TransactionState, id, options.Partitions, Math.Min(options.ReplicationFactor, Math.Max(brokers, 1)), options.SegmentBytes,
-        options.MinInSync);
-
-    private static NewTopic ShareGroupState(TopicId id, BrokerSettings settings, int brokers)
-    {
-        return WithMinInSync(
-            TopicImage.ShareGroupState, id, Of("num.partitions"), Math.Min(Of("replication.factor"), Math.Max(brokers, 1)), Of("segment.bytes"),
-            Of("min.isr"));
-
-        int Of(string key) => settings.Int("share.coordinator.state.topic." + key);
-    }
-
-    private static NewTopic WithMinInSync(string name, TopicId id, int partitions, int replicas, int segmentBytes, int minInSync) => Compacted(
-        name, id, partitions, replicas, segmentBytes,
-        new KeyValuePair<string, string?>("min.insync.replicas", Text(Math.Min(minInSync, replicas))));
-
-    /// <summary>With small segments, since a coordinator reads the whole log when it starts.</summary>
-    private static NewTopic Compacted(
-        string name, TopicId id, int partitions, int replicas, int segmentBytes, params KeyValuePair<string, string?>[] configs) =>
-        NewTopic.Named(
-            name, id, partitions, replicas,
+        // The segments are small, because a coordinator reads the whole log when it starts.
+        NewTopic Compacted(BrokerKey<int> partitions, BrokerKey<int> factor, BrokerKey<int> segmentBytes, BrokerKey<int>? minInSync)
+        {
+            var replicas = Math.Min(factor.Of(options.Settings), Math.Max(brokers, 1));
+            List<KeyValuePair<string, string?>> configs =
             [
-                new("cleanup.policy", "compact"),
-                new("segment.bytes", Text(segmentBytes)),
-                new("compression.type", "producer"),
-                .. configs,
-            ]);
+                new(TopicConfigs.CleanupPolicy, "compact"),
+                new(TopicConfigs.SegmentBytes, Text(segmentBytes.Of(options.Settings))),
+                new(TopicConfigs.CompressionType, "producer"),
+            ];
+            if (minInSync?.Of(options.Settings) is { } min) configs.Add(new(TopicConfigs.MinInSyncReplicas, Text(Math.Min(min, replicas))));
+            return NewTopic.Named(name, id, partitions.Of(options.Settings), replicas, [.. configs]);
+        }
+    }
 
     private static string Text(int number) => number.ToString(System.Globalization.CultureInfo.InvariantCulture);
 }

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using ActorBroker.Appending;
 using ActorBroker.Coordinators;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Groups;
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Leading;
@@ -71,19 +71,9 @@ internal sealed class GroupCoordinators : CoordinatorRunner
 internal sealed record GroupsEnvironment(GroupSettings Settings, TimeSpan CommitTimeout, int LoadBufferBytes,
     TimeSpan ExpiryInterval, MetadataCache Metadata, LogAppender Appender, TimeProvider Time, ILogger Log)
 {
-    /// <summary>Kafka's value, which has no key.</summary>
-    private static readonly TimeSpan NewMemberJoinTimeout = TimeSpan.FromMinutes(5);
-
-    public static GroupsEnvironment From(BrokerOptions broker, MetadataCache metadata, LogAppender appender, TimeProvider time, ILogger log)
-    {
-        var options = broker.Groups;
-        var consumers = new ConsumerGroupSettings(options.ConsumerMaxSize, options.ConsumerAssignors,
-            options.Migration.HasFlag(GroupMigration.Upgrade), options.Migration.HasFlag(GroupMigration.Downgrade))
-        { Acls = options.Acls };
-        return new(
-            new GroupSettings(options.MinSessionTimeout, options.MaxSessionTimeout, options.MaxSize, options.InitialRebalanceDelay,
-                NewMemberJoinTimeout, options.Defaults, options.OffsetMetadataMaxBytes, options.OffsetsRetention, consumers,
-                broker.Settings.Int("group.share.max.size"), broker.Settings),
-            options.CommitTimeout, options.LoadBufferBytes, options.OffsetsRetentionCheckInterval, metadata, appender, time, log);
-    }
+    public static GroupsEnvironment From(
+        BrokerOptions broker, MetadataCache metadata, LogAppender appender, TimeProvider time, ILogger log) => new(
+        GroupSettings.From(broker.Settings), BrokerConfigs.OffsetsCommitTimeout.Of(broker.Settings),
+        BrokerConfigs.OffsetsLoadBufferSize.Of(broker.Settings), BrokerConfigs.OffsetsRetentionCheckInterval.Of(broker.Settings), metadata,
+        appender, time, log);
 }

@@ -2,10 +2,10 @@ using ActorBroker.Appending;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Coordinators;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Core.Transactions;
 using ActorBroker.Exchanges;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
@@ -93,7 +93,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         Start(
             ConsumedRecords.Props(
                 parts.Options.Id, parts.Metadata, parts.Replicas, BrokersOf(parts, GroupsName), BrokersOf(parts, SharesName),
-                parts.Options.Logs.RetentionCheckInterval),
+                BrokerConfigs.LogRetentionCheckInterval.Of(parts.Options.Settings)),
             "consumed-records");
         _metadata.Tell(new MetadataActor.Subscribe(
             Start(RemoteAppends.Props(parts.Appender, BrokersOf(parts, AppendsName), parts.Environment.Time), AppendsName)));
@@ -151,19 +151,20 @@ internal sealed class BrokerGuardian : ReceiveActor
     };
 
     /// <summary>The only allowed value is Kafka's RackAwareReplicaSelector.</summary>
-    private static bool ReadsFromNearest(BrokerParts parts) => parts.Options.Settings["replica.selector.class"] is not null;
+    private static bool ReadsFromNearest(BrokerParts parts) => BrokerConfigs.ReplicaSelectorClass.Of(parts.Options.Settings) is not null;
 
     private static string? RackOf(MetadataImage image, BrokerId broker) =>
         image.Brokers.TryGetValue(broker, out var known) && known.IsActive ? known.Rack : null;
 
-    private static TimeSpan MaxLagOf(BrokerParts parts) => parts.Options.Settings.Time("replica.lag.time.max.ms");
+    private static TimeSpan MaxLagOf(BrokerParts parts) => BrokerConfigs.ReplicaLagTimeMax.Of(parts.Options.Settings);
 
     private static Props AlterPartitionOf(BrokerParts parts) => AlterPartitionManager.Props(
         parts.Options.Id, MaxLagOf(parts), parts.Replicas, parts.Environment.Logging.CreateLogger<AlterPartitionManager>());
 
     /// <summary>The limit is longer than a session, so that the controller fences a broker that is dead.</summary>
     private static Props SilentFollowersOf(BrokerParts parts) => SilentFollowers.Props(
-        parts.Options.Id, parts.Options.Cluster.SessionTimeout + parts.Options.Settings.Time("replica.fetch.wait.max.ms"), parts.Replicas);
+        parts.Options.Id, parts.Options.Cluster.SessionTimeout + BrokerConfigs.ReplicaFetchWaitMax.Of(parts.Options.Settings),
+        parts.Replicas);
 
     private static Props FetchersOf(BrokerParts parts)
     {
@@ -217,11 +218,13 @@ internal sealed class BrokerGuardian : ReceiveActor
 
     private static Props TransactionsOf(BrokerParts parts)
     {
-        var options = parts.Options.Transactions;
+        var settings = parts.Options.Settings;
         return TransactionCoordinators.Props(
             new TransactionsEnvironment(
-                parts.Options.Id, new TransactionSettings(options.MaxTimeout, options.IdExpiration), parts.Options.Groups.CommitTimeout,
-                options.LoadBufferBytes, options.TimeoutCheckInterval, parts.Metadata, parts.Appender,
+                parts.Options.Id,
+                new(BrokerConfigs.TransactionMaxTimeout.Of(settings), BrokerConfigs.TransactionalIdExpiration.Of(settings)),
+                BrokerConfigs.OffsetsCommitTimeout.Of(settings), BrokerConfigs.TransactionStateLogLoadBufferSize.Of(settings),
+                BrokerConfigs.TransactionAbortTimedOutTransactionCleanupInterval.Of(settings), parts.Metadata, parts.Appender,
                 BrokersOf(parts, TransactionsName),
                 parts.Environment.Time, parts.Environment.Logging.CreateLogger<TransactionCoordinators>()),
             parts.Replicas, parts.Transactions, parts.Markers);
@@ -292,7 +295,7 @@ internal sealed record BrokerParts(
 
     /// <summary>The one way into the logs.</summary>
     public LogAppender Appender { get; } = new(
-        Options.Id, Replicas, new(Options.Settings.Int("scheduled.records.max")), Environment.Time,
+        Options.Id, Replicas, new(BrokerConfigs.ScheduledRecordsMax.Of(Options.Settings)), Environment.Time,
         Environment.Logging.CreateLogger<LogAppender>());
 
     public WaitingRecords Waiting => Appender.Waiting;

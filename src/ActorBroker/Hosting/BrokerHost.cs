@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using ActorBroker.Controller;
 using ActorBroker.Coordinators;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
@@ -129,7 +130,7 @@ internal sealed class BrokerHost : IAsyncDisposable
 
         var topicIds = new TopicIds(environment.NewId);
         var foundId = DataDirectories.ClusterIdOf(environment.Files, options.Logs.Directories);
-        var newId = foundId ?? options.Settings["cluster.id"] ?? topicIds.Next().ToString();
+        var newId = foundId ?? BrokerConfigs.ClusterId.Of(options.Settings) ?? topicIds.Next().ToString();
         // New directories get the cluster's id from the controller's journal.
         var directories = DataDirectories.Open(
             environment.Files, options.Logs.Directories, options.Id, foundId,

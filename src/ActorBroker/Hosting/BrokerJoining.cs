@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Controller;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
@@ -34,7 +35,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
         // Before the registration: a broker of another cluster must not replace the broker with its id in this cluster.
         var image = await UnlessStopped(parts.FirstImage.Task, stopped).ConfigureAwait(false);
         if (foundId is not null && image.ClusterId.Length > 0) CheckIs(foundId, image.ClusterId);
-        if (_options.Settings["cluster.id"] is { } wanted && (image.ClusterId.Length > 0 ? image.ClusterId : newId) is var id
+        if (BrokerConfigs.ClusterId.Of(_options.Settings) is { } wanted && (image.ClusterId.Length > 0 ? image.ClusterId : newId) is var id
             && id != wanted)
             throw new BrokerConfigException(
                 [$"cluster.id = {wanted}: the cluster has the id {id}. Correct this key or CLUSTER_ID, or remove it."]);

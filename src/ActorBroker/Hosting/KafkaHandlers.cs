@@ -2,6 +2,7 @@ using ActorBroker.Appending.Handlers;
 using ActorBroker.Configs.Handlers;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Handlers;
+using ActorBroker.Core.Configs;
 using ActorBroker.Exchanges;
 using ActorBroker.Groups.Handlers;
 using ActorBroker.Kafka;
@@ -30,7 +31,7 @@ internal static class KafkaHandlers
         return new(
             new(options.Id, metadata, parts.Transactions, environment.Pool), new(options.Id, metadata, groups, environment.Pool),
             new(controller, options.Id, environment.Pool), new(metadata, controller, new TopicIds(environment.NewId), options),
-            Timeout: TimeSpan.FromTicks(Math.Min(TimeSpan.TicksPerMinute, options.Transactions.MaxTimeout.Ticks)));
+            Timeout: new[] { TimeSpan.FromMinutes(1), BrokerConfigs.TransactionMaxTimeout.Of(options.Settings) }.Min());
     }
 
     public static ApiHandlers Of(BrokerParts parts, IController controller, CoordinatorGateways gateways)

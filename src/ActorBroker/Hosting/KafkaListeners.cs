@@ -125,9 +125,9 @@ internal sealed class KafkaListeners : IKafkaListeners
         ClientConnections Connections(ListenerOptions listener) =>
             new(listener.Name, options.Sockets, handlers, environment.ClientTime, log) { Limits = Limits };
 
-        (int, int) Limits() => (Current("max.connections"), Current("max.connections.per.ip"));
+        (int, int) Limits() => (Current(BrokerConfigs.MaxConnections), Current(BrokerConfigs.MaxConnectionsPerIp));
 
-        int Current(string key) => (int)ConfigLayers.NumberOfBroker(key, parts.Metadata.Current, options.Id, options.Settings);
+        int Current(DynamicKey<int> key) => key.Of(parts.Metadata.Current, options.Id, options.Settings);
     }
 
     public void Open()

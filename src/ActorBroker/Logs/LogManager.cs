@@ -1,3 +1,4 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
@@ -95,11 +96,9 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         var self = Self;
         _directories.WhenFailed(failed => self.Tell(failed, ActorRefs.NoSender));
         Timers.StartPeriodicTimer(Tick.Maintain, Tick.Maintain, _options.MaintenanceInterval);
-        var checkpoint = _options.RecoveryPointInterval < _options.StartOffsetInterval
-            ? _options.RecoveryPointInterval
-            : _options.StartOffsetInterval;
-        Timers.StartPeriodicTimer(Tick.Checkpoint, Tick.Checkpoint, checkpoint);
-        Timers.StartPeriodicTimer(Tick.HighWatermarks, Tick.HighWatermarks, _options.HighWatermarkInterval);
+        Timers.StartPeriodicTimer(Tick.Checkpoint, Tick.Checkpoint, _options.CheckpointInterval);
+        Timers.StartPeriodicTimer(
+            Tick.HighWatermarks, Tick.HighWatermarks, BrokerConfigs.ReplicaHighWatermarkCheckpointInterval.Of(_options.Settings));
         Timers.StartPeriodicTimer(Tick.RemoveDeleted, Tick.RemoveDeleted, TimeSpan.FromSeconds(1), _options.DeleteDelay);
         Timers.StartPeriodicTimer(Tick.CheckRoom, Tick.CheckRoom, TimeSpan.Zero, RoomInterval);
         Timers.StartPeriodicTimer(Tick.MaintainFull, Tick.MaintainFull, FullMaintenanceInterval);

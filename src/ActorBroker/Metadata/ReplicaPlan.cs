@@ -75,13 +75,13 @@ internal sealed class ReplicaPlan
         TopicImage topic, MetadataImage image, BrokerId broker, BrokerSettings settings)
     {
         if (!topic.Partitions.Any(p => p.Replicas.Contains(broker))) return [];
-        var values = TopicSettings.Of(topic.Name, image, broker, settings);
-        var expirationMs = ConfigLayers.NumberOfBroker("producer.id.expiration.ms", image, broker, settings);
-        var (log, rules) = (LogOf(values, expirationMs), values.RecordRules);
+        var values = new TopicSettings(topic.Name, image, broker, settings);
+        var (rules, minInSync) = (values.RecordRules, TopicConfigs.MinInSyncReplicas.Of(values));
+        var log = LogOf(values, rules.TimestampType, BrokerConfigs.ProducerIdExpirationMs.Of(image, broker, settings));
         return
         [
             .. topic.Partitions.Where(p => p.Replicas.Contains(broker)).Select(p => new Replica.Assign(
-                new TopicPartition(topic.Name, p.Index), topic.Id, p, log, rules, values.MinInSyncReplicas)
+                new TopicPartition(topic.Name, p.Index), topic.Id, p, log, rules, minInSync)
             {
                 Throttle = ThrottleOf(image.ConfigsOf(ConfigResource.Topic(topic.Name)), p.Index, broker),
             }),
@@ -99,28 +99,28 @@ internal sealed class ReplicaPlan
         a.Image.PartitionEpoch == b.Image.PartitionEpoch && a.Log == b.Log && a.Rules == b.Rules && a.MinInSync == b.MinInSync
         && a.Throttle == b.Throttle;
 
-    private static LogConfig LogOf(TopicSettings topic, long producerIdExpirationMs) => new()
+    private static LogConfig LogOf(TopicSettings topic, TimestampType timestamps, long producerIdExpirationMs) => new()
     {
-        SegmentBytes = topic.SegmentBytes,
+        SegmentBytes = TopicConfigs.SegmentBytes.Of(topic),
         // The active segment is not compacted, so it must be closed in time.
-        SegmentMs = topic.Compact ? Math.Min(topic.SegmentMs, topic.MaxCompactionLagMs) : topic.SegmentMs,
-        SegmentJitterMs = topic.SegmentJitterMs,
-        SegmentIndexBytes = topic.SegmentIndexBytes,
-        IndexIntervalBytes = topic.IndexIntervalBytes,
-        RetentionMs = topic.RetentionMs,
-        RetentionBytes = topic.RetentionBytes,
+        SegmentMs = Math.Min(TopicConfigs.SegmentMs.Of(topic), topic.Compact ? TopicConfigs.MaxCompactionLagMs.Of(topic) : long.MaxValue),
+        SegmentJitterMs = TopicConfigs.SegmentJitterMs.Of(topic),
+        SegmentIndexBytes = TopicConfigs.SegmentIndexBytes.Of(topic),
+        IndexIntervalBytes = TopicConfigs.IndexIntervalBytes.Of(topic),
+        RetentionMs = TopicConfigs.RetentionMs.Of(topic),
+        RetentionBytes = TopicConfigs.RetentionBytes.Of(topic),
         CleanupDelete = topic.Delete,
         CleanupCompact = topic.Compact,
         CompactsBySequence = topic.CompactsBySequence,
         HasKeyIndex = topic.HasKeyIndex,
-        MinCleanableDirtyRatio = topic.MinCleanableDirtyRatio,
-        MinCompactionLagMs = topic.MinCompactionLagMs,
-        MaxCompactionLagMs = topic.MaxCompactionLagMs,
-        DeleteRetentionMs = topic.DeleteRetentionMs,
-        FileDeleteDelayMs = topic.FileDeleteDelayMs,
-        FlushMessages = topic.FlushMessages,
-        FlushMs = topic.FlushMs,
-        TimestampType = topic.RecordRules.TimestampType,
+        MinCleanableDirtyRatio = TopicConfigs.MinCleanableDirtyRatio.Of(topic),
+        MinCompactionLagMs = TopicConfigs.MinCompactionLagMs.Of(topic),
+        MaxCompactionLagMs = TopicConfigs.MaxCompactionLagMs.Of(topic),
+        DeleteRetentionMs = TopicConfigs.DeleteRetentionMs.Of(topic),
+        FileDeleteDelayMs = TopicConfigs.FileDeleteDelayMs.Of(topic),
+        FlushMessages = TopicConfigs.FlushMessages.Of(topic),
+        FlushMs = TopicConfigs.FlushMs.Of(topic),
+        TimestampType = timestamps,
         ProducerIdExpirationMs = producerIdExpirationMs,
     };
 }

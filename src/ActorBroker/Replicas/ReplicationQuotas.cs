@@ -20,13 +20,10 @@ internal sealed class ReplicationQuotas(BrokerId broker, BrokerSettings settings
 
     public void Update(MetadataImage image)
     {
-        Moves.PerSecond = RateOf("replica.alter.log.dirs.io.max.bytes.per.second", image);
-        Leader.PerSecond = RateOf(ThrottledReplicas.LeaderRate, image);
-        Follower.PerSecond = RateOf(ThrottledReplicas.FollowerRate, image);
+        Moves.PerSecond = BrokerConfigs.ReplicaAlterLogDirsIoMaxBytesPerSecond.Of(image, broker, settings);
+        Leader.PerSecond = BrokerConfigs.LeaderReplicationThrottledRate.Of(image, broker, settings);
+        Follower.PerSecond = BrokerConfigs.FollowerReplicationThrottledRate.Of(image, broker, settings);
     }
-
-    private long RateOf(string key, MetadataImage image) =>
-        ConfigLayers.NumberOfBroker(key, image, broker, settings);
 }
 
 /// <summary>The quotas that apply to a replica while it is not in sync.</summary>

@@ -67,7 +67,7 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
     protected override void PreStart() => Timers.StartPeriodicTimer(Check.Instance, Check.Instance, _interval);
 
     private static bool DeletesConsumed(TopicImage topic, MetadataImage image) =>
-        image.ConfigsOf(ConfigResource.Topic(topic.Name)).GetValueOrDefault(TopicConfigs.RetentionConsumed) == "true";
+        TopicConfigs.RetentionConsumed.Of(image, topic.Name);
 
     private bool IsLed(PartitionImage partition) => partition.Leader == _self;
 

@@ -50,8 +50,8 @@ internal sealed record SharesEnvironment(
     BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, MetadataCache Metadata, LogAppender Appender,
     Func<BrokerId, ICanTell?> BrokerAt, TimeProvider Time, ILogger Log)
 {
-    public int LoadBufferBytes { get; } = Settings.Int("share.coordinator.load.buffer.size");
+    public int LoadBufferBytes { get; } = BrokerConfigs.ShareCoordinatorLoadBufferSize.Of(Settings);
 
     /// <summary>How long a state may wait for the replicas.</summary>
-    public TimeSpan WriteTimeout { get; } = Settings.Time("share.coordinator.write.timeout.ms");
+    public TimeSpan WriteTimeout { get; } = BrokerConfigs.ShareCoordinatorWriteTimeout.Of(Settings);
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Core.Configs;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
@@ -64,7 +65,7 @@ public sealed class ClusterConfTests : IAsyncLifetime
         var readme = File.ReadAllText(Repository.PathOf("docs", "explanation", "cluster.md"));
         var cluster = _options.Cluster;
         AssertHas($"| {Seconds(cluster.SessionTimeout)} without a heartbeat");
-        AssertHas($"| {Seconds(cluster.SessionTimeout + _options.Settings.Time("replica.fetch.wait.max.ms"))} without a fetch");
+        AssertHas($"| {Seconds(cluster.SessionTimeout + BrokerConfigs.ReplicaFetchWaitMax.Of(_options.Settings))} without a fetch");
 
         void AssertHas(string text) => Assert.Contains(text, readme, StringComparison.Ordinal);
     }

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Hosting.Options;
 
 namespace ActorBroker.Tests.Broker.Hosting;
@@ -91,7 +92,7 @@ public sealed class KafkaClusterTests
             "KAFKA_NODE_ID=7 CLUSTER_ID=abc KAFKA_NUM_PARTITIONS=4 KAFKA_ADVERTISED_LISTENERS=IN://kafka:29092,OUT_HOST://localhost:9092 "
             + "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=IN:PLAINTEXT,OUT_HOST:PLAINTEXT KAFKA_JMX_PORT=9101 KAFKA_SASL_PASSWORD=secret HOME=/ "
             + "KAFKA_LISTENER_NAME_OUT__HOST_SCRAM___SHA___256_SASL_JAAS_CONFIG=x KAFKA_SSL_KEYSTORE_FILENAME=k.p12"));
-        Assert.Equal((7, 5, "abc"), (options.Id.Value, options.Topics.Partitions, options.Settings["cluster.id"]));
+        Assert.Equal((7, 5, "abc"), (options.Id.Value, BrokerConfigs.NumPartitions.Of(options.Settings), options.Settings["cluster.id"]));
         Assert.Equal(
             [new("IN", "0.0.0.0", 29092, ("kafka", 29092)), new ListenerOptions("OUT_HOST", "0.0.0.0", 9092, ("localhost", 9092))],
             options.Listeners.AsEnumerable());

@@ -1,4 +1,7 @@
+using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
+using ActorBroker.Core.Groups;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
 
@@ -22,14 +25,30 @@ public sealed class OptionsTests : IDisposable
         }
     }
 
+    /// <summary>A key without a default must have a type that allows null.</summary>
+    [Fact]
+    public void Each_fixed_key_can_be_read_with_its_default()
+    {
+        var settings = BrokerOptions.Load().Settings;
+        var reads = typeof(BrokerConfigs).GetFields()
+            .Select(field => (Key: field.GetValue(null), Of: field.FieldType.GetMethod("Of", [typeof(BrokerSettings)])))
+            .Where(read => read.Of is not null).ToList();
+        Assert.NotEmpty(reads);
+        Assert.All(reads, read => Assert.Null(Record.Exception(() => read.Of!.Invoke(read.Key, [settings]))));
+    }
+
     [Fact]
     public void Each_config_of_a_topic_has_a_default()
     {
-        var settings = TopicSettings.Of("t", Core.Metadata.MetadataImage.Empty, new BrokerId(0), BrokerOptions.Load().Settings);
-        Assert.Equal(604_800_000, settings.RetentionMs);
-        Assert.Equal(1 << 30, settings.SegmentBytes);
-        Assert.Equal(1_048_588, settings.MaxMessageBytes);
-        Assert.True(settings is { Delete: true, Compact: false, LogAppendTime: false, MinInSyncReplicas: 1 });
+        var settings = BrokerOptions.Load().Settings;
+        var topic = TopicSettings.AtStart(settings);
+        Assert.All(TopicConfigs.All.Where(key => !key.Synonyms.IsEmpty), key => Assert.NotEmpty(ConfigLayers.OfTopic(
+            key, ImmutableSortedDictionary<string, string>.Empty, MetadataImage.Empty, new(0), settings)));
+        Assert.Equal(604_800_000, TopicConfigs.RetentionMs.Of(topic));
+        Assert.Equal(1 << 30, TopicConfigs.SegmentBytes.Of(topic));
+        Assert.Equal(1_048_588, TopicConfigs.MaxMessageBytes.Of(topic));
+        Assert.Equal(1, TopicConfigs.MinInSyncReplicas.Of(topic));
+        Assert.True(topic is { Delete: true, Compact: false, RecordRules.TimestampType: Protocol.Records.TimestampType.CreateTime });
     }
 
     [Fact]
@@ -41,20 +60,20 @@ public sealed class OptionsTests : IDisposable
             [new("PLAINTEXT", "127.0.0.1", 9092, null), new ListenerOptions("AKKA", "127.0.0.1", 9192, null) { IsAkka = true }],
             options.Listeners.AsEnumerable());
         Assert.Equal(["data"], options.Logs.Directories.AsEnumerable());
-        Assert.Equal(TimeSpan.FromMinutes(5), options.Logs.RetentionCheckInterval);
+        Assert.Equal(TimeSpan.FromMinutes(5), BrokerConfigs.LogRetentionCheckInterval.Of(options.Settings));
         Assert.Equal(TimeSpan.FromMinutes(10), options.Sockets.MaxIdle);
-        Assert.Equal(50, options.Groups.OffsetsPartitions);
+        Assert.Equal(50, BrokerConfigs.OffsetsTopicNumPartitions.Of(options.Settings));
         Assert.Empty(options.Warnings.AsEnumerable());
     }
 
     [Fact]
     public void The_defaults_of_groups_are_within_their_limits()
     {
-        var groups = BrokerOptions.Load(keys:
-            [new("group.consumer.assignors", "org.apache.kafka.coordinator.group.assignor.RangeAssignor,sticky")]).Groups;
-        Assert.Equal(["range", "sticky"], groups.ConsumerAssignors.AsEnumerable());
+        var groups = GroupSettings.From(BrokerOptions.Load(keys:
+            [new("group.consumer.assignors", "org.apache.kafka.coordinator.group.assignor.RangeAssignor,sticky")]).Settings);
+        Assert.Equal(["range", "sticky"], groups.Consumers.Assignors.AsEnumerable());
         Assert.True(groups.Defaults.AssignsPartitions);
-        Assert.Equal(GroupMigration.Bidirectional, groups.Migration);
+        Assert.True(groups.Consumers is { CanUpgrade: true, CanDowngrade: true });
 
         var problem = Assert.Single(Assert.Throws<BrokerConfigException>(
             () => BrokerOptions.Load(keys: [new("group.consumer.session.timeout.ms", "1000")])).Problems);
@@ -84,7 +103,7 @@ public sealed class OptionsTests : IDisposable
             """);
         var options = BrokerOptions.Load(
             file, [new("num.partitions", "5"), new("akka.loglevel", "ERROR"), new("actorbroker.broker.id", "7")]);
-        Assert.Equal(5, options.Topics.Partitions);
+        Assert.Equal(5, BrokerConfigs.NumPartitions.Of(options.Settings));
         Assert.Equal(["a", "b"], options.Logs.Directories.AsEnumerable());
         Assert.Equal(new BrokerId(7), options.Id);
         Assert.Null(options.Rack);
@@ -114,14 +133,15 @@ public sealed class OptionsTests : IDisposable
     {
         Environment.SetEnvironmentVariable("ACTORBROKER_TEST_PARTITIONS", "9");
         var file = _folder.Write("env.conf", "actorbroker.num.partitions = ${?ACTORBROKER_TEST_PARTITIONS}");
-        Assert.Equal(9, BrokerOptions.Load(file).Topics.Partitions);
+        Assert.Equal(9, BrokerConfigs.NumPartitions.Of(BrokerOptions.Load(file).Settings));
     }
 
     [Fact]
     public void A_file_can_include_another_one()
     {
         _folder.Write("common.conf", "actorbroker.num.partitions = 4");
-        Assert.Equal(4, BrokerOptions.Load(_folder.Write("broker.conf", "include \"common.conf\"")).Topics.Partitions);
+        var options = BrokerOptions.Load(_folder.Write("broker.conf", "include \"common.conf\""));
+        Assert.Equal(4, BrokerConfigs.NumPartitions.Of(options.Settings));
     }
 
     [Theory]

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using ActorBroker.Appending.Handlers;
 using ActorBroker.Controller;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
@@ -43,7 +44,7 @@ internal sealed class ReplicationNode : IAsyncDisposable, IDataDirectories
         var fetchers = _system.ActorOf(
             ReplicaFetchers.Props(new FetcherEnvironment(id, fetch, new SocketFetchSources(fetch, time), time, log) { Quotas = quotas }),
             "fetchers");
-        var maxLag = options.Settings.Time("replica.lag.time.max.ms");
+        var maxLag = BrokerConfigs.ReplicaLagTimeMax.Of(options.Settings);
         var alterPartition = _system.ActorOf(AlterPartitionManager.Props(id, maxLag, _replicas, log), "alter-partition");
         alterPartition.Tell(new AlterPartitionManager.Use(controller));
         var offline = _system.ActorOf(OfflineReplicas.Props(id, log), "offline");

@@ -9,9 +9,10 @@ namespace ActorBroker.Core.Security.Acls;
 public sealed record AclPolicy(FrozenSet<string> SuperUsers, bool AllowsWithoutAcl)
 {
     /// <returns>Null: there is no authorizer, and each client has all rights.</returns>
-    public static AclPolicy? From(BrokerSettings settings) => settings["authorizer.class.name"] is null
+    public static AclPolicy? From(BrokerSettings settings) => BrokerConfigs.AuthorizerClassName.Of(settings) is null
         ? null
         : new(
-            (settings["super.users"] ?? "").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).ToFrozenSet(),
-            settings.Bool("allow.everyone.if.no.acl.found"));
+            (BrokerConfigs.SuperUsers.Of(settings) ?? "")
+                .Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).ToFrozenSet(),
+            BrokerConfigs.AllowEveryoneIfNoAclFound.Of(settings));
 }

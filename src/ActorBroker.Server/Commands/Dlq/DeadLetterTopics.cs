@@ -18,7 +18,8 @@ internal static class DeadLetterTopics
     {
         var configs = await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Topic, topics, cancellation);
         return [.. topics.Where(
-            topic => configs.GetValueOrDefault(topic)?.Exists(c => c is { Name: TopicConfigs.AcceptsDeadLetters, Value: "true" }) is true)];
+            topic => configs.GetValueOrDefault(topic)
+                ?.Exists(c => c.Name == TopicConfigs.AcceptsDeadLetters.Name && c.Value == "true") is true)];
     }
 
     public static string? HeaderOf(ConsumedRecord record, string name) =>

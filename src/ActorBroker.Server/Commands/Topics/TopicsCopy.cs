@@ -110,7 +110,7 @@ internal static class TopicsCopy
     }
 
     private static bool KeepsSequences(DescribeConfigsResponse.Config[] configs) =>
-        Array.Exists(configs, c => c is { Name: TopicConfigs.CompactionStrategy, Value: "sequence" });
+        Array.Exists(configs, c => c.Name == TopicConfigs.CompactionStrategy.Name && c.Value == "sequence");
 
     private static async Task<long> CopyAsync(
         CommandIo io, TopicRange range, KafkaClient writing, Func<ConsumedRecord, ProducerRecord> copy, CancellationToken cancellation)

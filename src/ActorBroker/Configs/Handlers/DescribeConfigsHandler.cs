@@ -81,7 +81,7 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
         if (resource.Type == ConfigResourceType.Group)
         {
             var overrides = image.ConfigsOf(resource);
-            return GroupConfigs.All.Select(
+            return BrokerConfigs.OfGroups.Select(
                 key => ConfigLayers.DescribeGroup(key, overrides, image, options.Id, options.Settings));
         }
         // The resource of all brokers has only the configs that were set there.

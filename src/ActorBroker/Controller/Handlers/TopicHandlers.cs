@@ -56,7 +56,9 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
     }
 
     private int PartitionsOf(CreateTopicsRequest.Topic topic) =>
-        topic.Assignments.Length > 0 ? topic.Assignments.Length : topic.NumPartitions > 0 ? topic.NumPartitions : options.Topics.Partitions;
+        topic.Assignments.Length > 0 ? topic.Assignments.Length
+        : topic.NumPartitions > 0 ? topic.NumPartitions
+        : BrokerConfigs.NumPartitions.Of(options.Settings);
 
     private Verdict ToNewTopic(CreateTopicsRequest.Topic topic, out NewTopic? created)
     {

@@ -4,6 +4,7 @@ using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Akka.Configuration;
+using static ActorBroker.Core.Configs.BrokerConfigs;
 
 namespace ActorBroker.Hosting.Options;
 
@@ -25,12 +26,8 @@ public sealed record ClusterOptions(
     /// <summary>Brokers by which this one finds its cluster, beside the voters. Their ids are not known.</summary>
     public ImmutableArray<VoterAddress> BootstrapServers { get; init; } = [];
 
-    private const string BootstrapKey = "controller.quorum.bootstrap.servers";
-    private const string VotersKey = "controller.quorum.voters";
     private const string MinMembersKey = "akka.cluster.min-nr-of-members";
     private const string SeedsKey = "akka.cluster.seed-nodes";
-    private const string EntriesKey = "controller.quorum.fetch.max.bytes";
-    private const string SnapshotsKey = "controller.quorum.fetch.snapshot.max.bytes";
 
     /// <summary>The largest size of a message without its entries.</summary>
     private const int FrameOverheadBytes = 64 << 10;
@@ -38,32 +35,32 @@ public sealed record ClusterOptions(
     internal static ClusterOptions From(BrokerSettings settings, Config config, Action<string, string> problem)
     {
         var isClustered = HasClusterProvider(config);
-        var voters = isClustered ? VotersOf(settings[VotersKey] ?? "", problem) : [];
-        var bootstrap = isClustered ? BootstrapOf(settings[BootstrapKey] ?? "", problem) : [];
-        if (isClustered && ConfigRule.Elements(settings[VotersKey] ?? "").Length
-            + ConfigRule.Elements(settings[BootstrapKey] ?? "").Length == 0)
-            problem(VotersKey, $"a cluster (akka.actor.provider = cluster) needs at least one voter, or {BootstrapKey} to find it.");
+        var voters = isClustered ? VotersOf(ControllerQuorumVoters.Of(settings), problem) : [];
+        var bootstrap = isClustered ? BootstrapOf(ControllerQuorumBootstrapServers.Of(settings), problem) : [];
+        if (isClustered && ControllerQuorumVoters.Of(settings).Length + ControllerQuorumBootstrapServers.Of(settings).Length == 0)
+            problem(ControllerQuorumVoters,
+                $"a cluster (akka.actor.provider = cluster) needs at least one voter, or {ControllerQuorumBootstrapServers} to find it.");
         if (isClustered && config.GetInt(MinMembersKey, 1) > 1)
             problem(MinMembersKey, "must be 1, because brokers join one after the other. The voters decide when a cluster can start.");
-        var limits = new QuorumLimits(settings.Int(EntriesKey), settings.Int(SnapshotsKey));
+        var limits = new QuorumLimits(ControllerQuorumFetchMaxBytes.Of(settings), ControllerQuorumFetchSnapshotMaxBytes.Of(settings));
         if (isClustered && config.GetByteSize("akka.remote.dot-netty.tcp.maximum-frame-size") is { } frame)
         {
             limits = limits with { LargestEntryBytes = (int)Math.Clamp(frame - FrameOverheadBytes, 0, int.MaxValue) };
-            foreach (var (key, bytes) in new[] { (EntriesKey, limits.EntryBytes), (SnapshotsKey, limits.SnapshotBytes) })
-                if (bytes > limits.LargestEntryBytes)
+            foreach (var key in new[] { ControllerQuorumFetchMaxBytes, ControllerQuorumFetchSnapshotMaxBytes })
+                if (key.Of(settings) > limits.LargestEntryBytes)
                     problem(key, $"does not fit into akka.remote.dot-netty.tcp.maximum-frame-size, {frame} bytes.");
         }
         return new ClusterOptions(
             isClustered,
             voters,
-            HeartbeatInterval: settings.Time("broker.heartbeat.interval.ms"),
-            SessionTimeout: new[] { settings.Time("broker.session.timeout.ms"), 3 * settings.Time("broker.heartbeat.interval.ms") }.Max(),
-            ControllerRetry: settings.Time("controller.retry.ms"),
-            QuorumRequestTimeout: settings.Time("controller.quorum.request.timeout.ms"),
-            QuorumElectionTimeout: settings.Time("controller.quorum.election.timeout.ms"),
+            HeartbeatInterval: BrokerHeartbeatInterval.Of(settings),
+            SessionTimeout: new[] { BrokerSessionTimeout.Of(settings), 3 * BrokerHeartbeatInterval.Of(settings) }.Max(),
+            ControllerRetry: BrokerConfigs.ControllerRetry.Of(settings),
+            QuorumRequestTimeout: ControllerQuorumRequestTimeout.Of(settings),
+            QuorumElectionTimeout: ControllerQuorumElectionTimeout.Of(settings),
             QuorumLimits: limits,
-            ShutdownRetries: settings.Bool("controlled.shutdown.enable") ? settings.Int("controlled.shutdown.max.retries") : null,
-            ShutdownBackoff: settings.Time("controlled.shutdown.retry.backoff.ms"))
+            ShutdownRetries: ControlledShutdownEnable.Of(settings) ? ControlledShutdownMaxRetries.Of(settings) : null,
+            ShutdownBackoff: ControlledShutdownRetryBackoff.Of(settings))
         {
             BootstrapServers = bootstrap,
             SeedNodes = isClustered ? SeedsOf(config, problem) : [],
@@ -84,27 +81,27 @@ public sealed record ClusterOptions(
     internal static bool HasClusterProvider(Config config) => config.GetString("akka.actor.provider", "local") is var provider
         && (provider == "cluster" || provider.Contains("ClusterActorRefProvider", StringComparison.Ordinal));
 
-    private static ImmutableArray<VoterAddress> BootstrapOf(string text, Action<string, string> problem)
+    private static ImmutableArray<VoterAddress> BootstrapOf(string[] text, Action<string, string> problem)
     {
         var servers = ImmutableArray.CreateBuilder<VoterAddress>();
-        foreach (var element in ConfigRule.Elements(text))
+        foreach (var element in text)
         {
             if (!element.Contains('@', StringComparison.Ordinal) && VoterAddress.TryParse(BrokerId.None, element, out var server))
                 servers.Add(server);
-            else problem(BootstrapKey, $"'{element}' is not HOST:PORT.");
+            else problem(ControllerQuorumBootstrapServers, $"'{element}' is not HOST:PORT.");
         }
         return servers.DrainToImmutable();
     }
 
-    private static ImmutableArray<VoterAddress> VotersOf(string text, Action<string, string> problem)
+    private static ImmutableArray<VoterAddress> VotersOf(string[] text, Action<string, string> problem)
     {
         var voters = ImmutableArray.CreateBuilder<VoterAddress>();
-        foreach (var element in ConfigRule.Elements(text))
+        foreach (var element in text)
         {
             if (VoterAddress.TryParse(element, out var voter)) voters.Add(voter);
-            else problem(VotersKey, $"'{element}' is not ID@HOST:PORT.");
+            else problem(ControllerQuorumVoters, $"'{element}' is not ID@HOST:PORT.");
         }
-        if (voters.Select(v => v.Id).Distinct().Count() < voters.Count) problem(VotersKey, "names a broker twice.");
+        if (voters.Select(v => v.Id).Distinct().Count() < voters.Count) problem(ControllerQuorumVoters, "names a broker twice.");
         return voters.DrainToImmutable();
     }
 }

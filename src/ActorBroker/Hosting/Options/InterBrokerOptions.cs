@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
 using ActorBroker.Protocol.Sasl;
 using ActorBroker.Protocol.Tls;
+using static ActorBroker.Core.Configs.BrokerConfigs;
 
 namespace ActorBroker.Hosting.Options;
 
@@ -12,39 +13,39 @@ namespace ActorBroker.Hosting.Options;
 /// <param name="User">Null: there is no login.</param>
 public sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, bool ChecksName, SaslUser? User)
 {
-    private const string ProtocolKey = "security.inter.broker.protocol";
-    private const string UserKey = "sasl.inter.broker.username";
-
     /// <param name="listeners">Those of this broker. The others have listeners with the same names.</param>
     internal static InterBrokerOptions From(
         ImmutableArray<ListenerOptions> listeners, BrokerSettings settings, bool isClustered, Action<string, string> problem)
     {
-        var (name, protocol) = (settings["inter.broker.listener.name"], settings[ProtocolKey]);
-        if (name is not null && protocol is not null) problem(ProtocolKey, "set either this or inter.broker.listener.name.");
+        var (name, protocol) = (InterBrokerListenerName.Of(settings), SecurityInterBrokerProtocol.Of(settings));
+        if (name is not null && protocol is not null)
+            problem(SecurityInterBrokerProtocol, "set either this or inter.broker.listener.name.");
         var listener = ListenerOf(listeners, settings);
         if (listener is null && protocol is not null && !listeners.IsEmpty)
-            problem(ProtocolKey, "there is no listener with this protocol.");
+            problem(SecurityInterBrokerProtocol, "there is no listener with this protocol.");
         if (listener is null) return new(name ?? "", null, false, null);
         var own = settings.OfListener(listener.Name);
         var user = listener.Sasl is { } sasl ? UserOf(own, sasl) : null;
         if (isClustered && listener.Sasl is not null && user is null)
-            problem(UserKey, $"brokers must log in at the listener {listener.Name}: name a user of sasl.users, which all brokers have.");
-        return new(listener.Name, listener.Tls?.Settings, (own["ssl.endpoint.identification.algorithm"] ?? "").Length > 0, user);
+            problem(SaslInterBrokerUsername,
+                $"brokers must log in at the listener {listener.Name}: name a user of sasl.users, which all brokers have.");
+        return new(listener.Name, listener.Tls?.Settings, SslEndpointIdentificationAlgorithm.Of(own).Length > 0, user);
     }
 
     internal static ListenerOptions? ListenerOf(IEnumerable<ListenerOptions> listeners, BrokerSettings settings) =>
-        listeners.FirstOrDefault(l => settings[ProtocolKey] is { } protocol
+        listeners.FirstOrDefault(l => SecurityInterBrokerProtocol.Of(settings) is { } protocol
             ? !l.IsAkka && protocol.Contains("SSL", StringComparison.Ordinal) == l.Tls is not null
                 && protocol.StartsWith("SASL", StringComparison.Ordinal) == l.Sasl is not null
-            : settings["inter.broker.listener.name"] is not { } name || l.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+            : InterBrokerListenerName.Of(settings) is not { } name || l.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 
     private static SaslUser? UserOf(BrokerSettings settings, SaslOptions sasl)
     {
-        var mechanism = settings["sasl.mechanism.inter.broker.protocol"]
+        var mechanism = SaslMechanismInterBrokerProtocol.Of(settings)
             ?? sasl.Mechanisms.FirstOrDefault(m => m != OAuthBearerClient.Mechanism);
         if (mechanism is null) return null;
-        if (settings[UserKey] is { } name) return sasl.Passwords.TryGetValue(name, out var known) ? new(mechanism, name, known) : null;
-        if ((settings[$"{mechanism.ToLowerInvariant()}.sasl.jaas.config"] ?? settings["sasl.jaas.config"]) is not { } text) return null;
+        if (SaslInterBrokerUsername.Of(settings) is { } name)
+            return sasl.Passwords.TryGetValue(name, out var known) ? new(mechanism, name, known) : null;
+        if ((settings[$"{mechanism.ToLowerInvariant()}.sasl.jaas.config"] ?? SaslJaasConfig.Of(settings)) is not { } text) return null;
         try
         {
             return JaasConfig.Parse(text) is { Username: { } user, Password: { } password } ? new(mechanism, user, password) : null;

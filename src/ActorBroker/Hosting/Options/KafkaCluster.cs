@@ -19,7 +19,7 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
     private const string ProviderKey = "akka.actor.provider";
     private const string Tcp = "akka.remote.dot-netty.tcp";
 
-    private readonly int _id = settings.Int("broker.id");
+    private readonly int _id = BrokerConfigs.Id.Of(settings);
     private readonly string[] _roles = ConfigRule.Elements(settings[RolesKey] ?? "");
     private readonly (ListenerOptions? Listener, string Name, string Protocol) _controller = ListenerOptions.OfController(settings);
 
@@ -65,7 +65,7 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
 
     private void CheckRoles()
     {
-        if (_settings["cluster.id"] is { } clusterId && !ClusterId().IsMatch(clusterId))
+        if (BrokerConfigs.ClusterId.Of(_settings) is { } clusterId && !ClusterId().IsMatch(clusterId))
             problem("cluster.id", "allowed are up to 64 letters, digits, - and _, as of kafka-storage.sh random-uuid.");
         if (_roles is ["broker"] && Voters.Any(voter => voter.Id.Value == _id))
             problem(RolesKey, $"{VotersKey} names this broker, {_id}, so its roles are broker,controller.");
@@ -124,7 +124,7 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
         static bool LacksHost(ListenerOptions l) => l.Advertised is { } given ? given.Host.Length == 0 : l.IsWildcard && l.Port > 0;
         if (OpenPorts.IsLoopback(host) || !_listeners.Any(LacksHost)) return;
         var lacking = Array.FindAll(_listeners, LacksHost);
-        var others = ConfigRule.Elements(_settings["advertised.listeners"] ?? "")
+        var others = BrokerConfigs.AdvertisedListeners.Of(_settings)
             .Where(entry => !lacking.Any(l => entry.StartsWith($"{l.Name}://", StringComparison.OrdinalIgnoreCase)));
         Set("advertised.listeners",
             string.Join(',', others.Concat(lacking.Select(l => $"{l.Name}://{host}:{l.Advertised?.Port ?? l.Port}"))));

@@ -32,7 +32,7 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
     /// <param name="problem">Called with a key and the problem of its value.</param>
     internal static ImmutableArray<ListenerOptions> From(BrokerSettings settings, Action<string, string> problem)
     {
-        var ofController = ConfigRule.Elements(settings["controller.listener.names"] ?? "");
+        var ofController = BrokerConfigs.ControllerListenerNames.Of(settings);
         var protocols = Protocols(settings, problem);
         var advertised = Parse("advertised.listeners", settings, problem, minPort: 1)
             .ToDictionary(a => a.Name, StringComparer.OrdinalIgnoreCase);
@@ -61,7 +61,7 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
         foreach (var name in advertised.Keys)
             if (!ofController.Contains(name, StringComparer.OrdinalIgnoreCase))
                 problem("advertised.listeners", $"listeners has no listener '{name}'.");
-        if (ConfigRule.Elements(settings["process.roles"] ?? "") is ["controller"])
+        if (BrokerConfigs.ProcessRoles.Of(settings) is ["controller"])
         {
             if (listeners.Count > 0)
                 problem("listeners", "with process.roles=controller it has only controller.listener.names, such as CONTROLLER://:9093.");
@@ -74,7 +74,7 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
     /// <summary>The first of <c>controller.listener.names</c>. A broker that is no controller has only its name and protocol.</summary>
     internal static (ListenerOptions? Listener, string Name, string Protocol) OfController(BrokerSettings settings)
     {
-        var name = ConfigRule.Elements(settings["controller.listener.names"] ?? "").FirstOrDefault(ClusterTls.Name);
+        var name = BrokerConfigs.ControllerListenerNames.Of(settings).FirstOrDefault(ClusterTls.Name);
         (string Host, int Port)? Find(string key) => Parse(key, settings, static (_, _) => { }, minPort: 0)
             .Where(l => l.Name.Equals(name, StringComparison.OrdinalIgnoreCase)).Select(l => ((string, int)?)(l.Host, l.Port))
                 .FirstOrDefault();
@@ -105,7 +105,7 @@ public sealed record ListenerOptions(string Name, string Host, int Port, (string
     private static Dictionary<string, string> Protocols(BrokerSettings settings, Action<string, string> problem)
     {
         var protocols = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
-        foreach (var pair in ConfigRule.Elements(settings["listener.security.protocol.map"] ?? ""))
+        foreach (var pair in BrokerConfigs.ListenerSecurityProtocolMap.Of(settings))
         {
             if (pair.Split(':') is [var name, var protocol]) protocols[name.Trim()] = protocol.Trim();
             else problem("listener.security.protocol.map", $"'{pair}' is not NAME:PROTOCOL.");

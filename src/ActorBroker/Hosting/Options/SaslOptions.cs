@@ -21,7 +21,7 @@ public sealed record SaslOptions(
     /// <param name="settings">Those of the listener.</param>
     internal static SaslOptions From(BrokerSettings settings, Action<string, string> problem)
     {
-        var mechanisms = ConfigRule.Elements(settings.Text("sasl.enabled.mechanisms")).ToImmutableArray();
+        var mechanisms = BrokerConfigs.SaslEnabledMechanisms.Of(settings).ToImmutableArray();
         var passwords = settings.Given.Where(given => given.Key.StartsWith(BrokerConfigs.UserPrefix, StringComparison.Ordinal))
             .ToImmutableDictionary(given => given.Key[BrokerConfigs.UserPrefix.Length..], given => given.Value, StringComparer.Ordinal);
         // The line for a mechanism of this listener replaces the common line, so the users of that line can't log in here.
@@ -40,9 +40,9 @@ public sealed record SaslOptions(
         }
         return new SaslOptions(
             mechanisms, passwords,
-            MaxReceiveBytes: settings.Int("sasl.server.max.receive.size"),
-            MaxSession: settings.Time("connections.max.reauth.ms") is var session && session > TimeSpan.Zero ? session : null,
-            FailureDelay: settings.Time("connection.failed.authentication.delay.ms"))
+            MaxReceiveBytes: BrokerConfigs.SaslServerMaxReceiveSize.Of(settings),
+            MaxSession: BrokerConfigs.ConnectionsMaxReauth.Of(settings) is var session && session > TimeSpan.Zero ? session : null,
+            FailureDelay: BrokerConfigs.ConnectionFailedAuthenticationDelay.Of(settings))
         {
             Tokens = mechanisms.Contains(OAuthBearerClient.Mechanism) ? TokenOptions.From(settings, problem) : null,
         };
@@ -68,10 +68,10 @@ public sealed record TokenOptions(
         }
         return new TokenOptions(
             keys,
-            Refresh: settings.Time("sasl.oauthbearer.jwks.endpoint.refresh.ms"),
-            Audiences: [.. ConfigRule.Elements(settings["sasl.oauthbearer.expected.audience"] ?? "")],
-            Issuer: settings["sasl.oauthbearer.expected.issuer"],
-            NameClaim: settings.Text("sasl.oauthbearer.sub.claim.name"),
-            ClockSkew: TimeSpan.FromSeconds(settings.Int("sasl.oauthbearer.clock.skew.seconds")));
+            Refresh: BrokerConfigs.SaslOAuthBearerJwksEndpointRefresh.Of(settings),
+            Audiences: [.. BrokerConfigs.SaslOAuthBearerExpectedAudience.Of(settings)],
+            Issuer: BrokerConfigs.SaslOAuthBearerExpectedIssuer.Of(settings),
+            NameClaim: BrokerConfigs.SaslOAuthBearerSubClaimName.Of(settings),
+            ClockSkew: BrokerConfigs.SaslOAuthBearerClockSkew.Of(settings));
     }
 }

@@ -24,10 +24,10 @@ public sealed record TlsOptions(TlsSettings Settings, bool AsksClient, bool Need
             var hasSasl = protocol.StartsWith("SASL_", StringComparison.Ordinal);
             var hasOwnKey =
                 settings.Given.Keys.Contains($"{BrokerConfigs.ListenerPrefix}{listener}.{ClientKey}", StringComparer.OrdinalIgnoreCase);
-            var client = hasSasl && !hasOwnKey ? "none" : settings.Text(ClientKey);
+            var client = hasSasl && !hasOwnKey ? "none" : BrokerConfigs.SslClientAuth.Of(settings);
             return new TlsOptions(
                 tls, AsksClient: client != "none", NeedsClient: client == "required",
-                PrincipalMappingRules.Parse(hasSasl ? "DEFAULT" : settings.Text("ssl.principal.mapping.rules")));
+                PrincipalMappingRules.Parse(hasSasl ? "DEFAULT" : BrokerConfigs.SslPrincipalMappingRules.Of(settings)));
         }
         catch (FormatException e)
         {

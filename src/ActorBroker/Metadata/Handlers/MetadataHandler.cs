@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Controller;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
@@ -57,7 +58,7 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
         if (!metadata.Lease.IsHeld) throw new OperationCanceledException("the broker is cut off from the others, which have newer metadata");
         var image = metadata.Shown;
         var failed = ImmutableDictionary<string, ErrorCode>.Empty;
-        if (request is { Topics: not null, AllowAutoTopicCreation: true } && options.Topics.AutoCreate)
+        if (request is { Topics: not null, AllowAutoTopicCreation: true } && BrokerConfigs.AutoCreateTopicsEnable.Of(options.Settings))
         {
             failed = await CreateMissingAsync(request.Topics, image, context).ConfigureAwait(false);
             image = metadata.Shown;
@@ -87,7 +88,7 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
         var command = new ControllerCommand.CreateTopics(
             [.. missing.Take(MaxCreatedTopics).Select(name => InternalTopics.Auto(name, ids.Next(), options, brokers))]);
         // No version of Metadata has an error for an exceeded quota, so the client is only throttled.
-        _ = context.CountMutations(command.Topics.Length * options.Topics.Partitions, strictFrom: short.MaxValue);
+        _ = context.CountMutations(command.Topics.Length * BrokerConfigs.NumPartitions.Of(options.Settings), strictFrom: short.MaxValue);
         try
         {
             var answer = await controller.AskAsync<ControllerCommand.CreateTopics.Answer>(command, CreateTimeout)

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Hosting;
 using ActorBroker.Kafka;
 
@@ -8,12 +9,14 @@ internal static class ReadingApis
 {
     public static IApiHandler[] All(BrokerParts parts)
     {
-        var (sockets, environment) = (parts.Options.Sockets, parts.Environment);
-        var sessions = new FetchSessions(sockets.FetchSessions, environment.Time, () => (int)(uint)environment.NewId());
+        var (settings, environment) = (parts.Options.Settings, parts.Environment);
+        var slots = BrokerConfigs.MaxIncrementalFetchSessionCacheSlots.Of(settings);
+        var sessions = new FetchSessions(slots, environment.Time, () => (int)(uint)environment.NewId());
         return
         [
             new FetchHandler(
-                parts.Replicas, sockets.FetchMaxBytes, sessions, environment.ClientTime, parts.Quotas.Leader, environment.Pool),
+                parts.Replicas, BrokerConfigs.FetchMaxBytes.Of(settings), sessions, environment.ClientTime, parts.Quotas.Leader,
+                environment.Pool),
             new ReadKeyHandler(parts.Replicas),
         ];
     }

@@ -24,7 +24,7 @@ internal sealed class Authorizer
     /// <returns>Null if clients may do everything.</returns>
     public static Authorizer? From(BrokerSettings settings, MetadataCache metadata) =>
         AclPolicy.From(settings) is { } policy
-            ? new(policy, metadata, settings.Bool("auto.create.topics.enable"))
+            ? new(policy, metadata, BrokerConfigs.AutoCreateTopicsEnable.Of(settings))
             : null;
 
     /// <summary>The rights of a connection's client while it has its present principal.</summary>

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Configs;
 using ActorBroker.Exchanges;
 using ActorBroker.Hosting;
 using ActorBroker.Kafka;
@@ -11,7 +12,7 @@ internal static class ShareApis
     public static IApiHandler[] All(BrokerParts parts, CoordinatorGateways gateways, ShareOffsets offsets)
     {
         var (settings, environment, metadata) = (parts.Options.Settings, parts.Environment, parts.Metadata);
-        var sessions = new ShareSessions(parts.Shares, metadata, settings.Int("group.share.max.share.sessions"));
+        var sessions = new ShareSessions(parts.Shares, metadata, BrokerConfigs.GroupShareMaxShareSessions.Of(settings));
         var acknowledgements = new ShareAcknowledgements(parts.Shares, metadata, settings, environment.Pool);
         var log = environment.Logging.CreateLogger<ShareGroupHeartbeatHandler>();
         return
@@ -19,7 +20,7 @@ internal static class ShareApis
             new ShareGroupHeartbeatHandler(gateways.Groups, gateways.InternalTopics, metadata, settings, log),
             new ShareGroupDescribeHandler(gateways.Groups),
             new ShareFetchHandler(
-                sessions, acknowledgements, parts.Shares, metadata, parts.Options.Sockets.FetchMaxBytes, environment.ClientTime,
+                sessions, acknowledgements, parts.Shares, metadata, BrokerConfigs.FetchMaxBytes.Of(settings), environment.ClientTime,
                 environment.Pool),
             new ShareAcknowledgeHandler(sessions, acknowledgements),
             new DescribeShareGroupOffsetsHandler(offsets),

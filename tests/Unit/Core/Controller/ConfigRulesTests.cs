@@ -107,7 +107,7 @@ public class ConfigRulesTests
         Assert.Equal(ErrorCode.None, cluster.Configure(ConfigResource.AllBrokers, false, Set("log.retention.ms", "5")).Error);
         Assert.Equal(ErrorCode.None, cluster.Configure(ConfigResource.Broker(new(0)), false, Set("log.retention.ms", "6")).Error);
         Assert.Equal(ErrorCode.None, cluster.Configure(ConfigResource.AllBrokers, false, Set("max.connections", "100")).Error);
-        Assert.Equal(100, ConfigLayers.NumberOfBroker("max.connections", cluster.Image, new(0), cluster.Policy.Settings));
+        Assert.Equal(100, BrokerConfigs.MaxConnections.Of(cluster.Image, new(0), cluster.Policy.Settings));
         var refused = cluster.Configure(ConfigResource.AllBrokers, false, Set("num.partitions", "5"));
         Assert.Equal(ErrorCode.InvalidRequest, refused.Error);
         Assert.StartsWith("Cannot update these configs dynamically: [num.partitions]", refused.Message, StringComparison.Ordinal);
@@ -154,10 +154,14 @@ public class ConfigRulesTests
     {
         // These are for one topic at a time: throttles, the permission to use a topic for dead letters, a delay, what a queue deletes,
         // the bindings of an exchange, and a key index. Keys that are only accepted from Kafka have a fixed default.
+        string[] own =
+        [
+            TopicConfigs.AcceptsDeadLetters, TopicConfigs.DeliveryDelay, TopicConfigs.RetentionConsumed, TopicConfigs.KeyIndex,
+            TopicConfigs.CompactionStrategy,
+        ];
         foreach (var key in TopicConfigs.All.Where(
             k => k.Default is null && !k.Name.EndsWith(".throttled.replicas", StringComparison.Ordinal)
-            && k.Name is not (TopicConfigs.AcceptsDeadLetters or TopicConfigs.DeliveryDelay or TopicConfigs.RetentionConsumed)
-            && k.Name is not (TopicConfigs.KeyIndex or TopicConfigs.CompactionStrategy)
+            && !own.Contains(k.Name)
             && !k.Name.StartsWith("exchange.", StringComparison.Ordinal)))
         {
             Assert.NotEmpty(key.Synonyms);
