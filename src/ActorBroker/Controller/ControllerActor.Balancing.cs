@@ -12,14 +12,11 @@ internal sealed partial class ControllerActor
     /// <summary>The version at which each fenced broker was fenced, and when this controller first saw that.</summary>
     private Dictionary<BrokerId, (long Version, TimeSpan Since)> _fenced = [];
 
-    private sealed record CheckBalance
-    {
-        public static readonly CheckBalance Instance = new();
-    }
+    private sealed record CheckBalance;
 
     private void StartBalancing()
     {
-        if (_policy.Balance is { } balance) Timers.StartPeriodicTimer(CheckBalance.Instance, CheckBalance.Instance, balance.Interval);
+        if (_policy.Balance is { } balance) Timers.StartPeriodicTimer(new CheckBalance(), new CheckBalance(), balance.Interval);
     }
 
     private void Balance(CheckBalance check)

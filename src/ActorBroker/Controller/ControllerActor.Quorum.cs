@@ -15,15 +15,9 @@ internal sealed partial class ControllerActor
     private int _lostElections;
     private bool _isElected;
 
-    private sealed record Tick
-    {
-        public static readonly Tick Instance = new();
-    }
+    private sealed record Tick;
 
-    private sealed record Campaign
-    {
-        public static readonly Campaign Instance = new();
-    }
+    private sealed record Campaign;
 
     private TimeSpan Now => _parts.Time.GetElapsedTime(_started);
 
@@ -45,9 +39,9 @@ internal sealed partial class ControllerActor
     private void SetTick()
     {
         var isNeeded = !_isElected || _committing is not null || IsClustered;
-        if (isNeeded == Timers.IsTimerActive(Tick.Instance)) return;
-        if (isNeeded) Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _parts.RequestTimeout / 2);
-        else Timers.Cancel(Tick.Instance);
+        if (isNeeded == Timers.IsTimerActive(new Tick())) return;
+        if (isNeeded) Timers.StartPeriodicTimer(new Tick(), new Tick(), _parts.RequestTimeout / 2);
+        else Timers.Cancel(new Tick());
     }
 
     private void CampaignAgainOrTick()
@@ -105,6 +99,6 @@ internal sealed partial class ControllerActor
         // another time.
         if (_lostElections++ == 0) StartCampaign();
         else Timers.StartSingleTimer(
-            Campaign.Instance, Campaign.Instance, _parts.ElectionTimeout / 2 * (1 + (_parts.Self.Value % 5 / 5.0)));
+            new Campaign(), new Campaign(), _parts.ElectionTimeout / 2 * (1 + (_parts.Self.Value % 5 / 5.0)));
     }
 }

@@ -83,10 +83,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     /// <param name="End">Offset of the journal behind the decision's events.</param>
     private sealed record Decided(Work Work, Decision Decision, Offset End);
 
-    private sealed record CheckLeaders
-    {
-        public static readonly CheckLeaders Instance = new();
-    }
+    private sealed record CheckLeaders;
 
     public static Props Props(ControllerParts parts) => Akka.Actor.Props.Create(() => new ControllerActor(parts));
 
@@ -154,7 +151,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         if (_cluster is not null) Timers.StartPeriodicTimer(SessionsTick, SessionsTick, SessionsTick.Time);
         StartBalancing();
         if (_policy.RebalanceInterval is { } interval)
-            Timers.StartPeriodicTimer(CheckLeaders.Instance, CheckLeaders.Instance, interval);
+            Timers.StartPeriodicTimer(new CheckLeaders(), new CheckLeaders(), interval);
         FollowVoters();
     }
 

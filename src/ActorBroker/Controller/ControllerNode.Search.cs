@@ -51,10 +51,7 @@ internal sealed partial class ControllerNode
         public IReadOnlyCollection<BrokerId> Voters => [.. Cluster.Voters().Keys];
     }
 
-    private sealed record Tick
-    {
-        public static readonly Tick Instance = new();
-    }
+    private sealed record Tick;
 
     private ControllerSight Sight =>
         !_controller.IsNobody() ? ControllerSight.Follows : _own.IsNobody() ? ControllerSight.Seeks : ControllerSight.Campaigns;

@@ -58,16 +58,10 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
     private int _delays = 1;
 
     /// <summary>The restart delay has passed.</summary>
-    private sealed record Start
-    {
-        public static readonly Start Instance = new();
-    }
+    private sealed record Start;
 
     /// <summary>The controller has run for longer than any delay.</summary>
-    private sealed record ResetDelay
-    {
-        public static readonly ResetDelay Instance = new();
-    }
+    private sealed record ResetDelay;
 
     public static Props Props(ControllerNodeParts parts) => Akka.Actor.Props.Create(() => new ControllerNode(parts));
 
@@ -80,7 +74,7 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
         Receive<ControllerActor.Elected>(
             elected =>
             {
-                Timers.StartSingleTimer(ResetDelay.Instance, ResetDelay.Instance, 2 * LongestDelays * parts.RestartDelay);
+                Timers.StartSingleTimer(new ResetDelay(), new ResetDelay(), 2 * LongestDelays * parts.RestartDelay);
                 Announce(elected);
                 Use(_own, elected.Epoch, parts.Self);
             },
@@ -112,13 +106,13 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        if (_search is not null) Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, TimeSpan.Zero, TickInterval);
+        if (_search is not null) Timers.StartPeriodicTimer(new Tick(), new Tick(), TimeSpan.Zero, TickInterval);
         CampaignIfAllowed();
     }
 
     private void CampaignIfAllowed()
     {
-        if (!_controller.IsNobody() || !MayCampaign() || !_own.IsNobody() || Timers.IsTimerActive(Start.Instance)) return;
+        if (!_controller.IsNobody() || !MayCampaign() || !_own.IsNobody() || Timers.IsTimerActive(new Start())) return;
         _own = Context.Watch(Context.ActorOf(_parts.Controller));
     }
 
@@ -134,10 +128,10 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
     {
         var wasController = IsController;
         _own = ActorRefs.Nobody;
-        Timers.Cancel(ResetDelay.Instance);
+        Timers.Cancel(new ResetDelay());
         if (!_isStopping)
         {
-            Timers.StartSingleTimer(Start.Instance, Start.Instance, _parts.RestartDelay * _delays);
+            Timers.StartSingleTimer(new Start(), new Start(), _parts.RestartDelay * _delays);
             _delays = Math.Min(_delays * 2, LongestDelays);
         }
         _isStopping = false;

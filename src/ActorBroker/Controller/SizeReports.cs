@@ -19,10 +19,7 @@ internal sealed class SizeReports : ReceiveActor, IWithTimers
     private readonly TimeSpan _interval;
     private IController? _controller;
 
-    private sealed record Tick
-    {
-        public static readonly Tick Instance = new();
-    }
+    private sealed record Tick;
 
     public static Props Props(BrokerId self, DataDirectories directories, MetadataCache metadata, BalancePolicy policy, ILogger log) =>
         Akka.Actor.Props.Create(() => new SizeReports(self, directories, metadata, policy, log));
@@ -50,5 +47,5 @@ internal sealed class SizeReports : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _interval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(new Tick(), new Tick(), _interval);
 }

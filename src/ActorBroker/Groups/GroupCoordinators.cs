@@ -21,10 +21,7 @@ internal sealed class GroupCoordinators : CoordinatorRunner
 {
     private readonly GroupsEnvironment _environment;
 
-    private sealed record Expire
-    {
-        public static readonly Expire Instance = new();
-    }
+    private sealed record Expire;
 
     public static Props Props(
         BrokerId self, GroupsEnvironment environment, LocalReplicas replicas, LocalCoordinators coordinators) =>
@@ -40,7 +37,7 @@ internal sealed class GroupCoordinators : CoordinatorRunner
 
     protected override void PreStart()
     {
-        Timers.StartPeriodicTimer(Expire.Instance, Expire.Instance, _environment.ExpiryInterval);
+        Timers.StartPeriodicTimer(new Expire(), new Expire(), _environment.ExpiryInterval);
         base.PreStart();
     }
 

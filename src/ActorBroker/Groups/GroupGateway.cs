@@ -1,7 +1,6 @@
 using ActorBroker.Coordinators;
 using ActorBroker.Core;
 using ActorBroker.Core.Groups;
-using ActorBroker.Core.Metadata;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Threads;

@@ -50,11 +50,10 @@ internal sealed class BrokerGuardian : ReceiveActor
 
     public BrokerGuardian(BrokerParts parts, IActorRef controller, CoordinatorGateways gateways)
     {
-        _log = parts.Environment.Logging.CreateLogger<BrokerGuardian>();
+        _log = parts.LogOf<BrokerGuardian>();
         var fetchers = Start(FetchersOf(parts), "fetchers");
         var alterPartition = Start(AlterPartitionOf(parts), "alter-partition");
-        var offline = Start(
-            OfflineReplicas.Props(parts.Options.Id, parts.Environment.Logging.CreateLogger<OfflineReplicas>()), "offline");
+        var offline = Start(OfflineReplicas.Props(parts.Options.Id, parts.LogOf<OfflineReplicas>()), "offline");
         var transactions = Start(TransactionsOf(parts), TransactionsName);
         var replicas = ReplicasOf(parts) with
         {
@@ -69,38 +68,31 @@ internal sealed class BrokerGuardian : ReceiveActor
             ? ShardedReplicaRegion.Start(Context.System, replicas)
             : new LocalReplicaRegion(Start(LocalReplicaRegion.Props(replicas), "replicas"));
         _metadata = Start(MetadataActor.Props(MetadataPartsOf(parts, region)), "metadata");
-        _metadata.Tell(new MetadataActor.Subscribe(fetchers));
-        _metadata.Tell(new MetadataActor.Subscribe(alterPartition));
-        _metadata.Tell(new MetadataActor.Subscribe(offline));
-        _metadata.Tell(new MetadataActor.Subscribe(transactions));
+        Subscribe(fetchers, alterPartition, offline, transactions);
         Start(
             LogManager.Props(
-                parts.Directories, parts.Disks, region, parts.Options.Logs, parts.Environment.Time,
-                parts.Environment.Logging.CreateLogger<LogManager>()),
+                parts.Directories, parts.Disks, region, parts.Options.Logs, parts.Environment.Time, parts.LogOf<LogManager>()),
             "logs");
         if (parts.Directories.All.Length > 1)
             Start(
                 LogMover.Props(new MoverParts(
-                    parts.Directories, parts.Disks, region, parts.Quotas.Moves, parts.Environment.Time,
-                    parts.Environment.Logging.CreateLogger<LogMover>())),
+                    parts.Directories, parts.Disks, region, parts.Quotas.Moves, parts.Environment.Time, parts.LogOf<LogMover>())),
                 "log-mover");
-        _metadata.Tell(new MetadataActor.Subscribe(Start(GroupsOf(parts), GroupsName)));
+        Subscribe(Start(GroupsOf(parts), GroupsName));
         var shares = SharesOf(parts);
         parts.Shares.Coordinators = Start(ShareCoordinators.Props(shares), SharesName);
         parts.Shares.Partitions = Start(SharePartitions.Props(shares, parts.Shares.Coordinators), "share-partitions");
-        _metadata.Tell(new MetadataActor.Subscribe(parts.Shares.Coordinators));
-        _metadata.Tell(new MetadataActor.Subscribe(parts.Shares.Partitions));
+        Subscribe(parts.Shares.Coordinators, parts.Shares.Partitions);
         Start(
             ConsumedRecords.Props(
                 parts.Options.Id, parts.Metadata, parts.Replicas, BrokersOf(parts, GroupsName), BrokersOf(parts, SharesName),
                 BrokerConfigs.LogRetentionCheckInterval.Of(parts.Options.Settings)),
             "consumed-records");
-        _metadata.Tell(new MetadataActor.Subscribe(
-            Start(RemoteAppends.Props(parts.Appender, BrokersOf(parts, AppendsName), parts.Environment.Time), AppendsName)));
-        _metadata.Tell(new MetadataActor.Subscribe(Start(ScheduledOf(parts), "scheduled")));
+        Subscribe(Start(RemoteAppends.Props(parts.Appender, BrokersOf(parts, AppendsName), parts.Environment.Time), AppendsName));
+        Subscribe(Start(ScheduledOf(parts), "scheduled"));
         Start(CoordinatorCalls.Props(gateways), CallsName);
-        _metadata.Tell(new MetadataActor.Subscribe(Start(ExchangesOf(parts), "exchanges")));
-        if (parts.Options.Cluster.IsClustered) _metadata.Tell(new MetadataActor.Subscribe(Start(VotersFileOf(parts), "voters")));
+        Subscribe(Start(ExchangesOf(parts), "exchanges"));
+        if (parts.Options.Cluster.IsClustered) Subscribe(Start(VotersFileOf(parts), "voters"));
         Start(MetadataFollower.Props(FollowerPartsOf(parts, controller)), FollowerName);
         var sizes = BalancePolicy.From(parts.Options.Settings) is { } balance
             ? Start(SizeReports.Props(parts.Options.Id, parts.Directories, parts.Metadata, balance, _log), "sizes")
@@ -137,12 +129,15 @@ internal sealed class BrokerGuardian : ReceiveActor
         if (_isStopping && !_hasMetadata) Context.Stop(Self);
     }
 
+    private void Subscribe(params IActorRef[] actors)
+    {
+        foreach (var actor in actors) _metadata.Tell(new MetadataActor.Subscribe(actor));
+    }
+
     private static IActorRef Start(Props props, string name) => Context.Watch(Context.ActorOf(props, name));
 
     private static ReplicaEnvironment ReplicasOf(BrokerParts parts) => new(
-        parts.Options.Id, parts.Replicas, parts.Directories,
-        parts.Disks,
-        parts.Environment.Time, parts.Environment.Logging.CreateLogger<ReplicaActor>())
+        parts.Options.Id, parts.Replicas, parts.Directories, parts.Disks, parts.Environment.Time, parts.LogOf<ReplicaActor>())
     {
         IsActive = id => parts.Metadata.Current.IsActive(id),
         MaxLag = MaxLagOf(parts),
@@ -159,7 +154,7 @@ internal sealed class BrokerGuardian : ReceiveActor
     private static TimeSpan MaxLagOf(BrokerParts parts) => BrokerConfigs.ReplicaLagTimeMax.Of(parts.Options.Settings);
 
     private static Props AlterPartitionOf(BrokerParts parts) => AlterPartitionManager.Props(
-        parts.Options.Id, MaxLagOf(parts), parts.Replicas, parts.Environment.Logging.CreateLogger<AlterPartitionManager>());
+        parts.Options.Id, MaxLagOf(parts), parts.Replicas, parts.LogOf<AlterPartitionManager>());
 
     /// <summary>The limit is longer than a session, so that the controller fences a broker that is dead.</summary>
     private static Props SilentFollowersOf(BrokerParts parts) => SilentFollowers.Props(
@@ -171,7 +166,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         var options = FetchOptions.From(parts.Options.Settings, parts.Options.InterBroker);
         return ReplicaFetchers.Props(new FetcherEnvironment(
             parts.Options.Id, options, parts.Environment.FetchSources(options, parts.Environment.Time), parts.Environment.Time,
-            parts.Environment.Logging.CreateLogger<ReplicaFetcher>())
+            parts.LogOf<ReplicaFetcher>())
         {
             Quotas = parts.Quotas,
         });
@@ -179,7 +174,7 @@ internal sealed class BrokerGuardian : ReceiveActor
 
     private static MetadataParts MetadataPartsOf(BrokerParts parts, IReplicaRegion region) => new(
         parts.Options.Id, parts.Incarnation, parts.Options.Settings, parts.Metadata, parts.Replicas, region,
-        parts.Directories.RenameStrays, parts.Environment.Logging.CreateLogger<MetadataActor>());
+        parts.Directories.RenameStrays, parts.LogOf<MetadataActor>());
 
     private FollowerParts FollowerPartsOf(BrokerParts parts, IActorRef controller)
     {
@@ -191,7 +186,7 @@ internal sealed class BrokerGuardian : ReceiveActor
             other => ControllerStart.Rejoin(
                 parts,
                 $"the metadata have another registration, at {string.Join(", ", other.Endpoints.Select(e => $"{e.Host}:{e.Port}"))}"),
-            parts.Environment.Logging.CreateLogger<MetadataFollower>())
+            parts.LogOf<MetadataFollower>())
         {
             Lease = parts.Metadata.Lease,
             Voters = [.. parts.Options.Cluster.Voters.Select(v => v.Id)],
@@ -212,8 +207,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         var folder = ControllerStorage.FolderIn(files, directories);
         return VotersFile.Props(
             parts.Voters, files.MakePrivate(Path.Combine(folder, VotersFile.FileName)),
-            ControllerStorage.MayBeLost(files, folder, directories) ? null : folder,
-            parts.Environment.Logging.CreateLogger<VotersFile>());
+            ControllerStorage.MayBeLost(files, folder, directories) ? null : folder, parts.LogOf<VotersFile>());
     }
 
     private static Props TransactionsOf(BrokerParts parts)
@@ -226,13 +220,13 @@ internal sealed class BrokerGuardian : ReceiveActor
                 BrokerConfigs.OffsetsCommitTimeout.Of(settings), BrokerConfigs.TransactionStateLogLoadBufferSize.Of(settings),
                 BrokerConfigs.TransactionAbortTimedOutTransactionCleanupInterval.Of(settings), parts.Metadata, parts.Appender,
                 BrokersOf(parts, TransactionsName),
-                parts.Environment.Time, parts.Environment.Logging.CreateLogger<TransactionCoordinators>()),
+                parts.Environment.Time, parts.LogOf<TransactionCoordinators>()),
             parts.Replicas, parts.Transactions, parts.Markers);
     }
 
     private static SharesEnvironment SharesOf(BrokerParts parts) => new(
         parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Metadata, parts.Appender, BrokersOf(parts, SharesName),
-        parts.Environment.Time, parts.Environment.Logging.CreateLogger<ShareCoordinators>());
+        parts.Environment.Time, parts.LogOf<ShareCoordinators>());
 
     /// <summary>Finds the child of that name on any broker; null: the broker's node is not known.</summary>
     private static Func<BrokerId, ICanTell?> BrokersOf(BrokerParts parts, string name)
@@ -244,17 +238,16 @@ internal sealed class BrokerGuardian : ReceiveActor
 
     private static Props ScheduledOf(BrokerParts parts) => ScheduledRecords.Props(new SchedulingEnvironment(
         parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, parts.Waiting, parts.Environment.Time,
-        parts.Environment.Logging.CreateLogger<ScheduledRecords>()));
+        parts.LogOf<ScheduledRecords>()));
 
     private static Props ExchangesOf(BrokerParts parts) => ExchangeForwarders.Props(new ExchangesEnvironment(
         parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, BrokersOf(parts, CallsName), parts.Exchanges,
-        parts.Environment.Time, parts.Environment.Logging.CreateLogger<ExchangeForwarder>()));
+        parts.Environment.Time, parts.LogOf<ExchangeForwarder>()));
 
     private static Props GroupsOf(BrokerParts parts) => GroupCoordinators.Props(
         parts.Options.Id,
         GroupsEnvironment.From(
-            parts.Options, parts.Metadata, parts.Appender, parts.Environment.Time,
-            parts.Environment.Logging.CreateLogger<GroupCoordinators>()),
+            parts.Options, parts.Metadata, parts.Appender, parts.Environment.Time, parts.LogOf<GroupCoordinators>()),
         parts.Replicas, parts.Coordinators);
 }
 
@@ -272,6 +265,8 @@ internal sealed record BrokerParts(
     BrokerOptions Options, BrokerEnvironment Environment, DataDirectories Directories,
     MetadataCache Metadata, LocalReplicas Replicas, LocalCoordinators Coordinators, BrokerSystem System)
 {
+    public ILogger LogOf<T>() => Environment.Logging.CreateLogger<T>();
+
     public DiskQueues Disks { get; } = new(
         System.ActorSystem.Dispatchers.Lookup(ReplicaDispatchers.Log), Options.Logs.ThreadsPerDirectory, Environment.Time);
 

@@ -52,7 +52,7 @@ internal sealed class BrokerHost : IAsyncDisposable
     private BrokerHost(BrokerParts parts, string metadataFolder)
     {
         _parts = parts;
-        _log = parts.Environment.Logging.CreateLogger<BrokerHost>();
+        _log = parts.LogOf<BrokerHost>();
         var controller = ControllerStart.Start(parts, metadataFolder);
         _controller = new ControllerClient(
             controller, parts.Incarnation, parts.Metadata, parts.Options.Cluster.ControllerRetry, parts.Environment.Time);

@@ -17,7 +17,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
     private static readonly TimeSpan Forever = TimeSpan.MaxValue;
 
     private readonly BrokerOptions _options = parts.Options;
-    private readonly ILogger _log = parts.Environment.Logging.CreateLogger<BrokerJoining>();
+    private readonly ILogger _log = parts.LogOf<BrokerJoining>();
 
     /// <summary>Not completed while the controller may have a registration whose epoch this broker does not know yet.</summary>
     public Task Registration { get; private set; } = Task.CompletedTask;

@@ -3,7 +3,6 @@ using ActorBroker.Controller;
 using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Membership;
 using ActorBroker.Protocol;
 using Akka;
@@ -129,7 +128,7 @@ internal static class ControllerStart
         // Akka itself begins to stop the system of a downed node. A stop for any other reason is final.
         if (parts.Rejoins.Task.IsCompleted
             || CoordinatedShutdown.Get(system).ShutdownReason is not (null or CoordinatedShutdown.ClusterDowningReason)) return;
-        Log.Rejoins(parts.Environment.Logging.CreateLogger<BrokerHost>(), parts.Options.Id, why);
+        Log.Rejoins(parts.LogOf<BrokerHost>(), parts.Options.Id, why);
         parts.Rejoins.Set(Done.Instance);
         // Otherwise the node would wait until the others confirm that it leaves, but they may drop its messages.
         var cluster = Cluster.Get(system);

@@ -33,10 +33,7 @@ internal sealed class LogMover : ReceiveActor, IWithTimers
         AwaitsReplica,
     }
 
-    private sealed record Tick
-    {
-        public static readonly Tick Instance = new();
-    }
+    private sealed record Tick;
 
     /// <param name="Bytes">0: the copy is nearly complete.</param>
     private sealed record Copied(long Bytes, Exception? Failure);
@@ -85,7 +82,7 @@ internal sealed class LogMover : ReceiveActor, IWithTimers
 
     private TimeSpan Now => _parts.Time.GetElapsedTime(0);
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, Interval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(new Tick(), new Tick(), Interval);
 
     private void Next()
     {

@@ -61,10 +61,7 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         public static readonly LacksController Instance = new();
     }
 
-    private sealed record Tick
-    {
-        public static readonly Tick Instance = new();
-    }
+    private sealed record Tick;
 
     public static Props Props(ClusterMemberParts parts) => Akka.Actor.Props.Create(() => new ClusterMember(parts));
 
@@ -110,7 +107,7 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
-        Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, JoinInterval);
+        Timers.StartPeriodicTimer(new Tick(), new Tick(), JoinInterval);
         Report();
     }
 
@@ -125,7 +122,7 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         var isSelf = member.UniqueAddress == _cluster.SelfUniqueAddress;
         if (member.Status == MemberStatus.Removed && !isSelf) _members.Remove(member.UniqueAddress);
         else _members[member.UniqueAddress] = member;
-        if (isSelf) Timers.Cancel(Tick.Instance);
+        if (isSelf) Timers.Cancel(new Tick());
         // Akka may end a downed node's membership before it has published that status. Then only the node's removal arrives.
         if (isSelf && (member.Status == MemberStatus.Down || _cluster.IsTerminated)) _parts.Rejoin("the cluster has downed it");
         if (member.Status == MemberStatus.Up && BrokerRole.Of(member) is { } broker) Remember(broker, member.Address);

@@ -22,10 +22,7 @@ internal sealed class PortWatch : ReceiveActor, IWithTimers
 
     private sealed record Probed(Address Node, bool IsRefused);
 
-    private sealed record Tick
-    {
-        public static readonly Tick Instance = new();
-    }
+    private sealed record Tick;
 
     /// <param name="isRefused">Tries the port at which a node listens for other nodes.</param>
     public static Props Props(IsRefused isRefused) => Akka.Actor.Props.Create(() => new PortWatch(isRefused));
@@ -63,7 +60,7 @@ internal sealed class PortWatch : ReceiveActor, IWithTimers
     private void Probe()
     {
         var suspects = _processes.Suspects(Now);
-        if (suspects.Count > 0) Timers.StartSingleTimer(Tick.Instance, Tick.Instance, Interval);
+        if (suspects.Count > 0) Timers.StartSingleTimer(new Tick(), new Tick(), Interval);
         foreach (var node in suspects)
             if (node is { Host: { } host, Port: { } port } && _probed.Add(node))
                 _isRefused(host, port).PipeTo(

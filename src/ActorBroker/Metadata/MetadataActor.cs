@@ -54,20 +54,11 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
         public static readonly ReplicasStopped Instance = new();
     }
 
-    private sealed record ApplyNewest
-    {
-        public static readonly ApplyNewest Instance = new();
-    }
+    private sealed record ApplyNewest;
 
-    private sealed record ShowRecovered
-    {
-        public static readonly ShowRecovered Instance = new();
-    }
+    private sealed record ShowRecovered;
 
-    private sealed record CheckProgress
-    {
-        public static readonly CheckProgress Instance = new();
-    }
+    private sealed record CheckProgress;
 
     /// <summary>On threads that may wait for a disk: renaming stray folders does.</summary>
     public static Props Props(MetadataParts parts) =>
@@ -85,7 +76,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
             _newest = newest.Image;
             if (!_isRegistered || _isApplying) return;
             _isApplying = true;
-            Self.Tell(ApplyNewest.Instance); // Behind all images that have arrived already: they are applied together.
+            Self.Tell(new ApplyNewest()); // Behind all images that have arrived already: they are applied together.
         });
         Receive<ApplyNewest>(_ =>
         {
@@ -133,7 +124,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
         if (_updates.Answered(replica, hasStopped) is { } partition)
         {
             _parts.Replicas.SetStuck(partition, false);
-            if (_recovered.Count == 0) Self.Tell(ShowRecovered.Instance); // Behind the answers that have arrived already.
+            if (_recovered.Count == 0) Self.Tell(new ShowRecovered()); // Behind the answers that have arrived already.
             _recovered = (_recovered.Count + 1, partition);
         }
         PublishCarriedOut();
@@ -148,11 +139,11 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
             Publish(image);
             Log.Published(_parts.Log, image.Version, image.Topics.Count);
         }
-        if (_updates.Left == 0) Timers.Cancel(CheckProgress.Instance);
-        else if (!Timers.IsTimerActive(CheckProgress.Instance))
+        if (_updates.Left == 0) Timers.Cancel(new CheckProgress());
+        else if (!Timers.IsTimerActive(new CheckProgress()))
         {
             _hasAnswers = false;
-            Timers.StartPeriodicTimer(CheckProgress.Instance, CheckProgress.Instance, _parts.MaxWait);
+            Timers.StartPeriodicTimer(new CheckProgress(), new CheckProgress(), _parts.MaxWait);
         }
     }
 

@@ -47,10 +47,7 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
     private bool _wasRegistered;
     private bool _wasReplaced;
 
-    private sealed record Tick
-    {
-        public static readonly Tick Instance = new();
-    }
+    private sealed record Tick;
 
     public static Props Props(FollowerParts parts) => Akka.Actor.Props.Create(() => new MetadataFollower(parts));
 
@@ -96,7 +93,7 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
     {
         _parts.Metadata.Tell(new MetadataActor.Subscribe(Self));
         SendHeartbeat(hasGap: false);
-        Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, _parts.Interval);
+        Timers.StartPeriodicTimer(new Tick(), new Tick(), _parts.Interval);
     }
 
     private void SendHeartbeat(bool hasGap) => _parts.Controller.Tell(

@@ -44,10 +44,7 @@ internal sealed class AlterPartitionManager : ReceiveActor, IWithTimers
 
     private sealed record NotAnswered(ImmutableArray<Propose> Sent, Exception Cause);
 
-    private sealed record Check
-    {
-        public static readonly Check Instance = new();
-    }
+    private sealed record Check;
 
     /// <param name="maxLag"><c>replica.lag.time.max.ms</c>.</param>
     public static Props Props(BrokerId self, TimeSpan maxLag, LocalReplicas replicas, ILogger log) =>
@@ -75,7 +72,7 @@ internal sealed class AlterPartitionManager : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(Check.Instance, Check.Instance, _checkInterval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(new Check(), new Check(), _checkInterval);
 
     protected override bool AroundReceive(Receive receive, object message)
     {

@@ -36,10 +36,7 @@ internal sealed class OfflineReplicas : ReceiveActor, IWithTimers
 
     private sealed record NotAnswered(ControllerCommand.ReportReplicas Report, Exception Cause);
 
-    private sealed record Retry
-    {
-        public static readonly Retry Instance = new();
-    }
+    private sealed record Retry;
 
     public static Props Props(BrokerId self, ILogger log) => Akka.Actor.Props.Create(() => new OfflineReplicas(self, log));
 
@@ -81,13 +78,13 @@ internal sealed class OfflineReplicas : ReceiveActor, IWithTimers
         _losses.InsertRange(0, report.Losses);
         // A newer change of the same replica stays.
         foreach (var replica in report.Replicas) _changes.TryAdd(new ReplicaId(replica.Topic, replica.Partition), replica);
-        Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryDelay);
+        Timers.StartSingleTimer(new Retry(), new Retry(), RetryDelay);
     }
 
     private void SendIfReady()
     {
         if (_isInFlight || _changes.Count + _losses.Count == 0 || _controller is null || _brokerEpoch < 0) return;
-        if (Timers.IsTimerActive(Retry.Instance)) return;
+        if (Timers.IsTimerActive(new Retry())) return;
         _isInFlight = true;
         var report = new ControllerCommand.ReportReplicas(_self, _brokerEpoch, [.. _changes.Values], [.. _losses]);
         _changes.Clear();

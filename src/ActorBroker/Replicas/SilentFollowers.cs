@@ -17,10 +17,7 @@ internal sealed class SilentFollowers : ReceiveActor, IWithTimers
     private readonly BrokerId _self;
     private (MetadataImage? Image, FrozenSet<BrokerId> InSync) _followers = (null, []);
 
-    private sealed record Check
-    {
-        public static readonly Check Instance = new();
-    }
+    private sealed record Check;
 
     /// <param name="limit">For how long a broker may send no fetch.</param>
     public static Props Props(BrokerId self, TimeSpan limit, LocalReplicas replicas) =>
@@ -44,7 +41,7 @@ internal sealed class SilentFollowers : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(Check.Instance, Check.Instance, Interval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(new Check(), new Check(), Interval);
 
     private FrozenSet<BrokerId> InSyncIn(MetadataImage image)
     {

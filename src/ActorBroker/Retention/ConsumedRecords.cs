@@ -26,10 +26,7 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
     private long _check;
     private int _missing;
 
-    private sealed record Check
-    {
-        public static readonly Check Instance = new();
-    }
+    private sealed record Check;
 
     /// <param name="groupsAt">The coordinators of consumer groups on a broker; null: its node is not known.</param>
     /// <param name="sharesAt">The same for share groups.</param>
@@ -64,7 +61,7 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(Check.Instance, Check.Instance, _interval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(new Check(), new Check(), _interval);
 
     private static bool DeletesConsumed(TopicImage topic, MetadataImage image) =>
         TopicConfigs.RetentionConsumed.Of(image, topic.Name);

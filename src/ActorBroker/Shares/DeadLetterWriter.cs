@@ -41,10 +41,7 @@ internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
     /// <param name="HasFailed">The topic can't be used now, so the last records are only logged.</param>
     public sealed record Written(DeadLetters Letters, bool HasFailed);
 
-    private sealed record Retry
-    {
-        public static readonly Retry Instance = new();
-    }
+    private sealed record Retry;
 
     /// <param name="isPatient">Tries for <see cref="LongestAttempt"/>; otherwise once.</param>
     public static Props Props(
@@ -155,7 +152,7 @@ internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
     private void Repeat(string why)
     {
         if (Now - _lastProgress >= _patience) GiveUp(why);
-        else Timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryDelay);
+        else Timers.StartSingleTimer(new Retry(), new Retry(), RetryDelay);
     }
 
     private void GiveUp(string why)

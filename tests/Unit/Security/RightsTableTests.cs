@@ -12,15 +12,10 @@ namespace ActorBroker.Tests.Unit.Security;
 public class RightsTableTests
 {
     [Fact]
-    public void The_documentation_has_the_rights_of_each_api()
-    {
-        var rows = ApiRights.All.SelectMany(rule => rule.Needs.Distinct().Select(need =>
-            $"| {rule.Key} | {need.Operation} | {need.Type} | {EffectOf(need)} |")).ToList();
-        var documented = File.ReadLines(Repository.PathOf("docs", "reference", "rights.md"))
-            .SkipWhile(line => !line.StartsWith("| API ", StringComparison.Ordinal)).Skip(2)
-            .TakeWhile(line => line.StartsWith('|')).ToList();
-        Assert.Equal(string.Join('\n', rows), string.Join('\n', documented));
-    }
+    public void The_documentation_has_the_rights_of_each_api() => GeneratedText.Verify("rights.md", ("rights", GeneratedText.Table(
+        ["API", "Right", "For", "Without it"],
+        ApiRights.All.SelectMany(
+            api => api.Needs.Distinct(), (api, need) => (string[])[$"{api.Key}", $"{need.Operation}", $"{need.Type}", EffectOf(need)]))));
 
     [Theory]
     [InlineData(true, 0)]

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 

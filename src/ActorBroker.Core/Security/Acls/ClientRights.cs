@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using System.Text;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Security.Acls;

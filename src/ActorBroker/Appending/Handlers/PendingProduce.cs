@@ -3,7 +3,6 @@ using ActorBroker.Kafka;
 using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Replicas;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Appending.Handlers;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Core;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Core.Groups.Records;

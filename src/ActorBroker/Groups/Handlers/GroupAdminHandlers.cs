@@ -35,16 +35,13 @@ internal sealed class DescribeGroupsHandler(GroupGateway groups) : ApiHandler<De
         var version = context.Version;
         var operations = request.IncludeAuthorizedOperations
             ? AuthorizedOperations.AllOfGroup : AuthorizedOperations.NotRequested;
-        var answers = new DescribeGroupsResponse.Group[request.Groups.Length];
-        for (var i = 0; i < answers.Length; i++)
+        return new(await request.Groups.InOrderAsync(async id =>
         {
-            var id = request.Groups[i];
             var (error, found) = await groups.ReadAsync(id, group => group?.Describe(), context.Closed).ConfigureAwait(false);
-            answers[i] = found is not null ? ResponseOf(found, operations)
+            return found is not null ? ResponseOf(found, operations)
                 : error is ErrorCode.None ? Unknown(id, version, operations)
                 : new() { GroupId = id, ErrorCode = error };
-        }
-        return new(answers);
+        }).ConfigureAwait(false));
     }
 
     private static DescribeGroupsResponse.Group Unknown(string id, short version, int operations) =>

@@ -118,18 +118,10 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
         }),
     };
 
-    protected override async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest request, RequestContext context)
-    {
-        var answers = new OffsetFetchResponse.Group[request.Groups.Length];
-        for (var i = 0; i < answers.Length; i++)
-        {
-            var asked = request.Groups[i];
-            answers[i] = context.Version >= FirstVersionWithTopicIds
-                ? await FetchByIdAsync(asked, request.RequireStable, context).ConfigureAwait(false)
-                : await FetchAsync(asked, request.RequireStable, context).ConfigureAwait(false);
-        }
-        return new(answers);
-    }
+    protected override async ValueTask<OffsetFetchResponse> HandleAsync(OffsetFetchRequest request, RequestContext context) =>
+        new(await request.Groups.InOrderAsync(asked => context.Version >= FirstVersionWithTopicIds
+            ? FetchByIdAsync(asked, request.RequireStable, context)
+            : FetchAsync(asked, request.RequireStable, context)).ConfigureAwait(false));
 
     private async Task<OffsetFetchResponse.Group> FetchAsync(
         OffsetFetchRequest.Group asked, bool requireStable, RequestContext context)

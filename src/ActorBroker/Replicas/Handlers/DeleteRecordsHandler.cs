@@ -22,17 +22,10 @@ internal sealed class DeleteRecordsHandler(LocalReplicas replicas) : ApiHandler<
         Topics = RequestRepeats.Once(request.Topics, t => t.Name, t => t.Partitions, p => p.Index, (t, p) => t with { Partitions = p }),
     };
 
-    protected override async ValueTask<DeleteRecordsResponse> HandleAsync(DeleteRecordsRequest request, RequestContext context)
-    {
-        var topics = new DeleteRecordsResponse.Topic[request.Topics.Length];
-        for (var t = 0; t < topics.Length; t++)
-        {
-            var (name, partitions) = request.Topics[t];
-            topics[t] = new(name,
-                await Task.WhenAll(Array.ConvertAll(partitions, p => DeleteAsync(name, p, request.TimeoutMs, context))).ConfigureAwait(false));
-        }
-        return new DeleteRecordsResponse(topics);
-    }
+    protected override async ValueTask<DeleteRecordsResponse> HandleAsync(DeleteRecordsRequest request, RequestContext context) =>
+        new(await request.Topics.ByTopicAsync(
+            topic => topic.Partitions.Select(partition => DeleteAsync(topic.Name, partition, request.TimeoutMs, context)),
+            (topic, deleted) => new DeleteRecordsResponse.Topic(topic.Name, deleted)).ConfigureAwait(false));
 
     private async Task<DeleteRecordsResponse.Partition> DeleteAsync(
         string topic, DeleteRecordsRequest.Partition requested, int timeoutMs, RequestContext context)

@@ -25,16 +25,11 @@ internal sealed class ListOffsetsHandler(LocalReplicas replicas) : ApiHandler<Li
     {
         // Kafka refuses a partition that a request names twice. Each search by a timestamp may read and decompress a batch.
         var counts = request.Topics.SelectMany(t => t.Partitions, (t, p) => (t.Name, p.Index)).CountBy(each => each).ToDictionary();
-        var topics = new ListOffsetsResponse.Topic[request.Topics.Length];
-        for (var t = 0; t < topics.Length; t++)
-        {
-            var (name, partitions) = request.Topics[t];
-            var found = Array.ConvertAll(partitions, p => counts[(name, p.Index)] == 1
-                ? FindAsync(name, p, request, context.Version)
-                : Task.FromResult(ListOffsetsResponse.Partition.None(p.Index, ErrorCode.InvalidRequest)));
-            topics[t] = new(name, await Task.WhenAll(found).ConfigureAwait(false));
-        }
-        return new ListOffsetsResponse(topics);
+        return new(await request.Topics.ByTopicAsync(
+            topic => topic.Partitions.Select(p => counts[(topic.Name, p.Index)] == 1
+                ? FindAsync(topic.Name, p, request, context.Version)
+                : Task.FromResult(ListOffsetsResponse.Partition.None(p.Index, ErrorCode.InvalidRequest))),
+            (topic, found) => new ListOffsetsResponse.Topic(topic.Name, found)).ConfigureAwait(false));
     }
 
     private async Task<ListOffsetsResponse.Partition> FindAsync(

@@ -24,16 +24,10 @@ internal sealed class OffsetForLeaderEpochHandler(LocalReplicas replicas)
     };
 
     protected override async ValueTask<OffsetForLeaderEpochResponse> HandleAsync(
-        OffsetForLeaderEpochRequest request, RequestContext context)
-    {
-        var topics = new OffsetForLeaderEpochResponse.Topic[request.Topics.Length];
-        for (var t = 0; t < topics.Length; t++)
-        {
-            var (name, partitions) = request.Topics[t];
-            topics[t] = new(name, await Task.WhenAll(Array.ConvertAll(partitions, p => FindAsync(name, p))).ConfigureAwait(false));
-        }
-        return new OffsetForLeaderEpochResponse(topics);
-    }
+        OffsetForLeaderEpochRequest request, RequestContext context) =>
+        new(await request.Topics.ByTopicAsync(
+            topic => topic.Partitions.Select(partition => FindAsync(topic.Name, partition)),
+            (topic, found) => new OffsetForLeaderEpochResponse.Topic(topic.Name, found)).ConfigureAwait(false));
 
     private async Task<OffsetForLeaderEpochResponse.Partition> FindAsync(
         string topic, OffsetForLeaderEpochRequest.Partition requested)

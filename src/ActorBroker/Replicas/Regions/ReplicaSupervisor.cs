@@ -63,7 +63,7 @@ internal sealed class ReplicaSupervisor : ReceiveActor, IWithTimers
         if (_assigned is var (assign, _))
         {
             Log.Restarted(_environment.Log, assign.Id);
-            Timers.StartSingleTimer(Restart.Instance, Restart.Instance, RestartDelay);
+            Timers.StartSingleTimer(new Restart(), new Restart(), RestartDelay);
         }
         else End();
     }
@@ -79,8 +79,5 @@ internal sealed class ReplicaSupervisor : ReceiveActor, IWithTimers
 
     private static void Passivate() => Context.Parent.Tell(new Passivate(PoisonPill.Instance));
 
-    private sealed record Restart
-    {
-        public static readonly Restart Instance = new();
-    }
+    private sealed record Restart;
 }

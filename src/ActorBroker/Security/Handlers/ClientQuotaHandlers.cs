@@ -3,7 +3,6 @@ using System.Net;
 using ActorBroker.Configs.Handlers;
 using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Quotas;
 using ActorBroker.Kafka;
 using ActorBroker.Metadata;

@@ -37,13 +37,9 @@ internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions,
             (transaction, access) => transaction.Topics.Select(t => t.Name).FirstOrDefault(name => !access.May(Right.WriteTopic, name)),
             (_, transactions) => new(transactions), AddRefused);
 
-    protected override async ValueTask<AddPartitionsToTxnResponse> HandleAsync(AddPartitionsToTxnRequest request, RequestContext context)
-    {
-        var results = new AddPartitionsToTxnResponse.Result[request.Transactions.Length];
-        for (var i = 0; i < results.Length; i++)
-            results[i] = await AddAsync(request.Transactions[i], context).ConfigureAwait(false);
-        return new(ErrorCode.None, results);
-    }
+    protected override async ValueTask<AddPartitionsToTxnResponse> HandleAsync(
+        AddPartitionsToTxnRequest request, RequestContext context) =>
+        new(ErrorCode.None, await request.Transactions.InOrderAsync(each => AddAsync(each, context)).ConfigureAwait(false));
 
     private async Task<AddPartitionsToTxnResponse.Result> AddAsync(
         AddPartitionsToTxnRequest.Transaction transaction, RequestContext context)

@@ -68,17 +68,13 @@ internal sealed class DescribeTransactionsHandler(TransactionGateway transaction
     protected override DescribeTransactionsRequest WithoutRepeats(DescribeTransactionsRequest request) =>
         new([.. request.TransactionalIds.Distinct()]);
 
-    protected override async ValueTask<DescribeTransactionsResponse> HandleAsync(DescribeTransactionsRequest request, RequestContext context)
-    {
-        var described = new DescribeTransactionsResponse.Transaction[request.TransactionalIds.Length];
-        for (var i = 0; i < described.Length; i++)
+    protected override async ValueTask<DescribeTransactionsResponse> HandleAsync(
+        DescribeTransactionsRequest request, RequestContext context) =>
+        new(await request.TransactionalIds.InOrderAsync(async id =>
         {
-            var id = request.TransactionalIds[i];
-            var (error, transaction) = await transactions.ReadAsync(id, producer => Describe(id, producer), context.Closed).ConfigureAwait(false);
-            described[i] = error == ErrorCode.None ? transaction : DescribeTransactionsResponse.Transaction.Failed(error, id);
-        }
-        return new(described);
-    }
+            var (error, found) = await transactions.ReadAsync(id, producer => Describe(id, producer), context.Closed).ConfigureAwait(false);
+            return error == ErrorCode.None ? found : DescribeTransactionsResponse.Transaction.Failed(error, id);
+        }).ConfigureAwait(false));
 
     /// <summary>Runs in the coordinator.</summary>
     private static DescribeTransactionsResponse.Transaction Describe(string id, TransactionalProducer? producer)
@@ -106,16 +102,10 @@ internal sealed class DescribeProducersHandler(LocalReplicas replicas) : ApiHand
     protected override DescribeProducersRequest WithoutRepeats(DescribeProducersRequest request) =>
         new(RequestRepeats.Once(request.Topics));
 
-    protected override async ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, RequestContext context)
-    {
-        var topics = new DescribeProducersResponse.Topic[request.Topics.Length];
-        for (var i = 0; i < topics.Length; i++)
-        {
-            var (name, partitions) = request.Topics[i];
-            topics[i] = new(name, await Task.WhenAll(Array.ConvertAll(partitions, index => DescribeAsync(name, index))).ConfigureAwait(false));
-        }
-        return new(topics);
-    }
+    protected override async ValueTask<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, RequestContext context) =>
+        new(await request.Topics.ByTopicAsync(
+            topic => topic.Partitions.Select(index => DescribeAsync(topic.Name, index)),
+            (topic, described) => new DescribeProducersResponse.Topic(topic.Name, described)).ConfigureAwait(false));
 
     private async Task<DescribeProducersResponse.Partition> DescribeAsync(string topic, int index)
     {
@@ -143,17 +133,10 @@ internal sealed class WriteTxnMarkersHandler(TransactionMarkers markers) : ApiHa
     protected override WriteTxnMarkersRequest WithoutRepeats(WriteTxnMarkersRequest request) =>
         request with { Markers = Array.ConvertAll(request.Markers, marker => marker with { Topics = RequestRepeats.Once(marker.Topics) }) };
 
-    protected override async ValueTask<WriteTxnMarkersResponse> HandleAsync(WriteTxnMarkersRequest request, RequestContext context)
-    {
-        var written = new WriteTxnMarkersResponse.Marker[request.Markers.Length];
-        for (var i = 0; i < written.Length; i++)
-        {
-            var marker = request.Markers[i];
-            written[i] = new(marker.ProducerId, await Task.WhenAll(Array.ConvertAll(marker.Topics, topic => WriteAsync(marker, topic)))
-                .ConfigureAwait(false));
-        }
-        return new(written);
-    }
+    protected override async ValueTask<WriteTxnMarkersResponse> HandleAsync(WriteTxnMarkersRequest request, RequestContext context) =>
+        new(await request.Markers.InOrderAsync(async marker => new WriteTxnMarkersResponse.Marker(
+            marker.ProducerId, await Task.WhenAll(marker.Topics.Select(topic => WriteAsync(marker, topic))).ConfigureAwait(false)))
+            .ConfigureAwait(false));
 
     private async Task<TransactionTopicResult> WriteAsync(WriteTxnMarkersRequest.Marker marker, TransactionTopic topic) => new(
         topic.Name, await Task.WhenAll(Array.ConvertAll(topic.Partitions, async index => new TransactionPartitionResult(
