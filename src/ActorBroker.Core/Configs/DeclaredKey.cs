@@ -42,9 +42,10 @@ public sealed class GroupKey<T>(ConfigKey<T> key, string? name = null)
 }
 
 /// <summary>A config of each topic, and the configs of the broker that are its default.</summary>
-/// <param name="synonyms">The first synonym becomes a dynamic config of the broker, and the others become fixed configs.</param>
-public sealed class TopicKey<T>(ConfigKey<T> key, string doc, params Synonym[] synonyms)
-    : DeclaredKey(TopicConfigs.Declare(new(key, [.. synonyms], doc)))
+/// <param name="synonym">The name of the default, which becomes a dynamic config of the broker.</param>
+/// <param name="others">These configs of the broker count if <paramref name="synonym"/> has no value.</param>
+public sealed class TopicKey<T>(ConfigKey<T> key, string doc, string synonym, params Synonym[] others)
+    : DeclaredKey(TopicConfigs.Declare(new(key, [synonym, .. others], doc)))
 {
     public T Of(TopicSettings topic) => key.Parse(topic.TextOf(TopicConfigs.ByName[Name]));
 }

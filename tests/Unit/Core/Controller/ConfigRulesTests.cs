@@ -150,21 +150,11 @@ public class ConfigRulesTests
     }
 
     [Fact]
-    public void Each_topic_config_has_a_broker_config_with_the_same_type_and_values()
+    public void The_synonym_of_a_topic_config_has_the_same_type_and_values()
     {
-        // These are for one topic at a time: throttles, the permission to use a topic for dead letters, a delay, what a queue deletes,
-        // the bindings of an exchange, and a key index. Keys that are only accepted from Kafka have a fixed default.
-        string[] own =
-        [
-            TopicConfigs.AcceptsDeadLetters, TopicConfigs.DeliveryDelay, TopicConfigs.RetentionConsumed, TopicConfigs.KeyIndex,
-            TopicConfigs.CompactionStrategy,
-        ];
-        foreach (var key in TopicConfigs.All.Where(
-            k => k.Default is null && !k.Name.EndsWith(".throttled.replicas", StringComparison.Ordinal)
-            && !own.Contains(k.Name)
-            && !k.Name.StartsWith("exchange.", StringComparison.Ordinal)))
+        // The type of a key's field says whether it has synonyms.
+        foreach (var key in TopicConfigs.All.Where(key => !key.Synonyms.IsEmpty))
         {
-            Assert.NotEmpty(key.Synonyms);
             foreach (var synonym in key.Synonyms) Assert.Contains(synonym.BrokerKey, BrokerConfigs.ByName.Keys);
             var first = BrokerConfigs.ByName[key.Synonyms[0].BrokerKey];
             Assert.Equal(key.Key.Type, first.Type);
