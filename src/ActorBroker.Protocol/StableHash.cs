@@ -9,7 +9,7 @@ public static class StableHash
     private const uint FnvBasis = 2166136261;
     private const uint FnvPrime = 16777619;
 
-    /// <summary>FNV-1a over the characters' low bytes; names of topics are ASCII.</summary>
+    /// <summary>Computes FNV-1a over the low bytes of the characters, because names of topics are ASCII.</summary>
     public static int Of(string name)
     {
         var hash = FnvBasis;

@@ -8,7 +8,7 @@ namespace ActorBroker.Protocol;
 /// </summary>
 public readonly record struct TopicId(UInt128 Value)
 {
-    /// <summary>No topic id; on the wire sixteen zero bytes.</summary>
+    /// <summary>Stands for a missing topic id. The wire has sixteen zero bytes for it.</summary>
     public static readonly TopicId None;
 
     public bool IsNone => Value == UInt128.Zero;

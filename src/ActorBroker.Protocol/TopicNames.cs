@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace ActorBroker.Protocol;
 
-/// <summary>Allowed names of topics: they are names of directories and, with dots as underscores, of metrics.</summary>
+/// <summary>Checks the names of topics, which are also names of directories and, with dots as underscores, of metrics.</summary>
 public static class TopicNames
 {
     public const int MaxLength = 249;
@@ -10,7 +10,7 @@ public static class TopicNames
     private static readonly SearchValues<char> Legal =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-");
 
-    /// <returns>Null: the name is allowed. Else a sentence that says why not.</returns>
+    /// <returns>Null if the name is allowed, or else a sentence that says why it is not.</returns>
     public static string? Problem(string? name) => name switch
     {
         null or "" => "A topic's name must not be empty.",

@@ -21,8 +21,8 @@ public static class ConsumerProtocol
         return wire.WrittenSpan.ToArray();
     }
 
-    /// <param name="isCooperative">The member owns the partitions that the subscription lists (v1). Otherwise it has revoked them, and owned
-    /// those in the user data of the sticky assignor.</param>
+    /// <param name="isCooperative">The member owns the partitions that the subscription lists (v1). Otherwise it has revoked them, and
+    /// owned those in the user data of the sticky assignor.</param>
     /// <remarks>A subscription may end after the user data, whatever its version is.</remarks>
     /// <exception cref="WireException">The bytes are not a subscription.</exception>
     public static MemberSubscription ReadSubscription(string memberId, string? instanceId, ReadOnlyMemory<byte> bytes, bool isCooperative)
@@ -114,7 +114,8 @@ public static class ConsumerProtocol
         wire.Bytes(userData.WrittenSpan, flexible: false);
     }
 
-    /// <summary>The sticky assignor has the member's last partitions and their generation, the cooperative one only the generation.</summary>
+    /// <summary>The sticky assignor has the member's last partitions and their generation, the cooperative one only the
+    /// generation.</summary>
     private static (List<TopicPartition> Owned, int Generation) ReadUserData(ReadOnlyMemory<byte> userData)
     {
         try

@@ -2,8 +2,8 @@ using System.Threading.Tasks.Sources;
 
 namespace ActorBroker.Protocol.Connections;
 
-/// <summary>A connection between a client and a broker in the same process. The reader copies the bytes from the writer's buffer, and nothing is
-/// serialized.</summary>
+/// <summary>A connection between a client and a broker in the same process. The reader copies the bytes from the writer's buffer, and
+/// nothing is serialized.</summary>
 public sealed class InProcessStream : DuplexStream, IValueTaskSource
 {
     private readonly Lock _gate = new();

@@ -3,13 +3,15 @@ using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Protocol.Records;
 
-/// <summary>Collects records and writes them as one batch. One owner, who must dispose it to return the pooled memory.</summary>
+/// <summary>Collects records and writes them as one batch. It is not thread-safe, and its owner must dispose it to return the pooled
+/// memory.</summary>
 public sealed class RecordBatchBuilder : IDisposable
 {
-    /// <summary>The maximum size of a record's own numbers: length, attributes, timestamp, offset, and the lengths of key, value and headers.</summary>
+    /// <summary>The maximum size of a record's own numbers: length, attributes, timestamp, offset, and the lengths of key, value and
+    /// headers.</summary>
     private const int MaxOverheadBytes = 5 + 1 + ZigZag.MaxBytesOfInt64 + 5 + 5 + 5 + 5;
 
-    private readonly PooledBuffer _batch; // Space for the header, then the records without compression.
+    private readonly PooledBuffer _batch; // It has space for the header, and then the records without compression.
     private long _baseTimestampMs;
     private long _maxTimestampMs = -1;
     private int _lastOffsetDelta = -1;
@@ -23,9 +25,8 @@ public sealed class RecordBatchBuilder : IDisposable
         _batch.Advance(RecordBatchHeader.SizeBytes);
     }
 
-    /// <summary>
-    /// Can change until the batch is built: an idempotent producer assigns the sequence when the batch is complete.
-    /// </summary>
+    /// <summary>The options can change until the batch is built, because an idempotent producer assigns the sequence when the batch is
+    /// complete.</summary>
     public RecordBatchOptions Options { get; set; }
 
     public int RecordCount { get; private set; }
@@ -71,7 +72,7 @@ public sealed class RecordBatchBuilder : IDisposable
         _lastOffsetDelta = lastOffsetDelta;
     }
 
-    /// <summary>The batch in a new array.</summary>
+    /// <summary>Returns the batch in a new array.</summary>
     public byte[] Build()
     {
         using var output = new PooledBuffer(initialBytes: UncompressedBytes);
@@ -145,7 +146,7 @@ public sealed class RecordBatchBuilder : IDisposable
         var size = ZigZag.SizeOf(bytes) + bytes;
         var record = _batch.GetSpan(size)[..size];
         var at = ZigZag.Write(record, bytes);
-        record[at++] = 0; // The record's attributes: none are defined.
+        record[at++] = 0; // This byte has the record's attributes, of which none is defined.
         at += ZigZag.Write(record[at..], timestampDeltaMs);
         at += ZigZag.Write(record[at..], offsetDelta);
         at += Write(record[at..], key);

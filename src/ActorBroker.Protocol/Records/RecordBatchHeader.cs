@@ -25,7 +25,7 @@ public readonly record struct RecordBatchHeader
     /// <summary>The CRC covers all bytes from here on, so a change of base offset or leader epoch does not affect it.</summary>
     internal const int AttributesAt = 21;
 
-    /// <summary>For callers that compute the CRC in pieces.</summary>
+    /// <summary>The CRC covers the bytes from this position on. Callers need it if they compute the CRC in pieces.</summary>
     public const int CrcCoversFrom = AttributesAt;
     internal const int LastOffsetDeltaAt = 23;
     internal const int BaseTimestampAt = 27;
@@ -45,18 +45,18 @@ public readonly record struct RecordBatchHeader
     public RecordBatchAttributes Attributes { get; init; }
     public int LastOffsetDelta { get; init; }
 
-    /// <summary>The records have their timestamps relative to it. With <see cref="RecordBatchAttributes.HasDeleteHorizon"/>: the
-    /// delete horizon.</summary>
+    /// <summary>The records have their timestamps relative to this time. With <see cref="RecordBatchAttributes.HasDeleteHorizon"/> it is
+    /// the delete horizon.</summary>
     public long BaseTimestampMs { get; init; }
     public long MaxTimestampMs { get; init; }
 
-    /// <summary>-1: the producer is not idempotent.</summary>
+    /// <summary>The id is -1 if the producer is not idempotent.</summary>
     public long ProducerId { get; init; }
     public short ProducerEpoch { get; init; }
     public int BaseSequence { get; init; }
     public int RecordCount { get; init; }
 
-    /// <summary>The whole batch's size. A <c>long</c>, because the length field may have any value.</summary>
+    /// <summary>The size of the whole batch. It has 64 bits, because the length field may have any value.</summary>
     public long TotalBytes => PrefixBytes + (long)LengthAfterPrefix;
 
     public Offset LastOffset => BaseOffset + LastOffsetDelta;
@@ -69,7 +69,7 @@ public readonly record struct RecordBatchHeader
     public int LastSequence => BaseSequence < 0 ? BaseSequence : (int)(((long)BaseSequence + LastOffsetDelta) & int.MaxValue);
 
     /// <summary>Reads the header without checks.</summary>
-    /// <returns><c>false</c>: fewer than 61 bytes.</returns>
+    /// <returns>False if there are fewer than 61 bytes.</returns>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out RecordBatchHeader header)
     {
         if (bytes.Length < SizeBytes)
@@ -118,7 +118,7 @@ public readonly record struct RecordBatchHeader
     /// <summary>Computes the CRC that the header of a whole batch should have.</summary>
     public static uint ComputeCrc(ReadOnlySpan<byte> batch) => Crc32C.Compute(batch[AttributesAt..]);
 
-    /// <summary>Are the bytes exactly one undamaged batch?</summary>
+    /// <summary>Returns whether the bytes are exactly one undamaged batch.</summary>
     public static bool IsWholeBatch(ReadOnlySpan<byte> bytes) =>
         TryRead(bytes, out var header) && header.TotalBytes == bytes.Length && header.Crc == ComputeCrc(bytes);
 }

@@ -38,7 +38,7 @@ public static class RecordBatchPatch
         Rewrite(batch, (short)(attributes & ~RecordBatchAttributes.LogAppendTimeBit), baseTimestampMs, maxTimestampMs);
     }
 
-    /// <param name="baseTimestampMs">Null: it does not change.</param>
+    /// <param name="baseTimestampMs">With null the base timestamp does not change.</param>
     private static void Rewrite(Span<byte> batch, short attributes, long? baseTimestampMs, long maxTimestampMs)
     {
         var changed = batch[RecordBatchHeader.AttributesAt..RecordBatchHeader.ProducerIdAt];

@@ -22,7 +22,7 @@ public readonly ref struct RecordBatchReader
     public RecordBatchHeader Header => _header;
 
     /// <param name="batch">The whole batch; bytes after it are ignored.</param>
-    /// <param name="maxDecompressedBytes">Maximum size of the decompressed records.</param>
+    /// <param name="maxDecompressedBytes">The decompressed records may have at most this many bytes.</param>
     /// <exception cref="RecordFormatException">The bytes are not a whole batch of version 2, or the records can't be decompressed
     /// or are too large.</exception>
     public static RecordBatchReader Open(ReadOnlySpan<byte> batch, int maxDecompressedBytes)
@@ -31,7 +31,7 @@ public readonly ref struct RecordBatchReader
         return new(header, decompressed is null ? batch[RecordBatchHeader.SizeBytes..(int)header.TotalBytes] : decompressed.WrittenSpan, decompressed);
     }
 
-    /// <returns>The decompressed records; null: they are not compressed.</returns>
+    /// <returns>The decompressed records, or null if they are not compressed.</returns>
     internal static PooledBuffer? Decompress(ReadOnlySpan<byte> batch, int maxDecompressedBytes, out RecordBatchHeader header)
     {
         if (!RecordBatchHeader.TryRead(batch, out header))
@@ -57,7 +57,7 @@ public readonly ref struct RecordBatchReader
         }
     }
 
-    /// <summary>Do the records contain these bytes anywhere? Much faster than to look at each record.</summary>
+    /// <summary>Returns whether the records contain these bytes anywhere. That is much faster than a look at each record.</summary>
     public bool Contain(ReadOnlySpan<byte> bytes) => _records.IndexOf(bytes) >= 0;
 
     public Enumerator GetEnumerator() => new(_header, _records);

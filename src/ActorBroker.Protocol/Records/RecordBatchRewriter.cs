@@ -2,10 +2,8 @@ using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Protocol.Records;
 
-/// <summary>
-/// Writes a batch again without some of its records, for compaction. Offsets, sequences, leader epoch and codec do not change. One
-/// owner, who must dispose it to return the pooled memory.
-/// </summary>
+/// <summary>Writes a batch again without some of its records, for compaction. Offsets, sequences, leader epoch and codec do not change. It
+/// is not thread-safe, and its owner must dispose it to return the pooled memory.</summary>
 public sealed class RecordBatchRewriter : IDisposable
 {
     private readonly PooledBuffer _records = new();
@@ -16,8 +14,8 @@ public sealed class RecordBatchRewriter : IDisposable
     private int _count;
 
     /// <summary>Starts the next batch, without records.</summary>
-    /// <param name="deleteHorizonMs">The time from which on compaction may remove the batch's tombstones (KIP-534); null: the original's
-    /// stays.</param>
+    /// <param name="deleteHorizonMs">The time from which on compaction may remove the batch's tombstones (KIP-534). With null the
+    /// original's time stays.</param>
     public void Begin(in RecordBatchHeader original, long? deleteHorizonMs = null)
     {
         _records.Clear();
@@ -37,7 +35,7 @@ public sealed class RecordBatchRewriter : IDisposable
         WriteVarint(
             1 + ZigZag.SizeOf(timestampDeltaMs) + ZigZag.SizeOf(record.OffsetDelta) + ZigZag.SizeOf(keyLength) + record.Key.Length
             + ZigZag.SizeOf(valueLength) + record.Value.Length + ZigZag.SizeOf(record.HeaderCount) + record.HeaderBytes.Length);
-        _records.Write([0]); // The record's attributes: none are defined.
+        _records.Write([0]); // This byte has the record's attributes, of which none is defined.
         WriteVarint(timestampDeltaMs);
         WriteVarint(record.OffsetDelta);
         WriteVarint(keyLength);
@@ -50,8 +48,8 @@ public sealed class RecordBatchRewriter : IDisposable
         _count++;
     }
 
-    /// <summary>Appends the batch to <paramref name="output"/>. A batch without records has no timestamps, and only its offsets, producer and
-    /// sequences are left.</summary>
+    /// <summary>Appends the batch to <paramref name="output"/>. A batch without records has no timestamps, and only its offsets, producer
+    /// and sequences are left.</summary>
     /// <param name="maxPlainBytes">Records that have at most this many bytes together are not compressed.</param>
     public void Build(PooledBuffer output, int maxPlainBytes = 0)
     {

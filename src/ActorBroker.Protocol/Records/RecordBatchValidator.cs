@@ -109,8 +109,8 @@ public static class RecordBatchValidator
     private static BatchError Invalid(string message) => new(ErrorCode.InvalidRecord, message);
 }
 
-/// <summary>The reason why a batch is refused. <c>default</c>: it is valid.</summary>
-/// <param name="Message">In Produce responses from version 8 on.</param>
+/// <summary>The reason why a batch is refused. The <c>default</c> value means that the batch is valid.</summary>
+/// <param name="Message">Produce responses have the message from version 8 on.</param>
 /// <param name="Records">The invalid records, if the others are valid (Produce response version 8, KIP-467).</param>
 public readonly record struct BatchError(ErrorCode Code, string? Message, ImmutableArray<RecordError> Records = default)
 {

@@ -22,7 +22,7 @@ public sealed class RecordCursor : IDisposable
 
     public RecordBatchHeader Header => _header;
 
-    /// <summary>Valid until the next call of a method.</summary>
+    /// <summary>The record is valid until the next call of a method.</summary>
     public RecordView Current => new(_records.Span, _layout, _header);
 
     /// <exception cref="RecordFormatException">The bytes are not the whole records and the offsets that the header has.</exception>

@@ -5,10 +5,10 @@ namespace ActorBroker.Protocol.Records;
 /// <summary>One header (KIP-82).</summary>
 public readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool hasValue)
 {
-    /// <summary>UTF-8.</summary>
+    /// <summary>The header's name in UTF-8.</summary>
     public ReadOnlySpan<byte> Key { get; } = key;
 
-    /// <summary>Empty for null.</summary>
+    /// <summary>The span is empty for null.</summary>
     public ReadOnlySpan<byte> Value { get; } = value;
 
     public bool HasValue { get; } = hasValue;

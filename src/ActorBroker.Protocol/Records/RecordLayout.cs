@@ -16,7 +16,7 @@ internal struct RecordLayout
     /// <summary>
     /// Reads the record at <paramref name="position"/> and moves to the next one. The headers are not checked.
     /// </summary>
-    /// <returns><c>false</c>: the bytes are not a whole record.</returns>
+    /// <returns>False if the bytes are not a whole record.</returns>
     public static bool TryRead(ReadOnlySpan<byte> records, ref int position, out RecordLayout layout)
     {
         layout = default;
@@ -24,7 +24,7 @@ internal struct RecordLayout
             return false;
         layout.End = position + length;
         var record = records[..layout.End];
-        position++; // The record's attributes: none are defined.
+        position++; // This byte has the record's attributes, of which none is defined.
         if (!ZigZag.TryReadInt64(record, ref position, out layout.TimestampDeltaMs)
             || !ZigZag.TryReadInt32(record, ref position, out layout.OffsetDelta)
             || !TryReadBytes(record, ref position, out layout.KeyAt, out layout.KeyLength)
@@ -37,7 +37,7 @@ internal struct RecordLayout
         return true;
     }
 
-    /// <summary>Whether the rest of the record consists of as many headers as the record says.</summary>
+    /// <summary>Returns whether the rest of the record consists of as many headers as the record says.</summary>
     public readonly bool HasWholeHeaders(ReadOnlySpan<byte> records)
     {
         var record = records[..End];
@@ -53,8 +53,9 @@ internal struct RecordLayout
     /// <summary>Replaces this record by the next one of its batch.</summary>
     /// <remarks>Earlier versions stored compressed batches unchecked. With a forged offset delta, a record could pass for another
     /// one.</remarks>
-    /// <param name="index">Of the next record in the batch.</param>
-    /// <exception cref="RecordFormatException">The bytes are not a whole record, or its offset is out of order or outside of the batch.</exception>
+    /// <param name="index">The index of the next record in the batch.</param>
+    /// <exception cref="RecordFormatException">The bytes are not a whole record, or its offset is out of order or outside of the
+    /// batch.</exception>
     public void ReadNext(ReadOnlySpan<byte> records, ref int position, int index, in RecordBatchHeader batch)
     {
         var at = position;
@@ -65,7 +66,7 @@ internal struct RecordLayout
         (this, position) = (next, at);
     }
 
-    /// <summary>Reads a length (-1: null) and skips that many bytes.</summary>
+    /// <summary>Reads a length, which is -1 for null, and skips that many bytes.</summary>
     internal static bool TryReadBytes(ReadOnlySpan<byte> bytes, ref int position, out int at, out int length)
     {
         at = 0;

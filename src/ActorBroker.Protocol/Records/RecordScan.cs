@@ -17,9 +17,9 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
 
     private const int PieceBytes = 64 << 10;
 
-    /// <summary>A batch of 1 MiB without compression has at most so many headers. Empty headers compress to nothing, but each one costs
-    /// time here and an object in each reader. So a record has at most so many, and a batch only <see cref="HeadersPerByte"/> more for each
-    /// of its bytes.</summary>
+    /// <summary>A batch of 1 MiB without compression has at most this many headers. Empty headers compress to nothing, but each costs time
+    /// here and an object in each reader. So a record has at most this many, and a batch only <see cref="HeadersPerByte"/> more for each of
+    /// its bytes.</summary>
     private const int MaxHeaders = 1 << 19;
 
     private const int HeadersPerByte = 8;
@@ -62,7 +62,7 @@ internal sealed class RecordScan(RecordBatchHeader header, TopicRecordRules rule
 
     public int Length { get; private set; }
 
-    /// <param name="scannedBytes">The scan has read so many bytes without compression, also if it refuses the batch.</param>
+    /// <param name="scannedBytes">The scan has read this many bytes without compression, also if it refuses the batch.</param>
     public static BatchError Check(
         ReadOnlySpan<byte> batch, in RecordBatchHeader header, TopicRecordRules rules, long nowMs, out int scannedBytes)
     {

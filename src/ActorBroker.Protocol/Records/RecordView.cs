@@ -24,7 +24,7 @@ public readonly ref struct RecordView
 
     public Offset Offset { get; }
 
-    /// <summary>Milliseconds since 1970; the batch's time where the topic's timestamps are the broker's.</summary>
+    /// <summary>The time in milliseconds since 1970. It is the batch's time if the topic has the broker's timestamps.</summary>
     public long TimestampMs { get; }
 
     /// <summary><see cref="TimestampMs"/>, limited to the years 1 to 9999, because a producer can send any number.</summary>
@@ -38,18 +38,18 @@ public readonly ref struct RecordView
 
     public bool HasKey => _layout.KeyLength >= 0;
 
-    /// <summary>Empty where there is none.</summary>
+    /// <summary>The span is empty if the record has no key.</summary>
     public ReadOnlySpan<byte> Key => HasKey ? _records.Slice(_layout.KeyAt, _layout.KeyLength) : default;
 
-    /// <summary><c>false</c>: a tombstone.</summary>
+    /// <summary>A record without a value is a tombstone.</summary>
     public bool HasValue => _layout.ValueLength >= 0;
 
-    /// <summary>Empty where there is none.</summary>
+    /// <summary>The span is empty if the record has no value.</summary>
     public ReadOnlySpan<byte> Value => HasValue ? _records.Slice(_layout.ValueAt, _layout.ValueLength) : default;
 
     public int HeaderCount => _layout.HeaderCount;
 
-    /// <summary>Bytes of key, value and headers.</summary>
+    /// <summary>The bytes of key, value and headers.</summary>
     public int Length => Key.Length + Value.Length + HeaderBytes.Length;
 
     internal long TimestampDeltaMs => _layout.TimestampDeltaMs;

@@ -2,16 +2,16 @@ using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Protocol.Records;
 
-/// <summary><c>compression.type</c> of a topic that is not <c>producer</c>: the broker compresses all batches with this
+/// <summary>The <c>compression.type</c> of a topic, if that is not <c>producer</c>. The broker compresses all batches with this
 /// codec.</summary>
-/// <param name="Level">The codec's compression level; <c>null</c>: Kafka's default.</param>
+/// <param name="Level">The codec's compression level, or null for Kafka's default.</param>
 public readonly record struct StoredCompression(CompressionCodec Codec, int? Level = null)
 {
     /// <summary>
     /// Compresses the records of a batch with this codec, which takes time. The header's other fields do not change.
     /// </summary>
     /// <param name="batch">A whole batch with a valid CRC.</param>
-    /// <param name="maxDecompressedBytes">Maximum size of the decompressed records.</param>
+    /// <param name="maxDecompressedBytes">The decompressed records may have at most this many bytes.</param>
     /// <exception cref="RecordFormatException">The records can't be decompressed, or are too large.</exception>
     public byte[] Apply(ReadOnlySpan<byte> batch, int maxDecompressedBytes)
     {

@@ -3,17 +3,20 @@ using System.Globalization;
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>The configs of a topic that apply to each batch that is appended to it.</summary>
-/// <param name="MaxMessageBytes"><c>max.message.bytes</c>: maximum size of a whole compressed batch.</param>
-/// <param name="SegmentBytes"><c>segment.bytes</c>: a batch must fit into a segment.</param>
+/// <param name="MaxMessageBytes">A whole compressed batch has at most this size (<c>max.message.bytes</c>).</param>
+/// <param name="SegmentBytes">A batch must fit into a segment (<c>segment.bytes</c>).</param>
 /// <param name="RequiresKeys"><c>cleanup.policy</c> has <c>compact</c>.</param>
-/// <param name="TimestampType"><c>message.timestamp.type</c>.</param>
-/// <param name="TimestampBeforeMaxMs"><c>message.timestamp.before.max.ms</c>; <see cref="long.MaxValue"/>: no limit.</param>
-/// <param name="TimestampAfterMaxMs"><c>message.timestamp.after.max.ms</c>; <see cref="long.MaxValue"/>: no limit.</param>
-/// <param name="MaxDecompressedBytes">Maximum size of a batch's records when they must be decompressed.</param>
-/// <param name="Stored"><c>compression.type</c>; <c>null</c>: <c>producer</c>, so batches are stored as they are.</param>
-/// <param name="DeliveryDelayMs"><c>delivery.delay.ms</c>; -1: records never wait.</param>
+/// <param name="TimestampType">The value of <c>message.timestamp.type</c>.</param>
+/// <param name="TimestampBeforeMaxMs">The value of <c>message.timestamp.before.max.ms</c>. <see cref="long.MaxValue"/> means no
+/// limit.</param>
+/// <param name="TimestampAfterMaxMs">The value of <c>message.timestamp.after.max.ms</c>. <see cref="long.MaxValue"/> means no
+/// limit.</param>
+/// <param name="MaxDecompressedBytes">The decompressed records of a batch have at most this many bytes.</param>
+/// <param name="Stored">The value of <c>compression.type</c>. Null stands for <c>producer</c>, with which batches are stored as they
+/// are.</param>
+/// <param name="DeliveryDelayMs">The value of <c>delivery.delay.ms</c>. With -1 records never wait.</param>
 /// <param name="AllowsDeletion"><c>cleanup.policy</c> has <c>delete</c>, so DeleteRecords may remove the oldest records.</param>
-/// <param name="HasKeyIndex"><c>key.index.enable</c>: the leader checks the <see cref="KeyHeaders"/> of the records.</param>
+/// <param name="HasKeyIndex">The leader checks the <see cref="KeyHeaders"/> of the records (<c>key.index.enable</c>).</param>
 public sealed record TopicRecordRules(
     int MaxMessageBytes,
     int SegmentBytes,

@@ -13,8 +13,7 @@ public static class ZigZag
     /// <summary>Java's consumer fails on a longer encoding, also of a small number.</summary>
     private const int MaxBytesOfInt32 = 5;
 
-    /// <returns><c>false</c>: the bytes end within the number, or it has more than 32 bits. The position is then
-    /// undefined.</returns>
+    /// <returns>False if the bytes end within the number, or if it has more than 32 bits. The position is then undefined.</returns>
     public static bool TryReadInt32(ReadOnlySpan<byte> bytes, ref int position, out int value)
     {
         var start = position;
@@ -27,8 +26,7 @@ public static class ZigZag
         return true;
     }
 
-    /// <returns><c>false</c>: the bytes end within the number, or it has more than 64 bits. The position is then
-    /// undefined.</returns>
+    /// <returns>False if the bytes end within the number, or if it has more than 64 bits. The position is then undefined.</returns>
     public static bool TryReadInt64(ReadOnlySpan<byte> bytes, ref int position, out long value)
     {
         var raw = 0UL;

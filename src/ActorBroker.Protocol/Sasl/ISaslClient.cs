@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol.Sasl;
 /// <summary>The client's side of one authentication.</summary>
 public interface ISaslClient
 {
-    /// <summary>The next token to send; null: the server has proved what it must, and the authentication is complete.</summary>
+    /// <summary>Returns the next token to send, or null if the server has proved what it must and the authentication is complete.</summary>
     /// <param name="challenge">The server's answer to the last token; empty before the first one.</param>
     /// <exception cref="SaslException">The answer is not of this mechanism, or the server does not know the password.</exception>
     byte[]? Next(ReadOnlySpan<byte> challenge);
@@ -21,7 +21,7 @@ public sealed class SaslException(ErrorCode code, string message) : Exception(me
     public ErrorCode Code { get; } = code;
 }
 
-/// <summary>PLAIN (RFC 4616).</summary>
+/// <summary>The client's side of PLAIN (RFC 4616).</summary>
 public sealed class PlainClient(string user, string password) : ISaslClient
 {
     private bool _sent;

@@ -11,7 +11,7 @@ public sealed class OAuthBearerClient(string token) : ISaslClient
 
     public byte[]? Next(ReadOnlySpan<byte> challenge)
     {
-        // A challenge is an error, which must be confirmed.
+        // A challenge is an error, which the client must confirm.
         if (_sent) return challenge.IsEmpty ? null : [1];
         _sent = true;
         return Encoding.UTF8.GetBytes($"n,,\u0001auth=Bearer {token}\u0001\u0001");

@@ -4,13 +4,13 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Protocol.Sasl;
 
 /// <summary>The name and password with which a client logs in at brokers, or a broker at others.</summary>
-/// <param name="Mechanism">PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.</param>
-/// <param name="Name">Empty with OAUTHBEARER, because the token has the name.</param>
-/// <param name="Password">With OAUTHBEARER the token.</param>
+/// <param name="Mechanism">The mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.</param>
+/// <param name="Name">The name is empty with OAUTHBEARER, because the token has the name.</param>
+/// <param name="Password">With OAUTHBEARER this is the token.</param>
 public sealed record SaslUser(string Mechanism, string Name, string Password)
 {
     /// <param name="choose">Sends the request and waits for its response, as does <paramref name="authenticate"/>.</param>
-    /// <returns>After this time the login must be repeated; null: never.</returns>
+    /// <returns>The time after which the client must repeat the login, or null if it need not.</returns>
     /// <exception cref="SaslException">The broker refuses the login.</exception>
     public async Task<TimeSpan?> LogInAsync(
         Func<SaslHandshakeRequest, Task<SaslHandshakeResponse>> choose, Func<SaslAuthenticateRequest, Task<SaslAuthenticateResponse>> authenticate)
@@ -32,5 +32,5 @@ public sealed record SaslUser(string Mechanism, string Name, string Password)
         return answer.SessionLifetimeMs > 0 ? TimeSpan.FromMilliseconds(answer.SessionLifetimeMs) : null;
     }
 
-    public override string ToString() => $"{Name} by {Mechanism}"; // Without the password.
+    public override string ToString() => $"{Name} by {Mechanism}"; // The text must not have the password.
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.Protocol.Sasl;
 /// <summary>The functions of SCRAM (RFC 5802, section 2.2) with the hash of a mechanism.</summary>
 public static class ScramHash
 {
-    /// <summary>Kafka's limits (KIP-554).</summary>
+    /// <summary>These are Kafka's limits (KIP-554).</summary>
     public const int MinIterations = 4096, MaxIterations = 16384;
 
     /// <summary>The length of the salts that ActorBroker creates.</summary>
@@ -35,7 +35,7 @@ public static class ScramHash
     public static byte[] Hmac(ScramMechanism mechanism, ReadOnlySpan<byte> key, string data) =>
         Hmac(mechanism, key, Encoding.UTF8.GetBytes(data));
 
-    /// <summary>Hi(password, salt, iterations). Slow on purpose: about a millisecond for 4096 iterations.</summary>
+    /// <summary>Computes Hi(password, salt, iterations). That is slow on purpose: 4096 iterations take about a millisecond.</summary>
     public static byte[] SaltedPassword(ScramMechanism mechanism, string password, ReadOnlySpan<byte> salt, int iterations) =>
         Rfc2898DeriveBytes.Pbkdf2(Encoding.UTF8.GetBytes(password), salt, iterations, AlgorithmOf(mechanism), LengthOf(mechanism));
 

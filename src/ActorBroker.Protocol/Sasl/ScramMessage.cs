@@ -12,11 +12,11 @@ public readonly struct ScramMessage
 
     public static ScramMessage Parse(ReadOnlySpan<byte> token) => new(Encoding.UTF8.GetString(token).Split(','));
 
-    /// <summary>The value of the attribute at this place; null if another one is there.</summary>
+    /// <summary>The value of the attribute at this place, or null if another attribute is there.</summary>
     public string? this[int place, char name] =>
         place < _attributes.Length && _attributes[place] is [var found, '=', ..] && found == name ? _attributes[place][2..] : null;
 
-    /// <summary>Decodes a value in Base64; null if it is none.</summary>
+    /// <summary>Decodes a value in Base64, and returns null for any other text.</summary>
     public static byte[]? Bytes(string? text)
     {
         if (text is null || !Base64.IsValid(text)) return null;

@@ -12,7 +12,7 @@ internal static class CertificateFiles
     /// <summary>The first bytes of Java's old format.</summary>
     private static ReadOnlySpan<byte> OldJavaFormat => [0xfe, 0xed, 0xfe, 0xed];
 
-    /// <summary>Is it the path of a file, and not PEM itself?</summary>
+    /// <summary>Returns whether the text is the path of a file, and not PEM itself.</summary>
     public static bool IsPath(string source) => !source.Contains(PemStart, StringComparison.Ordinal);
 
     /// <summary>Reads a certificate with its private key, which is the first of the result, and the certificates of its issuers.</summary>
@@ -31,7 +31,7 @@ internal static class CertificateFiles
         using var own = password is null ? X509Certificate2.CreateFromPem(text, key) : X509Certificate2.CreateFromEncryptedPem(text, key, password);
         var all = new X509Certificate2Collection();
         all.ImportFromPem(text);
-        // Not the certificate that was made from PEM, because Windows can't use its key for TLS.
+        // The certificate is imported again, because Windows can't use a key for TLS that was read from PEM.
         all[0] = new X509Certificate2(own.Export(X509ContentType.Pkcs12));
         return all;
     }

@@ -8,7 +8,7 @@ namespace ActorBroker.Protocol.Tls;
 /// <summary>The certificates of <see cref="TlsSettings"/>. New connections use changed files, without a restart. Thread-safe.</summary>
 public sealed class TlsCertificates
 {
-    /// <summary>Between two checks for changed files.</summary>
+    /// <summary>The broker checks this often whether the files have changed.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1", ClientAuthentication = "1.3.6.1.5.5.7.3.2";
@@ -22,7 +22,7 @@ public sealed class TlsCertificates
     private (DateTime Written, long Length)[] _loaded;
     private long _checked;
 
-    /// <param name="failed">Called when changed files can't be read. The earlier certificates stay in use.</param>
+    /// <param name="failed">This action gets the error if changed files can't be read. The earlier certificates stay in use.</param>
     /// <exception cref="CryptographicException">The content is damaged, or a password is wrong.</exception>
     /// <exception cref="IOException">A file can't be read.</exception>
     public TlsCertificates(TlsSettings settings, TimeProvider time, Action<Exception> failed)
@@ -36,11 +36,12 @@ public sealed class TlsCertificates
 
     private sealed record Loaded(SslStreamCertificateContext? Own, X509Certificate2Collection? Trusted);
 
-    /// <summary>The own certificate with its private key; null: there is none.</summary>
+    /// <summary>This side's certificate with its private key, or null if it has none.</summary>
     public X509Certificate2? Own => Current().Own?.TargetCertificate;
 
-    /// <summary>May the certificate's owner connect to this broker as another broker, and accept its connections?</summary>
-    /// <param name="sent">Has the issuers that the other side has sent. Akka.Remote sends none, so those of this side are used too.</param>
+    /// <summary>Returns whether the certificate's owner may connect to this broker as another broker, and accept its connections.</summary>
+    /// <param name="sent">The chain has the issuers that the other side has sent. Akka.Remote sends none, so the issuers of this side are
+    /// used too.</param>
     public bool Trusts(X509Certificate2 certificate, X509Chain? sent)
     {
         var now = Current();
@@ -129,7 +130,7 @@ public sealed class TlsCertificates
                 var files = StateOfFiles();
                 if (files.AsSpan().SequenceEqual(_loaded)) return _current;
                 _current = Load();
-                _loaded = files; // Otherwise the next check tries again: the files may be incomplete.
+                _loaded = files; // After an error the next check tries again, because the files may be incomplete.
             }
             catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
             {

@@ -3,8 +3,8 @@ using System.Security.Authentication;
 namespace ActorBroker.Protocol.Tls;
 
 /// <summary>Where a side of TLS has its own certificate, and those that it trusts: Kafka's <c>ssl.</c> keys.</summary>
-/// <param name="Own">Null: no certificate.</param>
-/// <param name="Trusted">Null: the operating system's.</param>
+/// <param name="Own">This side's certificate, or null if it has none.</param>
+/// <param name="Trusted">The trusted certificates, or null for those of the operating system.</param>
 public sealed record TlsSettings(TlsStore? Own, TlsStore? Trusted, SslProtocols Protocols)
 {
     /// <param name="valueOf">Returns the value of a key, or null.</param>
@@ -27,7 +27,7 @@ public sealed record TlsSettings(TlsStore? Own, TlsStore? Trusted, SslProtocols 
 
     private static SslProtocols ProtocolsOf(string? names)
     {
-        var protocols = SslProtocols.None; // The operating system's choice.
+        var protocols = SslProtocols.None; // With None the operating system chooses.
         foreach (var name in (names ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
             protocols |= name switch
             {
@@ -39,10 +39,10 @@ public sealed record TlsSettings(TlsStore? Own, TlsStore? Trusted, SslProtocols 
     }
 }
 
-/// <summary>Certificates. Each text is PEM, or the path of a file in PEM or PKCS#12.</summary>
-/// <param name="Key">The private key; null: it is in the file of the certificates.</param>
+/// <summary>A store of certificates. Each text is PEM, or the path of a file in PEM or PKCS#12.</summary>
+/// <param name="Key">The private key, or null if it is in the file of the certificates.</param>
 public sealed record TlsStore(string Certificates, string? Key, string? Password, string? KeyPassword)
 {
-    /// <summary>Without keys and passwords, for logs.</summary>
+    /// <summary>Returns a text for logs, without keys and passwords.</summary>
     public override string ToString() => CertificateFiles.IsPath(Certificates) ? Certificates : "PEM";
 }
