@@ -17,7 +17,7 @@ public sealed partial class ConfigPagesTests(WebFixture broker) : IClassFixture<
     {
         var sections = ConfFile.Read(file).GroupBy(key => (key.Section, key.Intro)).Select(section =>
             $"## {(kind == "persistence" ? "akka.persistence." : "")}{section.Key.Section}\n\n"
-            + (section.Key.Intro.Length == 0 ? "" : $"{Linked(section.Key.Intro)}\n\n") + TableOf(section));
+            + (section.Key.Intro.Length == 0 ? "" : $"{Linked(section.Key.Intro)}\n\n") + $"{ListOf(section)}\n");
         Verify($"{kind}-configs.md", ($"{kind} configs", string.Concat(sections)));
     }
 
@@ -36,23 +36,27 @@ public sealed partial class ConfigPagesTests(WebFixture broker) : IClassFixture<
     public void The_page_of_differences_has_the_marked_keys_and_the_missing_apis() => Verify(
         "differences-from-kafka.md",
         ("api differences", KafkaApis.Differences()),
-        ("broker differences", TableOf(ConfFile.Read("reference.conf").Where(Differs))),
-        ("client differences", TableOf(ConfFile.Read("client.conf").Where(Differs))));
+        ("broker differences", ListOf(ConfFile.Read("reference.conf").Where(Differs))),
+        ("client differences", ListOf(ConfFile.Read("client.conf").Where(Differs))));
 
     private static bool Differs(ConfFile.Key key) => MarkOfDifference().IsMatch(key.Comment);
 
-    private static string TableOf(IEnumerable<ConfFile.Key> keys) =>
-        Table(["key", "default", "meaning"], keys.Select(key => (string[])[Code(key.Name), Code(key.Value), Linked(key.Comment)]));
+    private static string ListOf(IEnumerable<ConfFile.Key> keys) =>
+        string.Concat(keys.Select(key => Entry(key.Name, key.Value, Linked(key.Comment))));
+
+    /// <summary>Keys and defaults are too wide for a table, so each key is an item of a list.</summary>
+    private static string Entry(string name, string? value, string meaning) =>
+        $"- **{Code(name)}**{(string.IsNullOrEmpty(value) ? "" : $" = {Code(value)}")}{(meaning.Length == 0 ? "" : $"<br>{meaning}")}\n";
 
     private static string Linked(string comment) => PathOfPage().Replace(Plain(comment), "[$0](../$1)");
 
     private async Task<string> DescribeAsync(ConfigResourceType type, string name)
     {
         var configs = await new ConfigAdmin(broker.Client).DescribeAsync(type, name, CancellationToken.None);
-        return Table(
-            ["key", "default", "from the broker's", "meaning"],
-            configs.OrderBy(config => config.Name, StringComparer.Ordinal).Select(config => (string[])
-                [Code(config.Name), Code(config.Value), Code(BrokerKeyOf(config)), Linked(config.Documentation ?? "")]));
+        return string.Concat(
+            from config in configs.OrderBy(config => config.Name, StringComparer.Ordinal)
+            let source = BrokerKeyOf(config) is { } key ? $" Broker config: {Code(key)}." : ""
+            select Entry(config.Name, config.Value, Linked(config.Documentation ?? "") + source));
     }
 
     /// <summary>A broker key without a value is no synonym in the answer, so the comment in reference.conf is asked first.</summary>
