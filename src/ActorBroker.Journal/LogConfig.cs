@@ -10,26 +10,26 @@ public sealed record LogConfig
 {
     public static readonly LogConfig Default = new();
 
-    /// <summary><c>segment.bytes</c>: maximum size of a segment.</summary>
+    /// <summary>A segment has at most this size (<c>segment.bytes</c>).</summary>
     public int SegmentBytes { get; init; } = 1 << 30;
 
-    /// <summary><c>segment.ms</c>: maximum age of the active segment, by the records' timestamps.</summary>
+    /// <summary>The active segment has at most this age, by the records' timestamps (<c>segment.ms</c>).</summary>
     public long SegmentMs { get; init; } = 7 * 24 * 3600 * 1000L;
 
     /// <summary><c>segment.jitter.ms</c>: each segment is closed up to this much earlier, so that logs do not roll
     /// together.</summary>
     public long SegmentJitterMs { get; init; }
 
-    /// <summary><c>segment.index.bytes</c>: maximum size of a segment's index.</summary>
+    /// <summary>A segment's index has at most this size (<c>segment.index.bytes</c>).</summary>
     public int SegmentIndexBytes { get; init; } = 10 << 20;
 
-    /// <summary><c>index.interval.bytes</c>: log bytes between two index entries.</summary>
+    /// <summary>The log has this many bytes between two index entries (<c>index.interval.bytes</c>).</summary>
     public int IndexIntervalBytes { get; init; } = 4096;
 
-    /// <summary><c>retention.ms</c>; -1: no limit.</summary>
+    /// <summary>The value of <c>retention.ms</c>, or -1 for no limit.</summary>
     public long RetentionMs { get; init; } = 7 * 24 * 3600 * 1000L;
 
-    /// <summary><c>retention.bytes</c>; -1: no limit.</summary>
+    /// <summary>The value of <c>retention.bytes</c>, or -1 for no limit.</summary>
     public long RetentionBytes { get; init; } = -1;
 
     /// <summary><c>cleanup.policy</c> contains <c>delete</c>: segments are deleted by age and size.</summary>
@@ -47,28 +47,28 @@ public sealed record LogConfig
     /// <summary><c>min.cleanable.dirty.ratio</c>: the log is compacted when a larger share of it is uncompacted.</summary>
     public double MinCleanableDirtyRatio { get; init; } = 0.5;
 
-    /// <summary><c>min.compaction.lag.ms</c>: minimum age of records that are compacted.</summary>
+    /// <summary>Compaction leaves records alone until they have this age (<c>min.compaction.lag.ms</c>).</summary>
     public long MinCompactionLagMs { get; init; }
 
-    /// <summary><c>max.compaction.lag.ms</c>: age at which records are compacted whatever the ratio is.</summary>
+    /// <summary>Records of this age are compacted whatever the ratio is (<c>max.compaction.lag.ms</c>).</summary>
     public long MaxCompactionLagMs { get; init; } = long.MaxValue;
 
-    /// <summary><c>delete.retention.ms</c>: time from the compaction of a tombstone to its removal.</summary>
+    /// <summary>A tombstone stays for this time after its first compaction (<c>delete.retention.ms</c>).</summary>
     public long DeleteRetentionMs { get; init; } = 24 * 3600 * 1000L;
 
-    /// <summary><c>file.delete.delay.ms</c>: time between the renaming and the removal of a deleted segment's files.</summary>
+    /// <summary>The files of a deleted segment are removed this long after they were renamed (<c>file.delete.delay.ms</c>).</summary>
     public long FileDeleteDelayMs { get; init; } = 60_000;
 
-    /// <summary><c>flush.messages</c>: number of unflushed records at which a flush is due. 1: flush before each
+    /// <summary>A flush is due at this many unflushed records (<c>flush.messages</c>). With 1 the broker flushes before each
     /// acknowledgement.</summary>
     public long FlushMessages { get; init; } = long.MaxValue;
 
-    /// <summary><c>flush.ms</c>: time since the last flush after which one is due.</summary>
+    /// <summary>A flush is due this long after the last one (<c>flush.ms</c>).</summary>
     public long FlushMs { get; init; } = long.MaxValue;
 
-    /// <summary><c>message.timestamp.type</c>.</summary>
+    /// <summary>The value of <c>message.timestamp.type</c>.</summary>
     public TimestampType TimestampType { get; init; } = TimestampType.CreateTime;
 
-    /// <summary><c>producer.id.expiration.ms</c>, a key of the broker: idle time after which a producer id expires.</summary>
+    /// <summary>A producer id expires after this idle time (the broker's <c>producer.id.expiration.ms</c>).</summary>
     public long ProducerIdExpirationMs { get; init; } = 24 * 3600 * 1000L;
 }

@@ -12,16 +12,16 @@ namespace ActorBroker.Journal;
 /// </summary>
 public static class LogReading
 {
-    /// <summary>Maximum size of one batch's decompressed records when a timestamp is searched.</summary>
+    /// <summary>A search for a timestamp decompresses at most this many bytes of one batch.</summary>
     private const int MaxDecompressedBytes = 256 << 20;
 
     /// <summary>Finds the batches from an offset on, as a range of one segment's file.</summary>
     /// <param name="from">The first batch of the range contains this offset, or is the next one after it.</param>
     /// <param name="upTo">The range ends before the first batch with this or a later offset.</param>
-    /// <param name="maxBytes">Maximum size of the range, which has only whole batches.</param>
+    /// <param name="maxBytes">The range has at most this size, and only whole batches.</param>
     /// <param name="minOneBatch">The range has the first batch even if that is larger than <paramref name="maxBytes"/>.</param>
-    /// <param name="range">The caller disposes it. Empty: there are no records yet.</param>
-    /// <returns><c>false</c>: the offset is before the log's start or after its end.</returns>
+    /// <param name="range">The caller disposes the range. It is empty if there are no records yet.</param>
+    /// <returns>False if the offset is before the log's start or after its end.</returns>
     /// <exception cref="IOException">The disk can't be read.</exception>
     /// <exception cref="LogStorageException">A segment is missing; the message names the offsets of the lost records.</exception>
     public static bool TryRead(
@@ -50,8 +50,8 @@ public static class LogReading
     }
 
     /// <summary>Finds batches for a consumer with <c>read_committed</c>, which skips the records of aborted transactions.</summary>
-    /// <param name="aborted">The aborted transactions with records in the range, ordered by their first offsets. There may be some more, whose records
-    /// follow within one index interval.</param>
+    /// <param name="aborted">The aborted transactions with records in the range, ordered by their first offsets. There may be some more,
+    /// whose records follow within one index interval.</param>
     /// <inheritdoc cref="TryRead"/>
     public static bool TryReadCommitted(
         this PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, out LogRange range,
@@ -109,7 +109,8 @@ public static class LogReading
         return found ?? (IReadOnlyList<AbortedTransaction>)[];
     }
 
-    /// <summary>Where a reader can continue after a damaged batch: at the next batch with an index entry, or in the next segment.</summary>
+    /// <summary>Returns where a reader can continue after a damaged batch: at the next batch with an index entry, or in the next
+    /// segment.</summary>
     /// <param name="at">An offset of the damaged batch.</param>
     /// <exception cref="IOException">The disk can't be read.</exception>
     public static Offset AfterDamage(this PartitionLog log, Offset at)
@@ -128,7 +129,7 @@ public static class LogReading
     }
 
     /// <summary>The first record whose timestamp is at or above the given one, for ListOffsets.</summary>
-    /// <returns><c>null</c>: all records are older.</returns>
+    /// <returns>Null if all records are older.</returns>
     /// <exception cref="IOException">The disk can't be read, or a segment is missing.</exception>
     public static FoundRecord? OffsetForTimestamp(this PartitionLog log, long timestampMs) => OnSegments(log, segments =>
     {
@@ -160,8 +161,8 @@ public static class LogReading
         }
     }
 
-    /// <param name="range"><c>null</c>: there are no records yet.</param>
-    /// <returns>Names lost records, unless the segment list is outdated. <c>null</c>: no records are lost.</returns>
+    /// <param name="range">The range is null if there are no records yet.</param>
+    /// <returns>An error that names lost records, unless the segment list is outdated. Null means that no records are lost.</returns>
     private static LogStorageException? Find(
         PartitionLog log, SegmentList segments, long activeBytes, Offset logEnd, Offset from, Offset upTo, int maxBytes, bool minOneBatch,
         out LogRange? range)
@@ -197,8 +198,8 @@ public static class LogReading
         return null;
     }
 
-    /// <summary>The range has only the empty batch with which a compacted segment ends. Some clients fail if they receive no record, for example
-    /// kafka-python 2.0, so they get the next segment's records instead.</summary>
+    /// <summary>The range has only the empty batch with which a compacted segment ends. Some clients fail if they receive no record, for
+    /// example kafka-python 2.0, so they get the next segment's records instead.</summary>
     private static bool IsSegmentEnd(LogRange range)
     {
         if (range.LengthBytes != RecordBatchHeader.SizeBytes) return false;
@@ -214,7 +215,7 @@ public static class LogReading
         + $"read at offset {to}.", cause);
 
     /// <param name="end">The end of the segment: its position, and the offset of the next record.</param>
-    /// <returns><c>false</c>: the segment has no batch at or after the offset.</returns>
+    /// <returns>False if the segment has no batch at or after the offset.</returns>
     private static bool TryFind(
         LogSegment segment, Offset from, Offset? upTo, (long Position, Offset Offset) end, int maxBytes, bool minOneBatch, out LogRange? range)
     {

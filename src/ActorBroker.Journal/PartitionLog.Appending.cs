@@ -17,8 +17,8 @@ public sealed partial class PartitionLog
     private bool _tailIsTorn;
     private LeaderEpochs _epochsBeforeStaged = LeaderEpochs.Empty;
 
-    /// <summary>The producers at the log's end, from the last failed write; null: the log has changed since. On a full disk each append
-    /// fails, and must not read the log again.</summary>
+    /// <summary>The producers at the log's end after the last failed write, or null if the log has changed since. On a full disk each
+    /// append fails, and must not read the log again.</summary>
     private IReadOnlyList<ProducerSnapshotEntry>? _producersAtEnd;
 
     public int StagedCount => _staged.Count;
@@ -34,7 +34,6 @@ public sealed partial class PartitionLog
     /// bytes. The batch is in the log after <see cref="WriteStaged"/>; until then the bytes must not change.
     /// </summary>
     /// <param name="batch">One whole, valid batch.</param>
-    /// <param name="header">Its header.</param>
     /// <exception cref="ArgumentException">The log has a higher leader epoch: the caller is no longer the leader.</exception>
     public LogAppendInfo Stage(Memory<byte> batch, in RecordBatchHeader header, Epoch leaderEpoch, long nowMs)
     {
@@ -55,7 +54,7 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>Stages batches of the leader unchanged: they keep its offsets, epochs and timestamps.</summary>
-    /// <returns><c>false</c>: they are not whole, valid batches that continue this log. Nothing is staged.</returns>
+    /// <returns>False if the bytes are not whole, valid batches that continue this log. Nothing is staged then.</returns>
     public bool TryStageFromLeader(ReadOnlyMemory<byte> batches, long nowMs)
     {
         var (next, epoch, bytes) = (_staged.EndOffset, Epochs.Latest, 0);
@@ -174,7 +173,7 @@ public sealed partial class PartitionLog
         Flush(); // Otherwise batches of the failed write may follow the next ones after a power cut.
     }
 
-    /// <summary>After a failed write: resets epochs and producers to what the log has.</summary>
+    /// <summary>Resets the epochs and the producers to what the log has, after a failed write.</summary>
     private void DropStaged(long nowMs)
     {
         var haveProducers = _staged.HaveProducers;
@@ -202,5 +201,5 @@ public sealed partial class PartitionLog
 }
 
 /// <summary>The offsets of an appended batch.</summary>
-/// <param name="LogAppendTimeMs">The broker's time in the batch; -1: the batch has the producer's times.</param>
+/// <param name="LogAppendTimeMs">The broker's time in the batch, or -1 if the batch has the producer's times.</param>
 public readonly record struct LogAppendInfo(Offset BaseOffset, Offset LastOffset, long LogAppendTimeMs);

@@ -63,12 +63,12 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>The part of the log that must be compacted now, for any thread. May read files.</summary>
-    /// <returns><c>null</c>: none.</returns>
+    /// <summary>Finds the part of the log that must be compacted now. Any thread may call it, and it may read files.</summary>
+    /// <returns>Null if no part must be compacted.</returns>
     /// <exception cref="IOException">The disk can't be read.</exception>
     public CompactionRange? FindDirty(long nowMs)
     {
-        var truncations = Truncations; // Before the segments, so that a truncation in between is noticed.
+        var truncations = Truncations; // The count is read before the segments, so that a truncation in between is noticed.
         var segments = Segments;
         try
         {
@@ -87,17 +87,17 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Did a read fail because retention or DeleteRecords has removed the oldest of these segments meanwhile? On any
-    /// thread.</summary>
+    /// <summary>Returns whether a read has failed because retention or DeleteRecords has removed the oldest of these segments meanwhile.
+    /// Any thread may call it.</summary>
     internal bool HasDeleted(SegmentList segments, Exception failure) =>
         LogStorageException.KindOf(failure) == LogStorageFailure.Inaccessible && FirstSegmentOffset != segments.All[0].BaseOffset;
 
-    /// <summary>After a crash, recovery reads the batches from the checkpointed recovery point on. It must not find compacted segments there: their
-    /// batches do not show where each leader epoch began. On any thread.</summary>
+    /// <summary>After a crash, recovery reads the batches from the checkpointed recovery point on. It must not find compacted segments
+    /// there, because their batches do not show where each leader epoch began. Any thread may call this method.</summary>
     internal void SaveRecoveryPoint() => _saveCheckpoints?.Invoke(this);
 
     /// <summary>Puts a compacted segment into the log. Readers of the old segments can go on.</summary>
-    /// <returns><c>false</c>: the log has changed meanwhile, and the segment must not be used.</returns>
+    /// <returns>False if the log has changed meanwhile. The segment must not be used then.</returns>
     /// <exception cref="LogStorageException">Renaming files failed. The log is offline; opening it again finishes or undoes the
     /// replacement.</exception>
     /// <remarks>If the process ends in between, <see cref="Recovery.LogFolder"/> finishes the replacement as soon as all new files have the

@@ -6,7 +6,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Journal;
 
-/// <summary>Removing records: at the log's end a follower truncates, at its start DeleteRecords and retention delete.</summary>
+/// <summary>This part removes records. A follower truncates the log's end, and DeleteRecords and retention delete at its start.</summary>
 public sealed partial class PartitionLog
 {
     /// <summary>Renamed segments whose files are removed after <c>file.delete.delay.ms</c>.</summary>
@@ -29,7 +29,7 @@ public sealed partial class PartitionLog
         Shorten(() =>
         {
             var (keep, position, end) = Locate(offset);
-            // The last segment first, so that a crash in between leaves no gap.
+            // The last segment is deleted first, so that a crash in between leaves no gap.
             DeleteFrom(keep + 1, nowMs);
             Volatile.Write(ref _logEnd, end.Value);
             Active.Truncate(position, end);
@@ -57,7 +57,7 @@ public sealed partial class PartitionLog
     });
 
     /// <summary>Deletes the records below an offset: for DeleteRecords, or as the leader's log starts there.</summary>
-    /// <returns><c>false</c>: the offset is above the log's end, and nothing is deleted.</returns>
+    /// <returns>False if the offset is above the log's end. Nothing is deleted then.</returns>
     public bool AdvanceLogStart(Offset offset, long nowMs)
     {
         if (offset > LogEndOffset) return false;
@@ -75,10 +75,8 @@ public sealed partial class PartitionLog
         return true;
     }
 
-    /// <summary>
-    /// The periodic maintenance: deletes segments by retention, closes a segment that is overdue for compaction, removes the files of
-    /// deleted segments after their delay, rebuilds damaged indexes, closes idle files, and expires idle producers.
-    /// </summary>
+    /// <summary>Does the periodic maintenance: it deletes segments by retention, closes a segment that is overdue for compaction, removes
+    /// the files of deleted segments after their delay, rebuilds damaged indexes, closes idle files, and expires idle producers.</summary>
     public void ApplyRetention(long nowMs)
     {
         ThrowIfUnusable();
@@ -198,7 +196,7 @@ public sealed partial class PartitionLog
 
     private void MarkDeleted(LogSegment segment, long nowMs)
     {
-        UnlinkDeleted(deleted => deleted.Segment.BaseOffset == segment.BaseOffset); // The new one needs the names.
+        UnlinkDeleted(deleted => deleted.Segment.BaseOffset == segment.BaseOffset); // The new segment needs these names.
         segment.RenameToDeleted();
         _namesAreUnflushed = true;
         _deleted.Enqueue(new(segment, nowMs + Math.Min(Config.FileDeleteDelayMs, long.MaxValue - nowMs)));

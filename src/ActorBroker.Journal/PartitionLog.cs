@@ -59,7 +59,7 @@ public sealed partial class PartitionLog : IDisposable
 
     public string Directory { get; }
 
-    /// <summary>The owner replaces it when the topic's configuration changes.</summary>
+    /// <summary>The owner replaces the config when the topic's configuration changes.</summary>
     public LogConfig Config { get; set; }
 
     /// <summary>The idempotent producers of this log. The owner checks a batch there before it stages the batch.</summary>
@@ -73,29 +73,29 @@ public sealed partial class PartitionLog : IDisposable
     /// </summary>
     public Offset LogEndOffset => new(Volatile.Read(ref _logEnd));
 
-    /// <summary>All records below it are flushed.</summary>
+    /// <summary>All records below this offset are flushed.</summary>
     public Offset RecoveryPoint => new(Volatile.Read(ref _recoveryPoint));
 
-    /// <summary>
-    /// The replica sets it. It is checkpointed with the log, and retention deletes nothing at or above it. After opening it has
-    /// the checkpointed value, between log start and log end.
-    /// </summary>
+    /// <summary>The replica sets the high watermark. It is checkpointed with the log, and retention deletes nothing at or above it. After
+    /// opening it has the checkpointed value, between log start and log end.</summary>
     public Offset HighWatermark
     {
         get => new(Volatile.Read(ref _highWatermark));
         set => Volatile.Write(ref _highWatermark, value.Value);
     }
 
-    /// <summary>Where the oldest open transaction begins; none: no transaction is open. Any thread may read it.</summary>
+    /// <summary>The offset at which the oldest open transaction begins, or none if no transaction is open. Any thread may read
+    /// it.</summary>
     public Offset FirstOpenTransaction => new(Volatile.Read(ref _firstOpenTransaction));
 
-    /// <summary>Last stable offset (LSO): where a read_committed consumer stops, because a transaction is open from there on.</summary>
+    /// <summary>Returns the last stable offset (LSO). A read_committed consumer stops there, because a transaction is open from there
+    /// on.</summary>
     public Offset LastStableOffset(Offset highWatermark) =>
         FirstOpenTransaction is { IsNone: false } open && open < highWatermark ? Offset.Max(open, LogStartOffset) : highWatermark;
 
     public LeaderEpochs Epochs => _epochs.Epochs;
 
-    /// <summary>Of all segments, without indexes.</summary>
+    /// <summary>The size of all segments, without their indexes.</summary>
     public long SizeBytes
     {
         get
@@ -169,13 +169,13 @@ public sealed partial class PartitionLog : IDisposable
         Guarded("Writing", () => UnlessDiskIsFull(_epochs.Save));
     }
 
-    /// <summary>The epoch of the last record; none in an empty log.</summary>
+    /// <summary>The epoch of the last record, or none in an empty log.</summary>
     public Epoch LastEpoch => LogEndOffset > LogStartOffset ? Epochs.At(LogEndOffset + -1) : Epoch.None;
 
-    /// <summary>Where an epoch's records end in this log.</summary>
+    /// <summary>Returns where an epoch's records end in this log.</summary>
     public EpochEnd EndOffsetForEpoch(Epoch epoch) => Epochs.EndOf(epoch, LogEndOffset);
 
-    /// <summary>Records that a power cut may lose.</summary>
+    /// <summary>The number of records that a power cut may lose.</summary>
     public long UnflushedRecords => Math.Max(LogEndOffset - RecoveryPoint, 0);
 
     /// <summary><c>flush.messages</c> demands a flush before the written records are acknowledged.</summary>
@@ -245,10 +245,8 @@ public sealed partial class PartitionLog : IDisposable
     }
 
     /// <summary>Closes all files. Ranges that were read before stay readable.</summary>
-    /// <param name="clean">
-    /// Flush the log and write a producer snapshot, so that the next start need not read the log. Otherwise the files stay as
-    /// after a crash.
-    /// </param>
+    /// <param name="clean">The method flushes the log and writes a producer snapshot, so that the next start need not read the log.
+    /// Otherwise the files stay as after a crash.</param>
     public void Close(bool clean)
     {
         if (IsClosed) return;
@@ -259,7 +257,7 @@ public sealed partial class PartitionLog : IDisposable
                 // The producer snapshot must not have batches that were never written: their retries would count as duplicates.
                 if (StagedCount > 0) DropStaged(_lastFlushMs);
                 Active.Seal();
-                _namesAreUnflushed |= Active.Aborted is not null; // Its file may be new.
+                _namesAreUnflushed |= Active.Aborted is not null; // The file of that index may be new.
                 if (_snapshots.Latest < LogEndOffset) _snapshots.Write(LogEndOffset, Producers.ToSnapshot());
                 _epochs.Save();
                 Flush();
@@ -283,8 +281,8 @@ public sealed partial class PartitionLog : IDisposable
 
     public override string ToString() => Directory;
 
-    /// <summary>Called when the log has all batches that <see cref="Producers"/> knows. Staged batches must not count: until the abort marker
-    /// is written, readers do not find the transaction among the aborted ones.</summary>
+    /// <summary>The log calls this method when it has all batches that <see cref="Producers"/> knows. Staged batches must not count: until
+    /// the abort marker is written, readers do not find the transaction among the aborted ones.</summary>
     private void PublishTransactions() => Volatile.Write(ref _firstOpenTransaction, Producers.FirstOpenTransaction.Value);
 
     private void Publish(SegmentList segments) => Volatile.Write(ref _segments, segments);
@@ -333,7 +331,7 @@ public sealed record LogPlace(ILogFileSystem Files, string Directory, TopicParti
 /// <param name="RecoveryPoint">All records below it were flushed.</param>
 public readonly record struct CheckpointedOffsets(bool IsClean, Offset RecoveryPoint, Offset LogStartOffset, Offset HighWatermark)
 {
-    /// <summary>No checkpoint: recovery reads the whole log.</summary>
+    /// <summary>Without a checkpoint, recovery reads the whole log.</summary>
     public static readonly CheckpointedOffsets None = new(false, Offset.Zero, Offset.Zero, Offset.Zero);
 
     /// <summary>The records below were compacted together.</summary>

@@ -27,7 +27,7 @@ public sealed class PendingFlush
 
     public LogStorageException? Failure { get; private set; }
 
-    /// <summary><c>null</c>: the file of the epochs is flushed.</summary>
+    /// <summary>The epochs are null if their file needs no flush.</summary>
     internal LeaderEpochCache? Epochs { get; init; }
 
     internal bool FlushesNames { get; init; }
@@ -52,7 +52,7 @@ public sealed class PendingFlush
             {
                 flush.FlushAll();
             }
-            catch (Exception e) // Any exception: unflushed records must not count as flushed.
+            catch (Exception e) // After an exception of any type, unflushed records must not count as flushed.
             {
                 failure = flush.Failure = new LogStorageException(
                     LogStorageFailure.Offline, flush._directory, $"Flushing {flush._directory}: {e.Message}", e);

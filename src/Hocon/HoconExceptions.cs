@@ -22,9 +22,9 @@ public sealed class HoconParserException : Exception
         : base(origin == default ? message : $"{origin}: {message}", innerException) =>
         (LineNumber, LinePosition) = (origin.Line, origin.Column);
 
-    /// <summary>The line of the error, from 1; 0: unknown.</summary>
+    /// <summary>The line of the error, counted from 1, or 0 if it is unknown.</summary>
     public int LineNumber { get; }
 
-    /// <summary>The column of the error, from 1; 0: unknown.</summary>
+    /// <summary>The column of the error, counted from 1, or 0 if it is unknown.</summary>
     public int LinePosition { get; }
 }

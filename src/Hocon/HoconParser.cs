@@ -18,7 +18,7 @@ public enum HoconCallbackType
 /// <summary>Loads the text of an include.</summary>
 /// <param name="callbackType">The source of the include.</param>
 /// <param name="value">The name. A relative file is already combined with the folder of the file that includes it.</param>
-/// <returns>null, or a <see cref="FileNotFoundException"/>: the include was not found.</returns>
+/// <returns>The text. Null or a <see cref="FileNotFoundException"/> means that the include was not found.</returns>
 public delegate Task<string> HoconIncludeCallbackAsync(HoconCallbackType callbackType, string value);
 
 /// <summary>Parses HOCON text and resolves its substitutions.</summary>

@@ -13,7 +13,7 @@ internal static class CheckpointText
     public delegate bool ParseEntry<T>(string[] parts, out T entry);
 
     /// <summary>Replaces the file as a whole.</summary>
-    /// <param name="durable">Flush file and folder before returning.</param>
+    /// <param name="durable">The method flushes the file and the folder before it returns.</param>
     public static void Write(ILogFileSystem files, string path, IReadOnlyCollection<string> lines, bool durable)
     {
         var text = new StringBuilder("0\n").Append(lines.Count).Append('\n');
@@ -21,7 +21,7 @@ internal static class CheckpointText
         WholeFile.Write(files, path, Encoding.UTF8.GetBytes(text.ToString()), durable);
     }
 
-    /// <returns><c>null</c>: the file is damaged. Empty: there is no file.</returns>
+    /// <returns>Null if the file is damaged, and an empty list if there is no file.</returns>
     public static List<T>? Read<T>(ILogFileSystem files, string path, ParseEntry<T> parse)
     {
         if (!files.FileExists(path)) return [];

@@ -7,16 +7,16 @@ namespace ActorBroker.Journal.Checkpoints;
 /// <summary>A file of a data directory with one offset for each partition: <c>topic partition offset</c>.</summary>
 public sealed class OffsetCheckpoint(ILogFileSystem files, string path)
 {
-    /// <summary>Recovery points: all records below are flushed, and recovery reads the others.</summary>
+    /// <summary>This file has the recovery points. All records below such a point are flushed, and recovery reads the others.</summary>
     public const string RecoveryPoint = "recovery-point-offset-checkpoint";
 
-    /// <summary>High watermarks.</summary>
+    /// <summary>This file has the high watermarks.</summary>
     public const string Replication = "replication-offset-checkpoint";
 
-    /// <summary>Log starts that are not a segment's first offset.</summary>
+    /// <summary>This file has the log starts that are not a segment's first offset.</summary>
     public const string LogStart = "log-start-offset-checkpoint";
 
-    /// <summary>Ends of compactions: the next one starts there.</summary>
+    /// <summary>This file has the ends of the last compactions, where the next ones start.</summary>
     public const string Cleaner = "cleaner-offset-checkpoint";
 
     /// <summary>Logs may lack tombstones and markers below these offsets. Kafka does not have this file.</summary>

@@ -4,13 +4,13 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Journal.Checkpoints;
 
-/// <summary><c>partition.metadata</c>: the id of the topic that a partition's folder belongs to.</summary>
+/// <summary>Reads and writes <c>partition.metadata</c>, which has the id of the topic that a partition's folder belongs to.</summary>
 public static class PartitionMetadata
 {
     public const string FileName = "partition.metadata";
     private const string IdKey = "topic_id: ";
 
-    /// <returns><see cref="TopicId.None"/>: the file is missing or damaged.</returns>
+    /// <returns><see cref="TopicId.None"/> if the file is missing or damaged.</returns>
     public static TopicId Read(ILogFileSystem files, string directory)
     {
         var path = Path.Combine(directory, FileName);

@@ -4,16 +4,17 @@ using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Journal.Compaction;
 
-/// <summary>Removes from single batches the records that later ones replace. Pure. One owner, who disposes it.</summary>
+/// <summary>Removes from single batches the records that later records replace. It does no I/O, and its only owner disposes it.</summary>
 /// <param name="latest">The last offset of each key between the end of the last compaction and <paramref name="upTo"/>.</param>
 /// <param name="upTo">Records from here on are kept.</param>
 /// <param name="removableBelow">Tombstones and markers from here on are kept, because another replica may need them.</param>
-/// <param name="lastOfProducers">The end of the last batch of each active producer; null: unknown, so the batches of all producers are
-/// kept.</param>
-/// <param name="transactions">Those of the whole compacted part.</param>
-/// <param name="deleteRetentionMs"><c>delete.retention.ms</c>.</param>
-/// <param name="bySequence"><c>compaction.strategy=sequence</c>: <paramref name="latest"/> has the sequence numbers up to which the records
-/// of keys are deleted. All other records stay, and so does the highest deletion marker of each key, which keeps the key's number.</param>
+/// <param name="lastOfProducers">The end of the last batch of each active producer. With null they are unknown, so the batches of all
+/// producers are kept.</param>
+/// <param name="transactions">The transactions of the whole compacted part.</param>
+/// <param name="deleteRetentionMs">The value of <c>delete.retention.ms</c>.</param>
+/// <param name="bySequence">The topic has <c>compaction.strategy=sequence</c>, and <paramref name="latest"/> has the sequence numbers up to
+/// which the records of keys are deleted. All other records stay, and so does the highest deletion marker of each key, which keeps the
+/// key's number.</param>
 internal sealed class BatchCleaner(
     LatestOffsets latest, Offset upTo, Offset removableBelow, IReadOnlyDictionary<long, Offset>? lastOfProducers,
     CompactedTransactions transactions, long nowMs, long deleteRetentionMs, bool bySequence = false) : IDisposable
@@ -31,8 +32,9 @@ internal sealed class BatchCleaner(
 
     /// <summary>Appends the batch to <paramref name="output"/>, without the records that later ones replace.</summary>
     /// <param name="batch">The whole batch.</param>
-    /// <param name="isLastOfSegment">The batch is kept even without records, so that the segment still ends where the next one starts. Otherwise
-    /// recovery would not know which segments a compacted one replaces, and followers would never reach the leader's log end.</param>
+    /// <param name="isLastOfSegment">The batch is kept even without records, so that the segment still ends where the next one starts.
+    /// Otherwise recovery would not know which segments a compacted one replaces, and followers would never reach the leader's log
+    /// end.</param>
     /// <exception cref="RecordFormatException">The batch is damaged.</exception>
     public void Clean(ReadOnlySpan<byte> batch, in RecordBatchHeader header, bool isLastOfSegment, PooledBuffer output)
     {
@@ -49,8 +51,8 @@ internal sealed class BatchCleaner(
 
     public void Dispose() => _rewriter.Dispose();
 
-    /// <summary>A marker is needed as long as its transaction has records. Then it stays for <c>delete.retention.ms</c>, as a reader may have
-    /// read the records before.</summary>
+    /// <summary>A marker is needed as long as its transaction has records. Then it stays for <c>delete.retention.ms</c>, as a reader may
+    /// have read the records before.</summary>
     private void CleanMarker(ReadOnlySpan<byte> batch, in RecordBatchHeader header, bool isLastOfSegment, PooledBuffer output)
     {
         var isNeeded = transactions.HasRecords(header);

@@ -33,14 +33,14 @@ internal sealed record PendingRemovals(Offset First, long LastHorizonMs)
     public bool AreDue(Offset removableBelow, long nowMs) => First < removableBelow && nowMs >= LastHorizonMs;
 }
 
-/// <summary>Decides when a log is compacted, and which segments become one. Pure.</summary>
+/// <summary>Decides when a log is compacted, and which segments become one.</summary>
 internal static class CompactionPolicy
 {
-    /// <param name="segments">All, the oldest first and the active one last.</param>
+    /// <param name="segments">All segments, with the oldest first and the active one last.</param>
     /// <param name="cleanedUpTo">The end of the last compaction, or the log's start.</param>
     /// <param name="stable">Later records may be truncated, or lost by a power cut. They must not replace older ones.</param>
     /// <param name="areRemovalsDue">Tombstones or markers can be removed, so the log is compacted even without new records.</param>
-    /// <returns><c>null</c>: the log needs no compaction now.</returns>
+    /// <returns>Null if the log needs no compaction now.</returns>
     public static CompactionRange? Due(
         IReadOnlyList<ISegmentFacts> segments, Offset cleanedUpTo, Offset stable, bool areRemovalsDue, LogConfig config, long nowMs)
     {

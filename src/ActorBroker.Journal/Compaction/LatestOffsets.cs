@@ -12,13 +12,13 @@ internal sealed class LatestOffsets
 {
     private const int EntryBytes = 24;
 
-    /// <summary>Share of the entries that are used at most. Above it, a search takes much longer.</summary>
+    /// <summary>The table uses at most this share of its entries, because a search takes much longer in a fuller table.</summary>
     private const double MaxLoad = 0.9;
 
     private readonly Entry[] _entries;
     private readonly int _maxCount;
 
-    /// <param name="maxBytes">Maximum size of the table.</param>
+    /// <param name="maxBytes">The table has at most this size.</param>
     /// <param name="maxKeys">More keys will not be added.</param>
     public LatestOffsets(long maxBytes, long maxKeys)
     {
@@ -30,7 +30,7 @@ internal sealed class LatestOffsets
     public int Count { get; private set; }
 
     /// <summary>Sets the offset of a key, unless the key has a higher one.</summary>
-    /// <returns><c>false</c>: the table is full, and does not have the key.</returns>
+    /// <returns>False if the table is full and does not have the key.</returns>
     public bool TryRaise(ReadOnlySpan<byte> key, Offset offset)
     {
         ref var entry = ref Find(key, out var low, out var high);
@@ -44,7 +44,7 @@ internal sealed class LatestOffsets
         return true;
     }
 
-    /// <summary>The last offset of a key; <see cref="Offset.None"/>: the table does not have the key.</summary>
+    /// <summary>Returns the last offset of a key, or <see cref="Offset.None"/> if the table does not have the key.</summary>
     public Offset Of(ReadOnlySpan<byte> key) => new(Find(key, out _, out _).NextOffset - 1);
 
     /// <summary>The key's entry, or the unused one where it belongs.</summary>
@@ -67,7 +67,7 @@ internal sealed class LatestOffsets
         public ulong Low;
         public ulong High;
 
-        /// <summary>The offset after the key's last record; 0: the entry is unused.</summary>
+        /// <summary>The offset after the key's last record, or 0 if the entry is unused.</summary>
         public long NextOffset;
     }
 }

@@ -14,7 +14,8 @@ namespace ActorBroker.Journal.Compaction;
 /// meanwhile the log's owner appends as usual. Only the replacement of the old segments is the owner's work:
 /// <see cref="PartitionLog.Replace"/>.
 /// </summary>
-/// <remarks>One step at a time, on any thread. <see cref="Dispose"/> removes unfinished files, and must not run during a step.</remarks>
+/// <remarks>Any thread may run a step, but only one step runs at a time. <see cref="Dispose"/> removes unfinished files, and must not run
+/// during a step.</remarks>
 public sealed class LogCompaction : IDisposable
 {
     private const int ChunkBytes = 1 << 20;
@@ -30,7 +31,7 @@ public sealed class LogCompaction : IDisposable
     /// <summary>Records from here on are kept: the end of the range, or the first record whose key had no room in the table.</summary>
     private Offset _upTo;
 
-    /// <param name="maxKeyBytes">Maximum size of the table of keys. If it is full, later records are not compacted this time.</param>
+    /// <param name="maxKeyBytes">The table of keys has at most this size. If it is full, later records are not compacted this time.</param>
     public LogCompaction(PartitionLog log, CompactionRange range, long maxKeyBytes, long nowMs)
     {
         (_log, _config, _range, _segments, _upTo) = (log, log.Config, range, log.Segments, range.To);
@@ -39,12 +40,12 @@ public sealed class LogCompaction : IDisposable
 
     public PartitionLog Log => _log;
 
-    /// <summary>The log was closed or truncated since the range was found, or its owner has stopped, so this compaction is of no use any more.
-    /// That also explains a failed step.</summary>
+    /// <summary>The log was closed or truncated since the range was found, or its owner has stopped, so this compaction is of no use any
+    /// more. That also explains a failed step.</summary>
     public bool IsOutdated => _log.IsClosed || _log.IsAbandoned || _log.Truncations != _range.Truncations;
 
     /// <summary>Reads about a megabyte of batches, and writes their remaining records.</summary>
-    /// <returns><c>null</c>: the compaction is done, or outdated.</returns>
+    /// <returns>Null if the compaction is done or outdated.</returns>
     /// <exception cref="LogStorageException">The disk has failed or is full, or a batch is damaged.</exception>
     public CompactionStep? Continue()
     {
@@ -100,7 +101,7 @@ public sealed class LogCompaction : IDisposable
         {
             if (_segments.All[first].LogFile.IsDeleted)
             {
-                first++; // By retention.
+                first++; // Retention has deleted the segment.
                 continue;
             }
             var next = first + CompactionPolicy.GroupAt(_segments.All, first, count, _config);
@@ -150,7 +151,7 @@ public sealed class LogCompaction : IDisposable
     private void CheckSpace(ImmutableArray<LogSegment> sources)
     {
         var (needed, free) = (sources.Sum(source => source.SizeBytes), _log.Files.SpaceOf(_log.Directory).UsableBytes);
-        if (free < 0 || free >= needed) return; // Negative: unknown.
+        if (free < 0 || free >= needed) return; // A negative number means that the free space is unknown.
         throw new LogStorageException(
             LogStorageFailure.DiskFull, _log.Directory,
             $"Compacting {_log.Directory} needs {needed} bytes, but the disk has only {free}. Free space or lower retention.");
@@ -217,7 +218,7 @@ public sealed class LogCompaction : IDisposable
 }
 
 /// <summary>What a step of a compaction has done.</summary>
-/// <param name="Bytes">Read and written.</param>
+/// <param name="Bytes">The bytes that the step has read and written.</param>
 /// <param name="Compacted">The log's owner puts it into the log before the next step.</param>
 public readonly record struct CompactionStep(long Bytes, CompactedSegment? Compacted);
 
@@ -231,10 +232,10 @@ public sealed class CompactedSegment
 
     internal ImmutableArray<LogSegment> Sources { get; }
 
-    /// <summary>See <see cref="CompactionRange.Truncations"/>.</summary>
+    /// <inheritdoc cref="CompactionRange.Truncations"/>
     internal int Truncations { get; }
 
-    /// <summary>The compaction's end, with its last segment.</summary>
+    /// <summary>Only the compaction's last segment has the offset at which the compaction ends.</summary>
     internal Offset? CleanedUpTo { get; }
 
     /// <summary>What the compaction has kept in this segment and those before it.</summary>

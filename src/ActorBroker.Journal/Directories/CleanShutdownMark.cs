@@ -6,15 +6,13 @@ using ActorBroker.Journal.Files;
 
 namespace ActorBroker.Journal.Directories;
 
-/// <summary>
-/// <c>.kafka_cleanshutdown</c>: the broker has closed every log of the directory cleanly. The next start deletes the file at
-/// once, so that it is missing after a crash.
-/// </summary>
+/// <summary>The file <c>.kafka_cleanshutdown</c> says that the broker has closed every log of the directory cleanly. The next start deletes
+/// the file at once, so that it is missing after a crash.</summary>
 internal static class CleanShutdownMark
 {
     public const string FileName = ".kafka_cleanshutdown";
 
-    /// <returns>The broker's epoch when it stopped, or -1 if the file has none; <c>null</c>: there is no file.</returns>
+    /// <returns>The broker's epoch when it stopped, or -1 if the file has none. Null means that there is no file.</returns>
     public static long? ReadAndDelete(ILogFileSystem files, string directory)
     {
         var path = Path.Combine(directory, FileName);

@@ -5,10 +5,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Journal.Directories;
 
-/// <summary>
-/// The checkpoint files of a data directory. Each is replaced as a whole, and keeps the entries of logs that are not open.
-/// Safe for several threads.
-/// </summary>
+/// <summary>The checkpoint files of a data directory. Each is replaced as a whole, and keeps the entries of logs that are not open. The
+/// class is thread-safe.</summary>
 internal sealed class DirectoryCheckpoints
 {
     private readonly Lock _writing = new();
@@ -79,8 +77,8 @@ internal sealed class DirectoryCheckpoints
     }
 
     /// <summary>Writes recovery point and log start of one log at once, instead of at the next <see cref="Write"/>.</summary>
-    /// <param name="isCurrent">Called within the lock. <c>false</c>: the partition was deleted or opened again meanwhile, so nothing is
-    /// written.</param>
+    /// <param name="isCurrent">The method calls it within the lock. False means that the partition was deleted or opened again meanwhile,
+    /// so nothing is written.</param>
     public void WriteNow(PartitionLog log, Predicate<PartitionLog> isCurrent)
     {
         lock (_writing)

@@ -29,7 +29,7 @@ public static class DirectoryOwnership
         else if (owner.ClusterId is { } cluster && found.ClusterId != cluster) throw OfAnotherCluster(path, found.ClusterId, cluster);
     }
 
-    /// <returns>Null: the directory has no <c>meta.properties</c>.</returns>
+    /// <returns>Null if the directory has no <c>meta.properties</c>.</returns>
     /// <exception cref="LogStorageException">The directory has Kafka's files, or its <c>meta.properties</c> is damaged.</exception>
     public static MetaProperties? IdentityOf(ILogFileSystem files, string path)
     {

@@ -12,7 +12,7 @@ namespace ActorBroker.Journal.Directories;
 /// the copied bytes of a file stay right while that count and the file's segment are the same.</remarks>
 public sealed class LogCopy
 {
-    /// <summary>Of one step, and at most of the rest for which the log's owner has to wait.</summary>
+    /// <summary>A step copies this many bytes. It also limits the rest for which the log's owner has to wait.</summary>
     private const int StepBytes = 4 << 20;
 
     private const int BufferBytes = 256 << 10;
@@ -31,20 +31,21 @@ public sealed class LogCopy
 
     public PartitionLog Source { get; }
 
-    /// <summary>Of the segments, without indexes. Any thread may read it.</summary>
+    /// <summary>The copied bytes of the segments, without indexes. Any thread may read the number.</summary>
     public long CopiedBytes => Volatile.Read(ref _copiedBytes);
 
     internal string Folder { get; }
 
     /// <summary>The first bytes of a file.</summary>
-    /// <param name="Segment">Null: the file may change at any time, so it is copied only from a closed log.</param>
+    /// <param name="Segment">Null means that the file may change at any time, so it is copied only from a closed log.</param>
     private readonly record struct Part(string Name, LogSegment? Segment, long Bytes)
     {
         public bool IsBatches => Name.EndsWith(SegmentName.Log, StringComparison.Ordinal);
     }
 
     /// <summary>Copies and flushes the next few megabytes.</summary>
-    /// <returns>Their number; 0: so little is missing that the owner can close the log and wait for <see cref="Complete"/>.</returns>
+    /// <returns>The number of copied bytes. With 0 so little is missing that the owner can close the log and wait for
+    /// <see cref="Complete"/>.</returns>
     internal long Continue() => _planned.Count == 0 && IsNearlyComplete() ? 0 : Math.Max(CopyStep(isClosed: false), 1);
 
     /// <summary>Finds what is missing. The log may have been truncated or compacted since the last step.</summary>
@@ -52,7 +53,7 @@ public sealed class LogCopy
     {
         Plan(isClosed: false);
         var missing = _planned.Sum(part => Math.Max(part.Bytes - _copied.GetValueOrDefault(part.Name).Bytes, FileCostBytes));
-        // The owner appends on until it closes the log.
+        // The owner continues to append until it closes the log.
         return missing <= StepBytes * 2L;
     }
 
@@ -100,7 +101,8 @@ public sealed class LogCopy
 
     private void Plan(bool isClosed)
     {
-        var truncations = Source.Truncations; // Before the segments, so that the next plan notices a truncation in between.
+        // The count is read before the segments, so that the next plan notices a truncation in between.
+        var truncations = Source.Truncations;
         var wanted = PartsOf(Source.Segments).Where(part => isClosed || part.Segment is not null).ToDictionary(part => part.Name);
         foreach (var (name, copied) in _copied.OrderBy(file => file.Key, StringComparer.Ordinal).ToList())
         {

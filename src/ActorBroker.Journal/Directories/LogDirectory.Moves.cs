@@ -12,7 +12,7 @@ namespace ActorBroker.Journal.Directories;
 /// </remarks>
 public sealed partial class LogDirectory
 {
-    /// <summary>It has the partition's name, which the name of the folder may shorten.</summary>
+    /// <summary>This file has the partition's name, which the name of the folder may shorten.</summary>
     private const string CompleteMark = "copy-complete";
 
     /// <summary>Creates the folder for a copy of a log.</summary>
@@ -34,7 +34,7 @@ public sealed partial class LogDirectory
     }
 
     /// <summary>Closes the log, and completes its copy. The caller must own the log.</summary>
-    /// <returns>False: too much is missing, and the log is still open.</returns>
+    /// <returns>False if too much is missing. The log is still open then.</returns>
     /// <exception cref="LogStorageException">The copy is not complete. The log may be closed, but it is intact.</exception>
     public bool CompleteCopy(LogCopy copy)
     {
@@ -47,7 +47,8 @@ public sealed partial class LogDirectory
             _files.FlushDirectory(Path);
             WholeFile.Write(
                 _files, System.IO.Path.Combine(copy.Folder, CompleteMark), Encoding.UTF8.GetBytes($"{log.Partition}"), durable: true);
-            _checkpoints.Write([log]); // After the mark, by which a later start finds these entries if the copy is not used.
+            // The checkpoints follow the mark, by which a later start finds these entries if the copy is not used.
+            _checkpoints.Write([log]);
         });
         return log.IsClosed;
     }

@@ -7,11 +7,9 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Journal.Directories;
 
-/// <summary>
-/// One of a broker's data directories (<c>log.dirs</c>): a folder for each partition, their checkpoints, and
-/// <c>meta.properties</c>. One process at a time may have it open. Safe for several threads: logs are opened and recovered in
-/// parallel.
-/// </summary>
+/// <summary>One of a broker's data directories (<c>log.dirs</c>): a folder for each partition, their checkpoints, and
+/// <c>meta.properties</c>. One process at a time may have it open. The class is thread-safe, because logs are opened and recovered in
+/// parallel.</summary>
 public sealed partial class LogDirectory : IDisposable
 {
     private const string LockFile = ".lock";
@@ -64,7 +62,7 @@ public sealed partial class LogDirectory : IDisposable
     /// <summary>The last process closed all logs of the directory cleanly.</summary>
     public bool WasClosedCleanly { get; }
 
-    /// <summary>The broker's epoch when it closed the directory cleanly; -1: unknown.</summary>
+    /// <summary>The broker's epoch when it closed the directory cleanly, or -1 if that is unknown.</summary>
     public long ClosedInEpoch { get; }
 
     /// <summary>The partitions that the directory had when it was opened.</summary>
@@ -73,7 +71,7 @@ public sealed partial class LogDirectory : IDisposable
     /// <summary>The logs that were opened.</summary>
     public IEnumerable<PartitionLog> Logs => _logs.Values;
 
-    /// <summary>The log of a partition; null: it was not opened.</summary>
+    /// <summary>Returns the log of a partition, or null if it was not opened.</summary>
     public PartitionLog? LogOf(TopicPartition partition) => _logs.GetValueOrDefault(partition);
 
     /// <summary>Creates the directory if it is missing, locks it, and checks that it belongs to this broker.</summary>
@@ -143,7 +141,7 @@ public sealed partial class LogDirectory : IDisposable
     /// <summary>
     /// Deletes a partition, whose log must be closed. Its folder is only renamed; <see cref="RemoveDeleted"/> removes it.
     /// </summary>
-    /// <param name="uniqueId">Part of the new name, as an earlier partition of the same name may be there too.</param>
+    /// <param name="uniqueId">The new name has this id, because an earlier partition of the same name may be there too.</param>
     public void Delete(TopicPartition partition, string uniqueId) =>
         RenameFolder(partition, id => PartitionFolderName.OfDeleted(partition, id), uniqueId, "Deleting");
 
@@ -154,7 +152,7 @@ public sealed partial class LogDirectory : IDisposable
     public void RenameStray(TopicPartition partition, string uniqueId) =>
         RenameFolder(partition, id => PartitionFolderName.OfStray(partition, id), uniqueId, "Renaming stray partition");
 
-    /// <summary>Was the partition created here while another directory, which may have an older copy, had failed?</summary>
+    /// <summary>Returns whether the partition was created here while another directory, which may have an older copy, had failed.</summary>
     public bool HasNewerCopy(TopicPartition partition) => _newer.Contains(partition);
 
     /// <summary>Records that a partition is created here while another directory, which may have an older copy, has
@@ -175,7 +173,8 @@ public sealed partial class LogDirectory : IDisposable
         var failure = ForEachWhileOpen(folders, folder =>
         {
             foreach (var file in _files.List(folder).Where(DirectoryOwnership.IsOfLog).Where(file => file.LengthBytes > 0))
-                if (!file.Name.StartsWith(PartitionMetadata.FileName, StringComparison.Ordinal)) // It shows that the folder is a log's.
+                // This file shows that the folder belongs to a log.
+                if (!file.Name.StartsWith(PartitionMetadata.FileName, StringComparison.Ordinal))
                     _files.DeleteFile(System.IO.Path.Combine(folder, file.Name));
         });
         Guarded("Writing the checkpoints of", () => _checkpoints.WriteRemoved());
@@ -223,15 +222,15 @@ public sealed partial class LogDirectory : IDisposable
     public void Dispose()
     {
         _isClosed = true;
-        // The next owner of the directory must not find this one at work.
+        // The next owner of the directory must not find this owner still at work.
         lock (_whileRemoving)
             lock (_whileChecking) _checkpoints.Close();
         foreach (var log in _logs.Values) log.Dispose();
         _lock.Dispose();
     }
 
-    /// <summary>Not <c>_logs.Values</c>, which is a copy: the checkpoints enumerate this within their lock, so they don't add a partition
-    /// again that was removed while they waited for the lock.</summary>
+    /// <summary>This enumeration is no copy, unlike <c>_logs.Values</c>. The checkpoints enumerate it within their lock, so they don't add
+    /// a partition again that was removed while they waited for the lock.</summary>
     private IEnumerable<PartitionLog> OpenLogs => _logs.Select(static entry => entry.Value);
 
     private void WriteCheckpoints(PartitionLog log) =>
@@ -315,7 +314,7 @@ public sealed partial class LogDirectory : IDisposable
     }
 
     /// <summary>If the folder can't be read, opening that partition's log will fail, but the directory can be used.</summary>
-    /// <returns>Null: the folder is not a partition, so it is never renamed.</returns>
+    /// <returns>Null if the folder is not a partition. Such a folder is never renamed.</returns>
     private TopicId? TopicOf(string folder)
     {
         try
@@ -344,7 +343,7 @@ public sealed partial class LogDirectory : IDisposable
 }
 
 /// <summary>The broker that opens a data directory.</summary>
-/// <param name="ClusterId"><c>null</c>: unknown yet; a new directory gets it by <see cref="LogDirectory.Join"/>.</param>
+/// <param name="ClusterId">Null if the id is not known yet. A new directory then gets it by <see cref="LogDirectory.Join"/>.</param>
 /// <param name="NewDirectoryId">The id for a directory that has none yet.</param>
 public sealed record DirectoryOwner(string? ClusterId, BrokerId Broker, TopicId NewDirectoryId)
 {
@@ -354,5 +353,5 @@ public sealed record DirectoryOwner(string? ClusterId, BrokerId Broker, TopicId 
 }
 
 /// <summary>A partition's folder in a data directory.</summary>
-/// <param name="TopicId"><see cref="TopicId.None"/>: the folder has no id.</param>
+/// <param name="TopicId">The id is <see cref="TopicId.None"/> if the folder has none.</param>
 public sealed record FoundPartition(TopicPartition Partition, TopicId TopicId, string Directory);

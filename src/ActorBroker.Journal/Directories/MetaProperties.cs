@@ -6,8 +6,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Journal.Directories;
 
-/// <summary><c>meta.properties</c>: the cluster and broker that a data directory belongs to.</summary>
-/// <param name="DirectoryId">Differs for each directory of a broker.</param>
+/// <summary>The file <c>meta.properties</c>, which names the cluster and the broker that a data directory belongs to.</summary>
+/// <param name="DirectoryId">Each directory of a broker has another id.</param>
 public sealed record MetaProperties(string ClusterId, BrokerId Broker, TopicId DirectoryId)
 {
     public const string FileName = "meta.properties";
@@ -22,7 +22,7 @@ public sealed record MetaProperties(string ClusterId, BrokerId Broker, TopicId D
         return lines.Contains("version=0") || (lines.Contains("version=1") && lines.First(line => line is not ("" or "#")) != "version=1");
     }
 
-    /// <returns><c>null</c>: a new directory.</returns>
+    /// <returns>Null for a new directory.</returns>
     /// <exception cref="LogStorageException">The file is damaged.</exception>
     public static MetaProperties? Read(ILogFileSystem files, string directory)
     {

@@ -4,11 +4,9 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Journal.Directories;
 
-/// <summary>
-/// <c>newer-copies-checkpoint</c>: partitions that were created in this directory while another one had failed. If the failed
-/// directory returns with an older copy of such a partition, the copy here is used. The file has Kafka's checkpoint format; its
-/// offsets are always 0.
-/// </summary>
+/// <summary>The file <c>newer-copies-checkpoint</c> lists the partitions that were created in this directory while another directory had
+/// failed. If the failed directory returns with an older copy of such a partition, the copy here is used. The file has Kafka's checkpoint
+/// format, and its offsets are always 0.</summary>
 internal sealed class NewerCopies
 {
     private const string FileName = "newer-copies-checkpoint";

@@ -32,7 +32,7 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     }
 
     /// <summary>Reads the file; a missing one has no epochs.</summary>
-    /// <returns><c>false</c>: the file is damaged. The next <see cref="Save"/> replaces it.</returns>
+    /// <returns>False if the file is damaged. The next <see cref="Save"/> replaces it.</returns>
     public bool TryLoad()
     {
         var entries = CheckpointText.Read<EpochStart>(files, Path, TryParse);
@@ -49,7 +49,7 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
         _isUnsaved = false;
     }
 
-    /// <returns><c>true</c>: the file was written since the last flush; the caller flushes it.</returns>
+    /// <returns>True if the file was written since the last flush. The caller then flushes it.</returns>
     public bool TakeUnflushed()
     {
         var isUnflushed = _isUnflushed;

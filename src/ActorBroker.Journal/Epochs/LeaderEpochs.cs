@@ -12,10 +12,8 @@ public readonly record struct EpochEnd(Epoch Epoch, Offset EndOffset)
     public static readonly EpochEnd Unknown = new(Epoch.None, Offset.None);
 }
 
-/// <summary>
-/// The leader epochs of a log with their first offsets (KIP-101, KIP-279). A follower compares them with the leader's to find
-/// the offset at which the logs diverge. Immutable.
-/// </summary>
+/// <summary>The immutable list of a log's leader epochs with their first offsets (KIP-101, KIP-279). A follower compares them with the
+/// leader's to find the offset at which the logs diverge.</summary>
 /// <remarks>Epochs and start offsets both strictly increase.</remarks>
 public sealed class LeaderEpochs
 {

@@ -20,12 +20,12 @@ public sealed class FileHandles(int limit)
 
     public int Limit => limit;
 
-    /// <summary>Maximum number of idle log files that stay open.</summary>
+    /// <summary>At most this many idle log files stay open.</summary>
     public int IdleLogFiles => limit / 8;
 
-    /// <summary>May a fetch keep the file open until its records are sent?</summary>
+    /// <summary>Returns whether a fetch may keep the file open until its records are sent.</summary>
     public bool AllowsFetch(SafeHandle file) => file.DangerousGetHandle() < limit - _reserved;
 
-    /// <summary>May a client keep its connection?</summary>
+    /// <summary>Returns whether a client may keep its connection.</summary>
     public bool AllowsConnection(SafeHandle socket) => socket.DangerousGetHandle() < limit - _reserved - IdleLogFiles;
 }

@@ -2,10 +2,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Journal.Files;
 
-/// <summary>An open file, read and written at positions. One writer; any number of concurrent readers.</summary>
+/// <summary>An open file that is read and written at positions. It has one writer, and any number of concurrent readers.</summary>
 public interface ILogFile : IDisposable
 {
-    /// <summary>For <c>sendfile</c>; opened for asynchronous use. <c>null</c>: the file is in memory.</summary>
+    /// <summary>The handle for <c>sendfile</c>, which is opened for asynchronous use. It is null if the file is in memory.</summary>
     SafeFileHandle? Handle { get; }
 
     long LengthBytes { get; }
@@ -23,7 +23,7 @@ public interface ILogFile : IDisposable
     /// <summary>Truncates the file, or extends it with zeros.</summary>
     void SetLength(long lengthBytes);
 
-    /// <summary>A hint that <see cref="Flush"/> follows soon, so that the disk can write several files together.</summary>
+    /// <summary>Announces that <see cref="Flush"/> follows soon, so that the disk can write several files together.</summary>
     void StartFlush();
 
     /// <summary>Returns when all written bytes survive a power cut.</summary>

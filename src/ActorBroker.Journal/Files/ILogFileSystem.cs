@@ -42,11 +42,11 @@ public interface ILogFileSystem
     /// <summary>Makes the names in a folder durable.</summary>
     void FlushDirectory(string path);
 
-    /// <summary>Size and free space of the folder's disk.</summary>
+    /// <summary>Returns the size and the free space of the folder's disk.</summary>
     DiskSpace SpaceOf(string directory) => DiskSpace.Unknown;
 
     /// <summary>Locks a file until the result is disposed or the process ends.</summary>
-    /// <returns><c>null</c>: another process has the lock.</returns>
+    /// <returns>Null if another process has the lock.</returns>
     IDisposable? TryLock(string path);
 }
 
@@ -61,7 +61,7 @@ public enum LogFileMode
     ReadExisting,
 }
 
-/// <summary>Sizes of a disk; -1: unknown.</summary>
+/// <summary>The sizes of a disk, which are -1 if they are unknown.</summary>
 /// <param name="UsableBytes">The free space that this process may use.</param>
 public readonly record struct DiskSpace(long TotalBytes, long UsableBytes)
 {

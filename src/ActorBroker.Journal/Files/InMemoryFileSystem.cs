@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Journal.Files;
 
-/// <summary>A disk in this process's memory, for an embedded broker without a data directory. Safe for several threads.</summary>
+/// <summary>A thread-safe disk in this process's memory, for an embedded broker without a data directory.</summary>
 public sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
 {
     private readonly Lock _names = new();
@@ -149,7 +149,8 @@ public sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
     }
 }
 
-/// <summary>A file's bytes in memory, in blocks, so that it grows without copying. One writer; readers need no lock.</summary>
+/// <summary>A file's bytes in memory, in blocks, so that the file grows without copying. It has one writer, and readers need no
+/// lock.</summary>
 internal sealed class MemoryFile(TimeProvider clock) : ILogFile
 {
     private const int BlockBytes = 16 * 1024;

@@ -31,7 +31,7 @@ public enum LogStorageFailure
 /// <summary>The journal's exception for all storage errors. The message says what an administrator can do.</summary>
 public sealed class LogStorageException : IOException
 {
-    // errno of Linux, which .NET puts into HResult.
+    // These are values of Linux's errno, which .NET puts into HResult.
     private const int NotPermitted = 1;
     private const int NoSuchFile = 2;
     private const int OutOfMemory = 12;
@@ -88,17 +88,17 @@ public sealed class LogStorageException : IOException
         _ => LogStorageFailure.InputOutput,
     };
 
-    /// <summary>Can the whole disk not be used? That is so if it fails to read, write or flush, or is read-only; but not if it is
-    /// full, a single file is missing or damaged, or the process has too many open files.</summary>
+    /// <summary>Returns whether the whole disk is unusable. A disk is unusable if it fails to read, write or flush, or is read-only. It is
+    /// usable if it is full, a single file is missing or damaged, or the process has too many open files.</summary>
     public static bool IsOfDisk(Exception failure) => IsStorageError(failure) && KindOf(failure) == LogStorageFailure.InputOutput;
 
-    /// <summary>After an error with a file directly in a data directory: can the whole directory not be used? That is also so if
-    /// it is missing or the broker has no access.</summary>
+    /// <summary>Returns whether an error with a file directly in a data directory makes the whole directory unusable. A directory is also
+    /// unusable if it is missing or the broker has no access.</summary>
     public static bool IsOfDirectory(Exception failure) =>
         IsOfDisk(failure) || KindOf(failure) == LogStorageFailure.Inaccessible;
 
     public static bool IsFull(Exception failure) => KindOf(failure) == LogStorageFailure.DiskFull;
 
-    /// <summary>An error of the operating system, not one of the broker's own logic.</summary>
+    /// <summary>Returns whether the error comes from the operating system, and not from the broker's own logic.</summary>
     public static bool IsStorageError(Exception exception) => exception is IOException or UnauthorizedAccessException;
 }

@@ -5,7 +5,7 @@ namespace ActorBroker.Journal.Files;
 /// <summary>The operating system's files.</summary>
 public sealed class PhysicalFileSystem : ILogFileSystem
 {
-    // errno of Linux.
+    // These are values of Linux's errno.
     private const int InputOutputError = 5;
     private const int NoSuchDevice = 19;
     private const int ReadOnlyDisk = 30;
@@ -76,7 +76,7 @@ public sealed class PhysicalFileSystem : ILogFileSystem
         return found;
     }
 
-    /// <returns>Null: another thread has renamed or removed the file since the folder was read.</returns>
+    /// <returns>Null if another thread has renamed or removed the file since the folder was read.</returns>
     private static LogFileInfo? InfoOf(FileSystemInfo entry)
     {
         try
@@ -95,8 +95,8 @@ public sealed class PhysicalFileSystem : ILogFileSystem
 
     public void RenameDirectory(string from, string to) => Directory.Move(from, to);
 
-    /// <summary>Removes the file's name. Freeing the blocks of a segment of 1 GB takes up to half a second, in which its partition could not append.
-    /// So another thread closes the file last, and then they are freed.</summary>
+    /// <summary>Removes the file's name. Freeing the blocks of a segment of 1 GB takes up to half a second, in which its partition could
+    /// not append. So another thread closes the file last, and then they are freed.</summary>
     public void DeleteFile(string path)
     {
         var file = new FileInfo(path);
@@ -110,7 +110,7 @@ public sealed class PhysicalFileSystem : ILogFileSystem
         if (handle is not null) new Thread(handle.Dispose) { IsBackground = true, Name = "file deletion" }.Start();
     }
 
-    /// <returns>Null: the process has no file handle left. Deleting works nevertheless.</returns>
+    /// <returns>Null if the process has no file handle left. Deleting works nevertheless.</returns>
     private static SafeFileHandle? TryOpen(string path)
     {
         try

@@ -30,14 +30,14 @@ internal static unsafe partial class UnixCalls
         }
     }
 
-    /// <summary>A hint. The next flush reports errors.</summary>
+    /// <summary>Gives the kernel only a hint. The next flush reports errors.</summary>
     public static void StartWriteback(SafeFileHandle file)
     {
         if (!OperatingSystem.IsLinux()) return;
         _ = SyncFileRange(file, 0, 0, SyncFileRangeWrite);
     }
 
-    /// <summary>Is the byte in the page cache? <c>true</c> also if the system does not support the call.</summary>
+    /// <summary>Returns whether the byte is in the page cache, and also true if the system does not support the call.</summary>
     public static bool IsInMemory(SafeFileHandle file, long position)
     {
         if (!OperatingSystem.IsLinux()) return true;
@@ -49,11 +49,11 @@ internal static unsafe partial class UnixCalls
         }
         catch (EntryPointNotFoundException)
         {
-            return true; // A C library without the call.
+            return true; // The C library lacks the call.
         }
     }
 
-    /// <summary>The process's soft limit (<c>ulimit -n</c>); <see cref="int.MaxValue"/>: unlimited.</summary>
+    /// <summary>Returns the process's soft limit (<c>ulimit -n</c>), or <see cref="int.MaxValue"/> if there is none.</summary>
     public static int MaxOpenFiles()
     {
         if (OperatingSystem.IsWindows()) return int.MaxValue;

@@ -6,7 +6,7 @@ public static class WholeFile
 {
     internal const string Temporary = ".tmp";
 
-    /// <param name="durable">Flush file and folder before returning.</param>
+    /// <param name="durable">The method flushes the file and the folder before it returns.</param>
     public static void Write(ILogFileSystem files, string path, ReadOnlySpan<byte> content, bool durable)
     {
         using (var file = files.Open(path + Temporary, LogFileMode.CreateEmpty))

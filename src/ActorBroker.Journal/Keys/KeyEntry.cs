@@ -3,7 +3,7 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Keys;
 
-/// <summary>The sequence numbers of a key in a part of a log; 0: it has none there.</summary>
+/// <summary>The sequence numbers of a key in a part of a log. They are 0 if the key has none there.</summary>
 /// <param name="Sequence">The highest number of a record.</param>
 /// <param name="DeletedTo">The highest number up to which a marker deletes records.</param>
 public readonly record struct KeyState(long Sequence, long DeletedTo)
@@ -17,10 +17,11 @@ public readonly record struct KeyState(long Sequence, long DeletedTo)
 }
 
 /// <summary>One record in the key index.</summary>
-/// <param name="Key">See <see cref="KeyCondition.HashOf"/>.</param>
+/// <param name="Key">The <see cref="KeyCondition.HashOf"/> the record's key.</param>
 /// <param name="OffsetDelta">The record's offset, counted from the segment's base offset.</param>
 /// <param name="Position">The start of the record's batch in the segment's file.</param>
-/// <param name="State">Of the key's records in the same run, up to this one. So it never decreases, and a binary search can use it.</param>
+/// <param name="State">The state of the key's records in the same run, up to this record. So it never decreases, and a binary search can
+/// use it.</param>
 internal readonly record struct KeyEntry(UInt128 Key, int OffsetDelta, int Position, KeyState State)
 {
     public const int SizeBytes = 40;
@@ -46,8 +47,8 @@ internal readonly record struct KeyEntries(int Count, Func<int, KeyEntry> At)
 {
     public static readonly KeyEntries None = new(0, static index => throw new ArgumentOutOfRangeException(nameof(index)));
 
-    /// <summary>The index of the first entry that meets a condition which all later ones meet too; <see cref="Count"/>: none
-    /// does.</summary>
+    /// <summary>Returns the index of the first entry that meets a condition which all later entries meet too, or <see cref="Count"/> if no
+    /// entry does.</summary>
     public int First(Func<KeyEntry, bool> condition)
     {
         var low = 0;

@@ -18,8 +18,8 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
     /// <summary>Reading a batch costs at least as much as this many bytes.</summary>
     private const int BatchCostBytes = 1024;
 
-    /// <summary>More records keep their batch's codec. An answer waits in memory for its client, and a few kilobytes in the log may
-    /// have megabytes without compression.</summary>
+    /// <summary>Records with more bytes keep their batch's codec. An answer waits in memory for its client, and a few kilobytes in the log
+    /// may have megabytes without compression.</summary>
     private const int MaxPlainBytes = 1 << 20;
 
     private const int EntriesAtOnce = 1024;
@@ -74,7 +74,7 @@ internal sealed class KeyRead(SegmentList segments, ReadKeyRequest request, Offs
         return end;
     }
 
-    /// <returns>The end; none: the search has cost too much.</returns>
+    /// <returns>The end, or none if the search has cost too much.</returns>
     private Offset CopyLast(Offset from)
     {
         var before = end;

@@ -14,8 +14,9 @@ public static class KeyReading
     public static bool KeysAreBehind(this PartitionLog log, bool onlyNewest) => Behind(log.Segments, onlyNewest) is not null;
 
     /// <summary>Does a short step of the work that the next search would have to do.</summary>
-    /// <param name="before">Later records do not matter, so that a caller need not keep up with producers; null: all matter.</param>
-    /// <returns><c>false</c>: there was no work, or the log has changed meanwhile.</returns>
+    /// <param name="before">Records from this offset on do not matter, so that a caller need not keep up with producers. With null all
+    /// records matter.</param>
+    /// <returns>False if there was no work, or if the log has changed meanwhile.</returns>
     /// <exception cref="IOException">The disk fails or is full, or a batch is damaged.</exception>
     public static bool IndexKeys(this PartitionLog log, Offset? before = null) => UnlessChanged(log, segments =>
     {
@@ -27,8 +28,9 @@ public static class KeyReading
     /// <summary>Changes whenever retention or compaction has removed records, and with them perhaps a key's last sequence number.</summary>
     public static (Offset Start, object Segments) KeysVersion(this PartitionLog log) => (log.LogStartOffset, log.Segments);
 
-    /// <summary>The last sequence number of each key in all written records, committed or not; 0: the key has none.</summary>
-    /// <returns><c>null</c>: the log has changed meanwhile, and the caller must ask again.</returns>
+    /// <summary>Returns the last sequence number of each key in all written records, committed or not. The number is 0 if the key has
+    /// none.</summary>
+    /// <returns>Null if the log has changed meanwhile. The caller must ask again.</returns>
     /// <exception cref="IOException">The disk fails, or a batch is damaged.</exception>
     public static long[]? LastSequences(this PartitionLog log, UInt128[] keys) => UnlessChanged(log, segments => Array.ConvertAll(
         keys, key => new KeySearch(segments, key, log.LogStartOffset, log.LogEndOffset).StateDownTo(long.MaxValue, out _).Last));

@@ -42,7 +42,7 @@ internal sealed class KeyRun
 
     private Span<byte> Filter => _head.AsSpan(FixedBytes, Int32At(12));
 
-    /// <returns><c>null</c>: there is no whole run at the position.</returns>
+    /// <returns>Null if there is no whole run at the position.</returns>
     public static KeyRun? TryRead(ILogFile file, long position)
     {
         Span<byte> start = stackalloc byte[FixedBytes];

@@ -135,7 +135,7 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
         }
     }
 
-    /// <returns><c>false</c>: the index has all batches.</returns>
+    /// <returns>False if the index has all batches.</returns>
     private bool TryIndexChunk()
     {
         if (_isClosed) throw new FileNotFoundException($"{segment.Path} is no longer part of its log", _path);

@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Producers;
 
 /// <summary>One appended batch of an idempotent producer.</summary>
-/// <param name="OffsetDelta">Last offset minus base offset.</param>
+/// <param name="OffsetDelta">The difference between the last offset and the base offset.</param>
 public readonly record struct BatchMetadata(int LastSequence, Offset LastOffset, int OffsetDelta, long TimestampMs)
 {
     public Offset BaseOffset => new(LastOffset.Value - OffsetDelta);
@@ -25,7 +25,7 @@ internal struct RecentBatches
 
     public readonly BatchMetadata Newest => _slots[_newest];
 
-    /// <param name="age">0: the newest.</param>
+    /// <param name="age">The newest batch has the age 0.</param>
     public readonly BatchMetadata this[int age] => _slots[(_newest + Capacity - age) % Capacity];
 
     public void Add(in BatchMetadata batch)

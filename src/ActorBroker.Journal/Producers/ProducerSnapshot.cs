@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Journal.Producers;
 
 /// <summary>One batch of a producer in a <c>.snapshot</c> file, with the producer's state.</summary>
-/// <param name="LastSequence">-1, also for <paramref name="LastOffset"/>: the producer has no batch of this epoch.</param>
+/// <param name="LastSequence">The sequence and <paramref name="LastOffset"/> are -1 if the producer has no batch of this epoch.</param>
 /// <param name="OpenTransaction">The first offset of the producer's open transaction.</param>
 public readonly record struct ProducerSnapshotEntry(
     long ProducerId, short ProducerEpoch, int LastSequence, Offset LastOffset, int OffsetDelta, long TimestampMs,
@@ -44,7 +44,7 @@ public static class ProducerSnapshot
         return bytes;
     }
 
-    /// <returns><c>false</c>: torn, damaged, or of another version.</returns>
+    /// <returns>False if the file is torn, damaged, or of another version.</returns>
     public static bool TryRead(ReadOnlySpan<byte> bytes, out IReadOnlyList<ProducerSnapshotEntry> entries)
     {
         entries = [];

@@ -23,7 +23,7 @@ internal sealed class ProducerSnapshots
 
     /// <summary>The end of the last batch of each producer that was active when the segment at an offset was started, for any
     /// thread.</summary>
-    /// <returns><c>null</c>: there is no valid snapshot.</returns>
+    /// <returns>Null if there is no valid snapshot.</returns>
     public static Dictionary<long, Offset>? LastOffsetsAt(ILogFileSystem files, string directory, Offset offset)
     {
         var path = Path.Combine(directory, SegmentName.Of(offset, SegmentName.ProducerSnapshot));

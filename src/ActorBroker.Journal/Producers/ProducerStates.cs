@@ -4,31 +4,29 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Producers;
 
-/// <summary>
-/// The idempotent producers of a log (KIP-98, KIP-447): their epochs and last batches, which decide whether a client's next batch
-/// is appended, refused or a duplicate, and their open transactions. Pure: the log passes every batch to <see cref="Update"/>, in order, at appends and at
-/// recovery.
-/// </summary>
+/// <summary>The idempotent producers of a log (KIP-98, KIP-447): their epochs and last batches, which decide whether a client's next batch
+/// is appended, refused or a duplicate, and their open transactions. The class does no I/O. The log passes every batch to
+/// <see cref="Update"/>, in order, at appends and at recovery.</summary>
 public sealed class ProducerStates
 {
-    private Dictionary<long, Producer>? _producers; // Most logs have none.
+    private Dictionary<long, Producer>? _producers; // Most logs have no producers.
 
     /// <summary>The first offsets of the open transactions.</summary>
     private readonly SortedSet<long> _open = [];
 
     public int Count => _producers?.Count ?? 0;
 
-    /// <summary>Does the log have batches of this producer? Otherwise its next batch may have any sequence.</summary>
+    /// <summary>Returns whether the log has batches of this producer. Otherwise its next batch may have any sequence.</summary>
     public bool Contains(long producerId) => _producers is not null && _producers.ContainsKey(producerId);
 
-    /// <summary>Where the oldest open transaction begins; none: no transaction is open.</summary>
+    /// <summary>The offset at which the oldest open transaction begins, or none if no transaction is open.</summary>
     public Offset FirstOpenTransaction => _open.Count > 0 ? new(_open.Min) : Offset.None;
 
-    /// <summary>Does the log have records of the producer's present transaction?</summary>
+    /// <summary>Returns whether the log has records of the producer's present transaction.</summary>
     public bool IsInTransaction(long producerId, short epoch) =>
         _producers is not null && _producers.TryGetValue(producerId, out var known) && known.Epoch == epoch && !known.OpenTransaction.IsNone;
 
-    /// <summary>Checks a marker, which ends the producer's transaction. One that comes twice is appended twice, without harm.</summary>
+    /// <summary>Checks a marker, which ends the producer's transaction. A repeated marker is appended twice, without harm.</summary>
     public ErrorCode Check(in RecordBatchHeader marker, int coordinatorEpoch) =>
         _producers is null || !_producers.TryGetValue(marker.ProducerId, out var known) ? ErrorCode.None
         : marker.ProducerEpoch < known.Epoch ? ErrorCode.InvalidProducerEpoch
@@ -60,7 +58,7 @@ public sealed class ProducerStates
     /// <param name="batch">The header with the offsets of the log.</param>
     /// <param name="seenMs">The time of the producer's last activity by the broker's clock, for <see cref="Expire"/>.</param>
     /// <param name="marker">The record of a control batch.</param>
-    /// <returns>The transaction that the batch aborts; null: none.</returns>
+    /// <returns>The transaction that the batch aborts, or null.</returns>
     public AbortedTransaction? Update(in RecordBatchHeader batch, long seenMs, ControlRecord? marker = null)
     {
         if (!batch.HasProducerId) return null;
@@ -95,8 +93,9 @@ public sealed class ProducerStates
 
     /// <summary>Removes producers that were idle for longer than <paramref name="idleMs"/> and have no open
     /// transaction.</summary>
-    /// <remarks>Never <see cref="RecordBatchHeader.DelayedProducerId"/>: a broker that was down for long may repeat its last batch.</remarks>
-    /// <returns>How many.</returns>
+    /// <remarks>The method never removes <see cref="RecordBatchHeader.DelayedProducerId"/>, because a broker that was down for long may
+    /// repeat its last batch.</remarks>
+    /// <returns>The number of removed producers.</returns>
     public int Expire(long nowMs, long idleMs)
     {
         if (_producers is null) return 0;

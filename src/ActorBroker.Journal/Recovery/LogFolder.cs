@@ -28,7 +28,7 @@ internal sealed class LogFolder
         RemoveOrphanedIndexes();
     }
 
-    /// <summary>Base offsets of the segments, ascending.</summary>
+    /// <summary>The base offsets of the segments, in ascending order.</summary>
     public IReadOnlyList<Offset> SegmentOffsets => Offsets(SegmentName.Log);
 
     public IReadOnlyList<Offset> SnapshotOffsets => Offsets(SegmentName.ProducerSnapshot);
@@ -77,10 +77,8 @@ internal sealed class LogFolder
         foreach (var name in Ending(".tmp")) Remove(name, "its writing was not finished");
     }
 
-    /// <summary>
-    /// Compaction renames the log file of a new segment last, so if it has the suffix <c>.swap</c>, all files of that segment are complete. They
-    /// replace the segments that they cover. All other files of compactions are removed.
-    /// </summary>
+    /// <summary>Compaction renames the log file of a new segment last, so if it has the suffix <c>.swap</c>, all files of that segment are
+    /// complete. They replace the segments that they cover. All other files of compactions are removed.</summary>
     private void FinishCompactions()
     {
         foreach (var name in Ending(SegmentName.Cleaned)) Remove(name, "its compaction was not finished");

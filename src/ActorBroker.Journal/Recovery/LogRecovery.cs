@@ -77,8 +77,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         return segment;
     }
 
-    /// <summary>The index of the segment with the last flushed record, whose indexes may not be flushed. After a clean stop: the number of segments, so none is
-    /// read.</summary>
+    /// <summary>Returns the index of the segment with the last flushed record, whose indexes may not be flushed. After a clean stop it
+    /// returns the number of segments, so that no segment is read.</summary>
     private int FirstToScan()
     {
         if (checkpoint.IsClean || _segments.Count == 0) return _segments.Count;
@@ -137,7 +137,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         Log.Recovered(logger, place.Directory, checkpoint.LogStartOffset.Value, _logEnd.Value, scanned);
     }
 
-    /// <returns><c>false</c>: the segment was truncated.</returns>
+    /// <returns>False if the segment was truncated.</returns>
     private bool ScanSegment(LogSegment segment, bool isLast, Offset firstScanned, ref Offset next)
     {
         var file = segment.Acquire();
@@ -179,8 +179,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         }
     }
 
-    /// <summary>Logs the offsets of missing segments. A producer snapshot is written at the start of each segment, so only a snapshot without
-    /// a segment is a reason to read the end of the segment before it.</summary>
+    /// <summary>Logs the offsets of missing segments. A producer snapshot is written at the start of each segment, so only a snapshot
+    /// without a segment is a reason to read the end of the segment before it.</summary>
     private void ReportMissingSegments(IReadOnlyList<Offset> snapshots)
     {
         var segments = new SegmentList([.. _segments]);
@@ -216,7 +216,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
 }
 
 /// <summary>The state of a log after recovery.</summary>
-/// <param name="Dropped">Segments after an invalid batch. They are renamed, and the log removes them later.</param>
+/// <param name="Dropped">These segments followed an invalid batch. They are renamed, and the log removes them later.</param>
 internal sealed record RecoveredLog(
     IReadOnlyList<LogSegment> Segments, IReadOnlyList<LogSegment> Dropped,
     Offset LogStart, Offset LogEnd, Offset RecoveryPoint, Offset HighWatermark,

@@ -9,10 +9,11 @@ internal interface ISegmentFacts
 
     long SizeBytes { get; }
 
-    /// <summary>The highest timestamp, or the time of the last write if the records have no timestamps. May read files.</summary>
+    /// <summary>The highest timestamp, or the time of the last write if the records have no timestamps. The getter may read
+    /// files.</summary>
     long AgeTimestampMs { get; }
 
-    /// <summary>The first batch's highest timestamp; -1: it has none. May read files.</summary>
+    /// <summary>The first batch's highest timestamp, or -1 if it has none. The getter may read files.</summary>
     long FirstTimestampMs { get; }
 
     /// <summary>The time of the last write, by the broker's clock.</summary>
@@ -24,22 +25,22 @@ public enum RetentionReason
 {
     None,
 
-    /// <summary><c>retention.ms</c>.</summary>
+    /// <summary>The segments are older than <c>retention.ms</c>.</summary>
     Age,
 
-    /// <summary><c>retention.bytes</c>.</summary>
+    /// <summary>The log is larger than <c>retention.bytes</c>.</summary>
     Size,
 
     /// <summary>All their records are below the log start offset.</summary>
     BelowLogStart,
 }
 
-/// <summary>Decides how many of a log's oldest segments are deleted. Pure.</summary>
+/// <summary>Decides how many of a log's oldest segments are deleted.</summary>
 internal static class RetentionPolicy
 {
-    /// <param name="segments">All, the oldest first and the active one last.</param>
+    /// <param name="segments">All segments, with the oldest first and the active one last.</param>
     /// <param name="highWatermark">Records at or above it are kept.</param>
-    /// <returns>How many, from the first on. The active one is included only if it has records.</returns>
+    /// <returns>The number of segments, from the first on. The active segment is included only if it has records.</returns>
     public static (int Count, RetentionReason Reason) Expired(
         IReadOnlyList<ISegmentFacts> segments, Offset logStart, Offset logEnd, Offset highWatermark, LogConfig config, long nowMs)
     {

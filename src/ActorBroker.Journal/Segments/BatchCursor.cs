@@ -37,7 +37,7 @@ internal ref struct BatchCursor
     /// <summary>The next bytes are not a whole batch.</summary>
     public bool IsBroken { get; private set; }
 
-    /// <returns><c>false</c>: there is no next batch, or <see cref="IsBroken"/>.</returns>
+    /// <returns>False if there is no next batch, or if the cursor <see cref="IsBroken"/>.</returns>
     public bool MoveNext()
     {
         if (_next >= _end) return false;
@@ -53,7 +53,7 @@ internal ref struct BatchCursor
     }
 
     /// <summary>The header of the batch that <see cref="MoveNext"/> would move to.</summary>
-    /// <returns><c>false</c>: the next bytes are not a whole batch.</returns>
+    /// <returns>False if the next bytes are not a whole batch.</returns>
     public bool TryPeek(out RecordBatchHeader header)
     {
         header = default;

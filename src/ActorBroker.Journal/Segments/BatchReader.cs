@@ -12,7 +12,7 @@ internal sealed class BatchReader(int chunkBytes) : IDisposable
     /// <summary>Reads at least one batch, and as many as fit into a chunk.</summary>
     /// <param name="position">The start of a batch.</param>
     /// <param name="end">The end of the file's valid bytes.</param>
-    /// <returns>Whole batches, valid until the next call; empty: the next bytes are not a whole batch.</returns>
+    /// <returns>Whole batches, which are valid until the next call. The span is empty if the next bytes are not a whole batch.</returns>
     public ReadOnlySpan<byte> Read(ILogFile file, long position, long end)
     {
         var count = file.Read(_bytes.AsSpan(0, (int)Math.Min(chunkBytes, end - position)), position);

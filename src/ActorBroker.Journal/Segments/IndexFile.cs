@@ -6,10 +6,8 @@ namespace ActorBroker.Journal.Segments;
 /// An append-only file of entries of one size. New entries stay in memory until they fill a block, so that an append to the log
 /// needs no second write. Recovery rebuilds entries that a crash has lost.
 /// </summary>
-/// <remarks>
-/// One writer. Readers on other threads see a consistent prefix: an entry is written before the count that includes it, and a
-/// block in memory does not change after it was written to the file. Files are not preallocated.
-/// </remarks>
+/// <remarks>The file has one writer. Readers on other threads see a consistent prefix: an entry is written before the count that includes
+/// it, and a block in memory does not change after it was written to the file. Files are not preallocated.</remarks>
 internal sealed class IndexFile : IDisposable
 {
     private const int BlockEntries = 512;
@@ -74,7 +72,7 @@ internal sealed class IndexFile : IDisposable
             try
             {
                 var read = file.Read(entries[..inFile], (long)first * _entryBytes);
-                entries[read..inFile].Clear(); // If another program has truncated the file: no batch matches zeros.
+                entries[read..inFile].Clear(); // Another program may have truncated the file. No batch matches zeros.
             }
             finally
             {
@@ -86,7 +84,7 @@ internal sealed class IndexFile : IDisposable
         var inMemory = tail.Bytes.AsSpan(Math.Min(Math.Max(first - tail.FirstEntry, 0) * _entryBytes, tail.Bytes.Length));
         var available = Math.Min(inMemory.Length, rest.Length);
         inMemory[..available].CopyTo(rest);
-        rest[available..].Clear(); // Truncated since the reader saw the count.
+        rest[available..].Clear(); // The owner may have truncated the index since the reader saw the count.
     }
 
     /// <summary>Keeps the first <paramref name="count"/> entries.</summary>

@@ -33,7 +33,7 @@ public sealed class LogRange : IDisposable
 
     public ILogFile File { get; }
 
-    /// <summary>For <c>sendfile</c>; <c>null</c>: the file is in memory.</summary>
+    /// <summary>The handle for <c>sendfile</c>, or null if the file is in memory.</summary>
     public SafeFileHandle? Handle => File.Handle;
 
     /// <summary>The position of the first batch in the file.</summary>
@@ -84,7 +84,7 @@ public sealed class LogRange : IDisposable
     internal static LogRange Empty(Offset at) => new(at);
 
     /// <summary>Copies the bytes of the range from <paramref name="start"/> on.</summary>
-    /// <returns>How many. The buffer is not full only at the range's end.</returns>
+    /// <returns>The number of copied bytes. The buffer is not full only at the range's end.</returns>
     public int Read(Span<byte> buffer, int start = 0)
     {
         var count = Math.Min(buffer.Length, LengthBytes - start);

@@ -39,7 +39,7 @@ internal sealed partial class LogSegment
         }
     }
 
-    /// <summary>The header of the batch at a position; null: no whole batch starts there.</summary>
+    /// <summary>Returns the header of the batch at a position, or null if no whole batch starts there.</summary>
     public RecordBatchHeader? HeaderAt(long position)
     {
         var file = Acquire();
@@ -72,8 +72,8 @@ internal sealed partial class LogSegment
         }
     }
 
-    /// <summary>Has the file bytes that are not a batch? Then only the present indexes find the batches after them, so they must not be
-    /// rebuilt.</summary>
+    /// <summary>Returns whether the file has bytes that are not a batch. Then only the present indexes find the batches after them, so they
+    /// must not be rebuilt.</summary>
     public bool IsBroken()
     {
         var file = Acquire();
@@ -91,7 +91,7 @@ internal sealed partial class LogSegment
         }
     }
 
-    /// <returns><c>false</c>: the segment has a record at or after the offset, or is damaged.</returns>
+    /// <returns>False if the segment has a record at or after the offset, or is damaged.</returns>
     public bool EndsBefore(Offset offset)
     {
         var file = Acquire();
@@ -226,10 +226,11 @@ internal sealed partial class LogSegment
                 highest = new(rest.Header.MaxTimestampMs, rest.Header.LastOffset);
         var first = new BatchCursor(file, 0, end, buffer);
         Volatile.Write(ref _firstTimestampMs, first.MoveNext() ? first.Header.MaxTimestampMs : -1);
-        SetHighest(highest); // After the first one, which other threads read only when the highest one is known.
+        // The highest timestamp is set last, because other threads read the first timestamp only when the highest one is known.
+        SetHighest(highest);
     }
 
-    /// <summary>Does the file have the entry's batch, with the entry's timestamp?</summary>
+    /// <summary>Returns whether the file has the entry's batch, with the entry's timestamp.</summary>
     private bool Matches(ILogFile file, TimestampOffset entry, Span<byte> buffer, out long position)
     {
         position = 0;

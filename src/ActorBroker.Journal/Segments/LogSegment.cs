@@ -28,8 +28,8 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     private string _suffix;
     private SegmentKeys? _keys;
 
-    /// <param name="known">Sizes and time of the last write, from a listing of the folder.</param>
-    /// <param name="suffix">Added to the names of the files; see <see cref="Rename"/>.</param>
+    /// <param name="known">The sizes and the time of the last write, from a listing of the folder.</param>
+    /// <param name="suffix">The names of the files end with this suffix until <see cref="Rename"/> replaces it.</param>
     public LogSegment(ILogFileSystem files, string directory, Offset baseOffset, in SegmentSizes known, string suffix = "")
     {
         _files = files;
@@ -51,7 +51,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
 
     public TimeIndex Times { get; }
 
-    /// <summary>Null: the segment has no abort marker, as most segments.</summary>
+    /// <summary>The index is null if the segment has no abort marker, as most segments.</summary>
     public TransactionIndex? Aborted { get; private set; }
 
     /// <summary>The key index. Most topics have none, so the object is made at its first use.</summary>
@@ -62,13 +62,13 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
 
     public SharedFile LogFile => _log;
 
-    /// <summary>The owner increases it after the bytes are written.</summary>
+    /// <summary>The owner increases the size after the bytes are written.</summary>
     public long SizeBytes => Volatile.Read(ref _sizeBytes);
 
     /// <summary>The time at which this process created the segment, or that of the last write of an earlier process.</summary>
     public long CreatedMs { get; }
 
-    /// <summary>Retention uses it for records without timestamps.</summary>
+    /// <summary>Retention uses this time for records without timestamps.</summary>
     public long LastWriteMs { get; private set; }
 
     public SegmentFill Fill => new(BaseOffset, SizeBytes, _firstTimestampMs, CreatedMs, Offsets.Count, Times.Count);
@@ -82,7 +82,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
 
     public bool IsInUse => _log.IsInUse;
 
-    /// <summary>The highest timestamp in the segment; -1: its batches have none. The first call may read files.</summary>
+    /// <summary>The highest timestamp in the segment, or -1 if its batches have none. The first call may read files.</summary>
     public long HighestTimestampMs
     {
         get
@@ -104,7 +104,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     public long AgeTimestampMs => HighestTimestampMs is >= 0 and var timestamp ? timestamp : LastWriteMs;
 
     /// <summary>Creates the files of an empty segment.</summary>
-    /// <param name="suffix">Added to the names of the files.</param>
+    /// <param name="suffix">The names of the files end with this suffix.</param>
     public static LogSegment Create(ILogFileSystem files, string directory, Offset baseOffset, long nowMs, string suffix = "")
     {
         foreach (var kind in (ReadOnlySpan<string>)[SegmentName.OffsetIndex, SegmentName.TimeIndex, SegmentName.Log])
@@ -124,7 +124,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
         if (position == 0) _firstTimestampMs = batch.MaxTimestampMs;
         if (batch.MaxTimestampMs > HighestTimestampMs) SetHighest(new(batch.MaxTimestampMs, batch.LastOffset));
         LastWriteMs = nowMs;
-        // Before the indexes: a reader that sees an entry must also see a size that includes its batch.
+        // The size is set before the indexes, because a reader that sees an entry must also see a size that includes its batch.
         Volatile.Write(ref _sizeBytes, position + batch.SizeBytes);
         AddToIndexes(batch, position, indexIntervalBytes, new(_highestTimestampMs, _highestTimestampOffset));
     }
@@ -218,8 +218,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     /// <summary>
     /// Prepares a segment for appending after a clean stop: reads the batches after the last index entry.
     /// </summary>
-    /// <returns>The offset after the last batch; <c>null</c>: the indexes do not match the log, and the segment must be
-    /// recovered.</returns>
+    /// <returns>The offset after the last batch, or null if the indexes do not match the log and the segment must be recovered.</returns>
     public Offset? TryResume()
     {
         var file = Acquire();
@@ -317,7 +316,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
 
     public override string ToString() => Path;
 
-    /// <summary>Those that exist.</summary>
+    /// <summary>The index files that exist.</summary>
     public IndexFile[] IndexFiles =>
         Aborted is { } aborted ? [Offsets.File, Times.File, aborted.File] : [Offsets.File, Times.File];
 
@@ -368,6 +367,6 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
 /// <summary>The sizes of a segment's files, from a listing of the folder.</summary>
 internal readonly record struct SegmentSizes(long LogBytes, long OffsetIndexBytes, long TimeIndexBytes, long LastWriteMs)
 {
-    /// <summary>Null: there is no such file, because the segment has never had an abort marker.</summary>
+    /// <summary>The size is null if there is no such file, because the segment has never had an abort marker.</summary>
     public long? TransactionIndexBytes { get; init; }
 }

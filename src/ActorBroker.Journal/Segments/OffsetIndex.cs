@@ -48,7 +48,7 @@ internal sealed class OffsetIndex(IndexFile file, Offset baseOffset)
     /// <summary>The last entry whose batch starts at or before the position.</summary>
     public OffsetPosition? AtOrBefore(long position) => LastWhere(new BeforePosition(position));
 
-    /// <summary>The first entry whose batch starts after the position; null: there is none.</summary>
+    /// <summary>Returns the first entry whose batch starts after the position, or null.</summary>
     public OffsetPosition? After(long position) =>
         CountWhere(new BeforePosition(position), file.Count) is var count && count < file.Count ? this[count] : null;
 

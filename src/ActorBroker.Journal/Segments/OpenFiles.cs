@@ -39,7 +39,7 @@ internal sealed class OpenFiles(int maxIdle)
         for (var step = 0; step < MaxSteps && TakeOldest() is { } oldest; step++) oldest.CloseIfIdle();
     }
 
-    /// <returns>Null: no more files are open than allowed.</returns>
+    /// <returns>Null if no more files are open than allowed.</returns>
     private SharedFile? TakeOldest()
     {
         lock (_gate)

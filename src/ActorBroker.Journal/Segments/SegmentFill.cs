@@ -3,11 +3,10 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Segments;
 
-/// <summary>Size and age of the active segment. Decides whether the next batch must start a new segment. Pure.</summary>
-/// <param name="FirstTimestampMs">
-/// The first batch's highest timestamp, from which the segment's age is counted; -1: the batch has no timestamps.
-/// </param>
-/// <param name="CreatedMs">The age is counted from it if the records have no timestamps.</param>
+/// <summary>Has the size and the age of the active segment, and decides whether the next batch must start a new segment.</summary>
+/// <param name="FirstTimestampMs">The first batch's highest timestamp, from which the segment's age is counted. It is -1 if the batch has
+/// no timestamps.</param>
+/// <param name="CreatedMs">The age is counted from this time if the records have no timestamps.</param>
 internal readonly record struct SegmentFill(
     Offset BaseOffset, long SizeBytes, long FirstTimestampMs, long CreatedMs, int OffsetEntries, int TimeEntries)
 {
@@ -35,14 +34,14 @@ internal readonly record struct SegmentFill(
     private long AgeMs(in StagedBatch batch, long nowMs) =>
         FirstTimestampMs >= 0 && batch.MaxTimestampMs >= 0 ? batch.MaxTimestampMs - FirstTimestampMs : nowMs - CreatedMs;
 
-    /// <summary>Differs for each segment without a random generator.</summary>
+    /// <summary>The jitter differs for each segment, and needs no random generator.</summary>
     private long JitterMs(long maxMs) => maxMs <= 0
         ? 0
         : (long)((ulong)(BaseOffset.Value * 31 + CreatedMs) * 0x9E3779B97F4A7C15UL % (ulong)maxMs);
 }
 
 /// <summary>What a segment needs to know of a batch that is added.</summary>
-/// <param name="SegmentStart">The log starts a new segment at this offset, with the batch as its first one; null: it does not.</param>
+/// <param name="SegmentStart">If this offset is set, the log starts a new segment there, with the batch as its first one.</param>
 internal readonly record struct StagedBatch(
     Offset BaseOffset, Offset LastOffset, long MaxTimestampMs, int SizeBytes, Offset? SegmentStart = null)
 {

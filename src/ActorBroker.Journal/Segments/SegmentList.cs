@@ -3,7 +3,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Journal.Segments;
 
-/// <summary>A log's segments, ordered by base offset; the last one is active. Immutable: the owner publishes a new
+/// <summary>A log's segments, ordered by base offset, of which the last is active. The list is immutable, so the owner publishes a new
 /// list.</summary>
 internal sealed class SegmentList(ImmutableArray<LogSegment> segments)
 {

@@ -12,10 +12,10 @@ public static class SegmentName
     public const string TransactionIndex = ".txnindex";
     public const string KeyIndex = ".keyindex";
 
-    /// <summary>Producer states. The file's offset is the next one after the records that they cover.</summary>
+    /// <summary>This file has the states of the producers. Its offset is the next one after the records that the states cover.</summary>
     public const string ProducerSnapshot = ".snapshot";
 
-    /// <summary>Added to the names of a deleted segment's files until they are removed.</summary>
+    /// <summary>The files of a deleted segment have this suffix until they are removed.</summary>
     public const string Deleted = ".deleted";
 
     /// <summary>A file that compaction has not finished.</summary>

@@ -2,10 +2,8 @@ using ActorBroker.Journal.Files;
 
 namespace ActorBroker.Journal.Segments;
 
-/// <summary>
-/// A file that is opened at its first use, counts its users, and is closed when it was idle for a while or too many files are
-/// open. Safe for several threads.
-/// </summary>
+/// <summary>A thread-safe file that is opened at its first use, counts its users, and is closed when it was idle for a while or too many
+/// files are open.</summary>
 internal sealed class SharedFile : IDisposable
 {
     private const int Closed = -1;
@@ -32,7 +30,7 @@ internal sealed class SharedFile : IDisposable
     /// <summary>How the file is opened each time.</summary>
     public LogFileMode Mode { get; init; } = LogFileMode.OpenExisting;
 
-    /// <summary>Called each time the file was opened, before its users get it.</summary>
+    /// <summary>The file calls this action each time it was opened, before its users get it.</summary>
     public Action<ILogFile>? Opened { get; init; }
 
     /// <summary>The file is renamed, and will be removed when it has no users.</summary>

@@ -30,7 +30,7 @@ internal sealed class StagedBatches(Offset logEnd)
     public StagedBatch this[int index] => _batches[index];
 
     /// <param name="placed">The header with the offset and epoch that the batch has in the log.</param>
-    /// <param name="producers">Its state before the batch. The call updates it.</param>
+    /// <param name="producers">The state of the producers before the batch. The call updates it.</param>
     public void Add(
         ReadOnlyMemory<byte> bytes, in RecordBatchHeader placed, LogSegment active, ProducerStates producers, LogConfig config, long nowMs)
     {
@@ -38,8 +38,8 @@ internal sealed class StagedBatches(Offset logEnd)
         var batch = StagedBatch.Of(placed);
         if (_fill.MustRollBefore(batch, config, nowMs))
         {
-            // A follower's log has the gaps of a compacted leader. Between two segments a gap would mean that a segment is missing, so the new one
-            // starts at the log's end, unless its index could not have the batch's offset then.
+            // A follower's log has the gaps of a compacted leader. Between two segments a gap would mean that a segment is missing, so the
+            // new one starts at the log's end, unless its index could not have the batch's offset then.
             var start = placed.LastOffset - EndOffset > int.MaxValue ? placed.BaseOffset : EndOffset;
             batch = batch with { SegmentStart = start };
             _snapshots.Enqueue(producers.ToSnapshot());
@@ -62,7 +62,7 @@ internal sealed class StagedBatches(Offset logEnd)
     public IReadOnlyList<ProducerSnapshotEntry> TakeSnapshot() => _snapshots.Dequeue();
 
     /// <summary>Writes batches with one call, up to the next one that starts a segment.</summary>
-    /// <returns>How many.</returns>
+    /// <returns>The number of written batches.</returns>
     public int WriteGroup(int first, ILogFile file, long position)
     {
         var count = 1;

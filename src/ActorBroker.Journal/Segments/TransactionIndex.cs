@@ -47,7 +47,7 @@ internal sealed class TransactionIndex(IndexFile file)
         file.Append(bytes);
     }
 
-    /// <summary>The first entry whose marker is at or after the offset; <see cref="Count"/>: there is none.</summary>
+    /// <summary>Returns the first entry whose marker is at or after the offset, or <see cref="Count"/> if there is none.</summary>
     public int FirstFrom(Offset offset)
     {
         var low = 0;

@@ -7,7 +7,7 @@ internal static class IncludeStatement
 {
     private static readonly string[] Functions = ["required(", "file(", "url(", "classpath(", "resource("];
 
-    /// <summary>Is <c>include</c> before this token a statement, or only a key?</summary>
+    /// <summary>Returns whether <c>include</c> before this token is a statement, and not only a key.</summary>
     public static bool StartsWith(Token afterInclude) => afterInclude.Kind switch
     {
         TokenKind.Quoted => true,
@@ -61,5 +61,5 @@ internal enum IncludeKind
 /// <summary>An include statement. If it is required, a missing source is an error.</summary>
 internal sealed record Include(IncludeKind Kind, string Name, bool Required, Origin Origin);
 
-/// <returns>The text of the include; null: not found.</returns>
+/// <returns>The text of the include, or null if it was not found.</returns>
 internal delegate string? IncludeLoader(Include include);

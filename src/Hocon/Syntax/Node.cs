@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Hocon.Syntax;
 
-/// <summary>A value of a resolved document: text, a list or an object. Immutable, so that trees can share their parts.</summary>
+/// <summary>A value of a resolved document: text, a list or an object. It is immutable, so that trees can share their parts.</summary>
 internal abstract class Node
 {
     private readonly long _size;
@@ -36,7 +36,7 @@ internal sealed class Scalar(string text, bool quoted, Origin origin) : Node(ori
 {
     public string Text { get; } = text;
 
-    /// <summary>Quoted or joined from several parts, so that <c>null</c> is text.</summary>
+    /// <summary>The text was quoted or joined from several parts, so <c>null</c> is a text.</summary>
     public bool Quoted { get; } = quoted;
 
     public bool IsNull => !Quoted && Text == "null";
@@ -98,18 +98,19 @@ internal sealed class Map(OrderedDictionary<string, Node> fields, Origin origin)
 /// them.</summary>
 internal static class Limits
 {
-    /// <summary>Maximum nesting of braces, brackets and dotted keys in the text.</summary>
+    /// <summary>Braces, brackets and dotted keys in the text are nested at most this deep.</summary>
     public const int WrittenDepth = 256;
 
-    /// <summary>Maximum nesting after the substitutions.</summary>
+    /// <summary>Values are nested at most this deep after the substitutions.</summary>
     public const int ResolvedDepth = 512;
 
-    /// <summary>Maximum recursion while substitutions are resolved.</summary>
+    /// <summary>The resolver of substitutions recurses at most this deep.</summary>
     public const int ResolverNesting = 1000;
 
     public const int IncludeDepth = 32;
 
-    /// <summary>Maximum work for one document: joined or merged characters and elements, and 16 for each lookup.</summary>
+    /// <summary>One document may cost this much work, counted as joined or merged characters and elements, and 16 for each
+    /// lookup.</summary>
     public const long Expansion = 4 * 1024 * 1024;
 }
 

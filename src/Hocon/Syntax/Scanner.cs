@@ -51,7 +51,7 @@ internal sealed class Scanner(string text, string? source)
     /// <summary>The white space of the specification, except the line end.</summary>
     public static bool IsSpace(char c) => c != '\n' && (char.IsWhiteSpace(c) || c is '\uFEFF' or (>= '\u001C' and <= '\u001F'));
 
-    /// <summary>Is <paramref name="c"/> allowed in unquoted text?</summary>
+    /// <summary>Returns whether <paramref name="c"/> is allowed in unquoted text.</summary>
     public static bool IsUnquoted(char c) => !IsSpace(c) && c != '\n' && !Reserved.Contains(c);
 
     private bool StartsUnquoted(char c) => IsUnquoted(c) && !(c == '+' && Peek(1) == '=');

@@ -36,8 +36,8 @@ internal readonly record struct Token(TokenKind Kind, string Text, Origin Origin
     };
 }
 
-/// <summary>A position in a document. Lines and columns count from 1; line 0: the program created the value.</summary>
-/// <param name="Source">The included file; null: the document itself.</param>
+/// <summary>A position in a document. Lines and columns count from 1, and line 0 means that the program created the value.</summary>
+/// <param name="Source">The included file, or null for the document itself.</param>
 internal readonly record struct Origin(string? Source, int Line, int Column)
 {
     public override string ToString() => (Source, Line) switch
