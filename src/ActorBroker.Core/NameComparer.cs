@@ -5,7 +5,7 @@ namespace ActorBroker.Core;
 
 /// <summary>Compares strings ordinally, with the hash codes of <see cref="StableHash"/>. Dictionaries with it also find ASCII names by
 /// the UTF-8 of a request.</summary>
-public sealed class NameComparer : IEqualityComparer<string>, IAlternateEqualityComparer<ReadOnlySpan<byte>, string>
+internal sealed class NameComparer : IEqualityComparer<string>, IAlternateEqualityComparer<ReadOnlySpan<byte>, string>
 {
     public static NameComparer Instance { get; } = new();
 

@@ -3,7 +3,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core;
 
 /// <summary>The <see cref="CodecAttribute"/> for a duration in units of 100 nanoseconds.</summary>
-public static class Ticks
+internal static class Ticks
 {
     public static TimeSpan Read(ref WireReader wire) => new(wire.Int64());
 
@@ -11,7 +11,7 @@ public static class Ticks
 }
 
 /// <summary>The <see cref="CodecAttribute"/> for a duration in milliseconds. It rounds up, so that no wait becomes shorter.</summary>
-public static class Milliseconds
+internal static class Milliseconds
 {
     private const long Longest = long.MaxValue / TimeSpan.TicksPerMillisecond;
 

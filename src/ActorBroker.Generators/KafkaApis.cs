@@ -47,7 +47,7 @@ internal static class KafkaApis
     public static string Table(ImmutableArray<(short Key, string Name, string Row)> apis)
     {
         var ordered = apis.OrderBy(api => api.Key).ToList();
-        var keys = Block("public enum ApiKey : short", ordered.Select(api => $"{api.Name} = {api.Key},"));
+        var keys = Block("internal enum ApiKey : short", ordered.Select(api => $"{api.Name} = {api.Key},"));
         var rows = Block("private static partial ApiVersionRange[] Declared() => new ApiVersionRange[]", ordered.Select(api => api.Row));
         var clashes = ordered.GroupBy(api => api.Key).Where(same => same.Count() > 1)
             .Select(same => $"#error {string.Join(" and ", same.Select(api => api.Name))} have the same key.\n");
@@ -57,14 +57,17 @@ internal static class KafkaApis
 
     private static string NameOf(INamedTypeSymbol request) => System.Text.RegularExpressions.Regex.Replace(request.Name, "Request$", "");
 
+    /// <summary>The codec of a public type, such as an ACL, is internal. So that type can't implement the interface.</summary>
     private static string Part(INamedTypeSymbol type, Structures structures) =>
-        type.Part($"IWireValue<{type.FullName()}>", Methods(type, structures));
+        type is { DeclaredAccessibility: Accessibility.Public, ContainingType: null }
+            ? type.Part(null, Methods(type, structures, "internal"))
+            : type.Part($"IWireValue<{type.FullName()}>", Methods(type, structures));
 
-    private static string Methods(INamedTypeSymbol type, Structures structures)
+    private static string Methods(INamedTypeSymbol type, Structures structures, string access = "public")
     {
         if (type.Method("Read") is not null) return "";
         var code = structures.Of(type, endsWithTags: true);
-        return $"public static {type.FullName()} Read(ref WireReader wire, short version) => {code.Read};\n"
-            + $"public void Write(WireWriter wire, short version) => {code.Write("this")}";
+        return $"{access} static {type.FullName()} Read(ref WireReader wire, short version) => {code.Read};\n"
+            + $"{access} void Write(WireWriter wire, short version) => {code.Write("this")}";
     }
 }

@@ -6,7 +6,7 @@ namespace ActorBroker.Journal;
 /// The configuration of a topic that its logs use.
 /// </summary>
 /// <remarks>The defaults are for tests; the broker sets all values from its own configuration.</remarks>
-public sealed record LogConfig
+internal sealed record LogConfig
 {
     public static readonly LogConfig Default = new();
 

@@ -10,7 +10,7 @@ namespace ActorBroker.Journal;
 /// Reads a <see cref="PartitionLog"/>, on any thread: a binary search for the segment, one in its index, and a scan of at most
 /// one index interval.
 /// </summary>
-public static class LogReading
+internal static class LogReading
 {
     /// <summary>A search for a timestamp decompresses at most this many bytes of one batch.</summary>
     private const int MaxDecompressedBytes = 256 << 20;
@@ -294,4 +294,4 @@ public static class LogReading
 }
 
 /// <summary>A record that was found by its timestamp.</summary>
-public readonly record struct FoundRecord(Offset Offset, long TimestampMs, Epoch LeaderEpoch);
+internal readonly record struct FoundRecord(Offset Offset, long TimestampMs, Epoch LeaderEpoch);

@@ -11,7 +11,7 @@ namespace ActorBroker.Journal;
 /// <summary>
 /// Appending: the owner stages batches, which fixes their offsets, and then writes all staged batches together.
 /// </summary>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     private readonly StagedBatches _staged;
     private bool _tailIsTorn;

@@ -6,7 +6,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal;
 
 /// <summary>Compaction: a segment with the last record of each key replaces others. <see cref="LogCompaction"/> writes it.</summary>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     private long _cleanedUpTo;
     private long _cleanedByOthers;

@@ -17,7 +17,7 @@ namespace ActorBroker.Journal;
 /// it: the next append first truncates the torn bytes. A failed flush takes the log offline, because it is unknown what the disk
 /// has then; the log must be opened again, which recovers it.
 /// </remarks>
-public sealed partial class PartitionLog : IDisposable
+internal sealed partial class PartitionLog : IDisposable
 {
     private readonly ILogFileSystem _files;
     private readonly ILogger _logger;
@@ -324,12 +324,12 @@ public sealed partial class PartitionLog : IDisposable
 }
 
 /// <summary>The folder of a log, and the partition that it belongs to.</summary>
-public sealed record LogPlace(ILogFileSystem Files, string Directory, TopicPartition Partition, TopicId TopicId);
+internal sealed record LogPlace(ILogFileSystem Files, string Directory, TopicPartition Partition, TopicId TopicId);
 
 /// <summary>What a data directory's checkpoints say of a log when it is opened.</summary>
 /// <param name="IsClean">The log was closed cleanly, so recovery need not read it.</param>
 /// <param name="RecoveryPoint">All records below it were flushed.</param>
-public readonly record struct CheckpointedOffsets(bool IsClean, Offset RecoveryPoint, Offset LogStartOffset, Offset HighWatermark)
+internal readonly record struct CheckpointedOffsets(bool IsClean, Offset RecoveryPoint, Offset LogStartOffset, Offset HighWatermark)
 {
     /// <summary>Without a checkpoint, recovery reads the whole log.</summary>
     public static readonly CheckpointedOffsets None = new(false, Offset.Zero, Offset.Zero, Offset.Zero);

@@ -7,7 +7,7 @@ namespace ActorBroker.Journal;
 
 /// <summary>The files of one log that are to be flushed. They need not be open meanwhile, and files of deleted segments are
 /// skipped.</summary>
-public sealed class PendingFlush
+internal sealed class PendingFlush
 {
     private readonly ILogFileSystem _files;
     private readonly string _directory;

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol;
 
 /// <summary>The value of <c>broker.id</c>: a number of 0 or more that is unique in the cluster.</summary>
-public readonly record struct BrokerId(int Value) : IComparable<BrokerId>
+internal readonly record struct BrokerId(int Value) : IComparable<BrokerId>
 {
     /// <summary>Stands for no broker, for example if a partition has no leader. The wire has -1 for it.</summary>
     public static readonly BrokerId None = new(-1);

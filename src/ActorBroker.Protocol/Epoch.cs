@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol;
 /// <summary>
 /// A leader epoch: a number that increases with each change of a partition's leader (KIP-101, KIP-320).
 /// </summary>
-public readonly record struct Epoch(int Value) : IComparable<Epoch>
+internal readonly record struct Epoch(int Value) : IComparable<Epoch>
 {
     /// <summary>Stands for a missing or unknown epoch. The wire has -1 for it.</summary>
     public static readonly Epoch None = new(-1);

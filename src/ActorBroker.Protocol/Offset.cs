@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol;
 
 /// <summary>The position of a record in one partition, from 0.</summary>
-public readonly record struct Offset(long Value) : IComparable<Offset>
+internal readonly record struct Offset(long Value) : IComparable<Offset>
 {
     /// <summary>Stands for a missing offset. The wire has -1 for it.</summary>
     public static readonly Offset None = new(-1);

@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol;
 /// Hash codes that are the same in each process, unlike .NET's own. The enumeration order of a hash table depends on them, and it
 /// must be the same when another process repeats a simulation.
 /// </summary>
-public static class StableHash
+internal static class StableHash
 {
     private const uint FnvBasis = 2166136261;
     private const uint FnvPrime = 16777619;

@@ -14,10 +14,10 @@ public readonly record struct TopicId(UInt128 Value)
     public bool IsNone => Value == UInt128.Zero;
 
     /// <summary>Reads the 16 big-endian bytes of the wire.</summary>
-    public static TopicId Read(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadUInt128BigEndian(bytes));
+    internal static TopicId Read(ReadOnlySpan<byte> bytes) => new(BinaryPrimitives.ReadUInt128BigEndian(bytes));
 
     /// <summary>Writes the 16 big-endian bytes of the wire.</summary>
-    public void Write(Span<byte> bytes) => BinaryPrimitives.WriteUInt128BigEndian(bytes, Value);
+    internal void Write(Span<byte> bytes) => BinaryPrimitives.WriteUInt128BigEndian(bytes, Value);
 
     /// <summary>Reads Kafka's text form, as in <c>partition.metadata</c>.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out TopicId id)

@@ -3,7 +3,7 @@ using System.Buffers;
 namespace ActorBroker.Protocol;
 
 /// <summary>Checks the names of topics, which are also names of directories and, with dots as underscores, of metrics.</summary>
-public static class TopicNames
+internal static class TopicNames
 {
     public const int MaxLength = 249;
 

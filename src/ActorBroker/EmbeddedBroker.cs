@@ -66,7 +66,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
 
     /// <summary>Starts a broker with its data on this machine's disks.</summary>
     /// <inheritdoc cref="StartAsync(EmbeddedBrokerOptions, CancellationToken)"/>
-    public static Task<EmbeddedBroker> StartAsync(
+    internal static Task<EmbeddedBroker> StartAsync(
         BrokerOptions options, ILoggerFactory? logging = null, CancellationToken cancellation = default) =>
         StartAsync(options, BrokerEnvironment.Real(new PhysicalFileSystem(), logging), cancellation);
 

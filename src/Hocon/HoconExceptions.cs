@@ -3,7 +3,7 @@ using Hocon.Syntax;
 namespace Hocon;
 
 /// <summary>A value has another type than the program expects. The message starts with file and line.</summary>
-public sealed class HoconException : Exception
+internal sealed class HoconException : Exception
 {
     internal HoconException(string message) : base(message)
     {
@@ -12,7 +12,7 @@ public sealed class HoconException : Exception
 
 /// <summary>The text is not valid HOCON, or a substitution or include was not found. The message starts with file and
 /// line.</summary>
-public sealed class HoconParserException : Exception
+internal sealed class HoconParserException : Exception
 {
     internal HoconParserException(string message) : base(message)
     {

@@ -3,7 +3,7 @@ using Hocon.Syntax;
 namespace Hocon;
 
 /// <summary>The source of an include.</summary>
-public enum HoconCallbackType
+internal enum HoconCallbackType
 {
     /// <summary>A file, which is also the default.</summary>
     File = 0,
@@ -22,7 +22,7 @@ public enum HoconCallbackType
 public delegate Task<string> HoconIncludeCallbackAsync(HoconCallbackType callbackType, string value);
 
 /// <summary>Parses HOCON text and resolves its substitutions.</summary>
-public static class HoconParser
+internal static class HoconParser
 {
     /// <summary>Parses a document.</summary>
     /// <param name="text">The document.</param>

@@ -4,7 +4,7 @@ using Hocon.Syntax;
 namespace Hocon;
 
 /// <summary>The type of a value, which for numbers and booleans is derived from the text.</summary>
-public enum HoconType
+internal enum HoconType
 {
     /// <summary>No value.</summary>
     Empty = 0,
@@ -26,7 +26,7 @@ public enum HoconType
 }
 
 /// <summary>A value of a parsed document.</summary>
-public sealed class HoconValue
+internal sealed class HoconValue
 {
     internal HoconValue(Node node) => Node = node;
 
@@ -69,7 +69,7 @@ public sealed class HoconValue
 }
 
 /// <summary>A parsed document with all substitutions resolved.</summary>
-public sealed class HoconRoot
+internal sealed class HoconRoot
 {
     internal HoconRoot(HoconValue value) => Value = value;
 
@@ -85,7 +85,7 @@ public sealed class HoconRoot
 }
 
 /// <summary>The fields of an object, in the order of their first appearance.</summary>
-public sealed class HoconObject : Dictionary<string, HoconField>
+internal sealed class HoconObject : Dictionary<string, HoconField>
 {
     internal HoconObject(Map map) : base(map.Count, StringComparer.Ordinal)
     {
@@ -94,7 +94,7 @@ public sealed class HoconObject : Dictionary<string, HoconField>
 }
 
 /// <summary>A key of an object and its value.</summary>
-public sealed class HoconField
+internal sealed class HoconField
 {
     internal HoconField(string key, HoconValue value) => (Key, Value) = (key, value);
 

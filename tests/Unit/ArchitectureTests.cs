@@ -1,72 +1,13 @@
 using System.Reflection;
-using System.Runtime.Versioning;
-using System.Xml.Linq;
 using Microsoft.Extensions.Logging;
 using Mono.Cecil;
 
 namespace ActorBroker.Tests.Unit;
 
-/// <summary>Each project refers only to those below it: Server, ActorBroker, then Client, Core and Journal, then Protocol.</summary>
+/// <summary>Rules about the whole source. <see cref="ReferenceRuleTests"/> has those about references.</summary>
 public class ArchitectureTests
 {
-    private static readonly string[] Ours =
-        ["ActorBroker.Protocol", "ActorBroker.Journal", "ActorBroker.Core", "ActorBroker.Broker", "ActorBroker.Client"];
-
-    [Theory]
-    [InlineData("ActorBroker.Protocol")]
-    [InlineData("ActorBroker.Client", "ActorBroker.Protocol")]
-    [InlineData("ActorBroker.Core", "ActorBroker.Protocol")]
-    [InlineData("ActorBroker.Journal", "ActorBroker.Protocol")]
-    [InlineData("ActorBroker.Broker", "ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol")]
-    public void A_project_refers_only_to_projects_below_it(string assembly, params string[] allowed) =>
-        Assert.Empty(References(assembly).Intersect(Ours).Except(allowed));
-
-    [Fact]
-    public void Project_files_refer_only_to_projects_below()
-    {
-        var allowed = new Dictionary<string, string[]>
-        {
-            ["ActorBroker.Protocol"] = [],
-            ["ActorBroker.Core"] = ["ActorBroker.Protocol"],
-            ["ActorBroker.Journal"] = ["ActorBroker.Protocol"],
-            ["ActorBroker"] = ["ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol", "Hocon",
-                "ActorBroker.Messages"],
-            ["ActorBroker.Messages"] = [],
-            ["ActorBroker.Aspire"] = [],
-            ["ActorBroker.Client"] = ["ActorBroker.Protocol"],
-            ["ActorBroker.Client.Sharding"] = ["ActorBroker.Client"],
-            ["ActorBroker.Client.StoreAndForward"] = ["ActorBroker.Client", "ActorBroker.Journal"],
-            ["ActorBroker.Persistence"] = ["ActorBroker.Client"],
-            ["ActorBroker.Hosting"] = ["ActorBroker"],
-            ["ActorBroker.TestKit"] = ["ActorBroker"],
-            ["ActorBroker.Server"] =
-                ["ActorBroker", "ActorBroker.Client", "ActorBroker.Core", "ActorBroker.Journal", "ActorBroker.Protocol"],
-            ["Hocon"] = [],
-            ["ActorBroker.Generators"] = [],
-        };
-        foreach (var file in Directory.GetFiles(Repository.PathOf("src"), "*.csproj", SearchOption.AllDirectories))
-        {
-            var references = XDocument.Load(file).Descendants("ProjectReference")
-                .Select(r => Path.GetFileNameWithoutExtension(r.Attribute("Include")!.Value));
-            Assert.Empty(references.Except(allowed[Path.GetFileNameWithoutExtension(file)]));
-        }
-    }
-
-    [Theory]
-    [InlineData("ActorBroker.Protocol")]
-    [InlineData("ActorBroker.Client")]
-    public void A_client_program_needs_only_dotnet_8_and_no_cluster(string assembly)
-    {
-        Assert.Equal(".NETCoreApp,Version=v8.0", Assembly.Load(assembly).GetCustomAttribute<TargetFrameworkAttribute>()!.FrameworkName);
-        Assert.DoesNotContain(References(assembly), name => name.StartsWith("Akka.Cluster", StringComparison.Ordinal));
-    }
-
-    [Theory]
-    [InlineData("ActorBroker.Core")]
-    public void Rules_use_no_actors_and_no_libraries(string assembly) =>
-        Assert.All(
-            References(assembly),
-            name => Assert.True(name.StartsWith("System", StringComparison.Ordinal) || name == "ActorBroker.Protocol", name));
+    private static readonly string[] OfBroker = ["ActorBroker.Protocol", "ActorBroker.Journal", "ActorBroker.Core", "ActorBroker.Broker"];
 
     /// <summary>Only the appender fills in a request's header, and a replica can append nothing without it. The
     /// <c>VoterStore</c> has the controller's journal, which is no topic and has neither a leader nor a topic's rules.</summary>
@@ -99,9 +40,6 @@ public class ArchitectureTests
     public void The_broker_does_not_use_its_own_client_to_append_or_read() =>
         Assert.Equal(["PeerClients"], CallersOf("ActorBroker.Client.Connections.KafkaClient", ".ctor"));
 
-    [Fact]
-    public void Logs_need_no_actors() => Assert.DoesNotContain(References("ActorBroker.Journal"), IsAkka);
-
     /// <summary>Akka finds the serializer of a received message by its identifier.</summary>
     [Fact]
     public void Each_serializer_has_its_own_identifier()
@@ -112,19 +50,12 @@ public class ArchitectureTests
         Assert.Equal(identifiers.Distinct(), identifiers);
     }
 
-    [Fact]
-    public void The_protocol_needs_no_actors_and_the_client_no_remoting()
-    {
-        Assert.DoesNotContain(References("ActorBroker.Protocol"), IsAkka);
-        Assert.DoesNotContain("Akka.Remote", References("ActorBroker.Client"));
-    }
-
     /// <summary>Alerts and searches use the event id, because the text may change.</summary>
     [Fact]
     public void Each_kind_of_log_event_has_its_own_id()
     {
         const BindingFlags Methods = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.DeclaredOnly;
-        var ids = Ours.Where(name => name != "ActorBroker.Client").SelectMany(name => Assembly.Load(name).GetTypes())
+        var ids = OfBroker.SelectMany(name => Assembly.Load(name).GetTypes())
             .SelectMany(type => type.GetMethods(Methods)).Select(method => method.GetCustomAttribute<LoggerMessageAttribute>())
             .OfType<LoggerMessageAttribute>().Select(message => message.EventId).ToList();
         Assert.True(ids.Count > 100);
@@ -145,9 +76,4 @@ public class ArchitectureTests
         bool IsCall(Mono.Cecil.Cil.Instruction code) =>
             code.Operand is MethodReference called && called.DeclaringType.FullName == type && methods.Contains(called.Name);
     }
-
-    private static bool IsAkka(string assembly) => assembly == "Akka" || assembly.StartsWith("Akka.", StringComparison.Ordinal);
-
-    private static IEnumerable<string> References(string assembly) =>
-        Assembly.Load(assembly).GetReferencedAssemblies().Select(a => a.Name!);
 }

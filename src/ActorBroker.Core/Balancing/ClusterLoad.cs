@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Balancing;
 
 /// <summary>The brokers and partitions for which <see cref="ReplicaBalance"/> makes a plan.</summary>
-public sealed record ClusterLoad(ImmutableArray<ClusterLoad.Broker> Brokers, ImmutableArray<ClusterLoad.Partition> Partitions)
+internal sealed record ClusterLoad(ImmutableArray<ClusterLoad.Broker> Brokers, ImmutableArray<ClusterLoad.Partition> Partitions)
 {
     /// <param name="Rack">Null: the broker is a rack of its own.</param>
     public sealed record Broker(BrokerId Id, string? Rack, BrokerUse Use);
@@ -27,7 +27,7 @@ public sealed record ClusterLoad(ImmutableArray<ClusterLoad.Broker> Brokers, Imm
 }
 
 /// <summary>What a plan may do with a broker.</summary>
-public enum BrokerUse
+internal enum BrokerUse
 {
     /// <summary>The broker gives and gets replicas.</summary>
     Usable,
@@ -40,7 +40,7 @@ public enum BrokerUse
 }
 
 /// <summary>The change of one partition's replicas.</summary>
-public sealed record ReplicaMove(TopicPartition Partition, ImmutableArray<BrokerId> From, ImmutableArray<BrokerId> To, long SizeBytes)
+internal sealed record ReplicaMove(TopicPartition Partition, ImmutableArray<BrokerId> From, ImmutableArray<BrokerId> To, long SizeBytes)
 {
     /// <summary>Empty: only the order of the replicas changes, or replicas are removed.</summary>
     public ImmutableArray<BrokerId> Added => To.RemoveRange(From);

@@ -18,7 +18,7 @@ namespace ActorBroker.Core.Balancing;
 /// A replica moves only if a goal needs it, and then the partition with the fewest bytes that serves the goals. The same input gives the
 /// same plan.
 /// </remarks>
-public sealed class ReplicaBalance
+internal sealed class ReplicaBalance
 {
     /// <summary>The bytes of a broker may differ from the average by this fraction of it, or by <see cref="MinSlackBytes"/>.</summary>
     private const int SlackFraction = 10;

@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Configs;
 /// <summary>The configs of brokers, with Kafka's names. Their defaults and documentation are in hocon/reference.conf.</summary>
 /// <remarks>The field declares a key, and code reads the value by it: <c>BrokerConfigs.NumPartitions.Of(settings)</c>. Its type says
 /// whether the value is fixed at the start, can change while the broker runs, or can differ for each group.</remarks>
-public static class BrokerConfigs
+internal static class BrokerConfigs
 {
     /// <summary>Start of the configs of a single listener.</summary>
     public const string ListenerPrefix = "listener.name.";

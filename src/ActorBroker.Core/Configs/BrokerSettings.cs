@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Configs;
 /// whose value is null are in neither dictionary.
 /// </summary>
 /// <param name="Doc">Returns the documentation of a key.</param>
-public sealed record BrokerSettings(
+internal sealed record BrokerSettings(
     ImmutableDictionary<string, string> Given, ImmutableDictionary<string, string> Defaults, Func<string, string> Doc)
 {
     /// <summary>The text of a config. The fields of <see cref="BrokerConfigs"/> read it with its type.</summary>

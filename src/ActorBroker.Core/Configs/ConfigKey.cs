@@ -5,7 +5,7 @@ namespace ActorBroker.Core.Configs;
 
 /// <summary>The name, type and allowed values of a config. Only hocon/reference.conf has the defaults.</summary>
 /// <param name="IsDynamic">Clients can change this config of a broker while it runs.</param>
-public record ConfigKey(string Name, ConfigType Type, ConfigRule Rule, bool IsDynamic = false)
+internal record ConfigKey(string Name, ConfigType Type, ConfigRule Rule, bool IsDynamic = false)
 {
     /// <summary>The allowed values as text, for example "a whole number of 64 bits, at least -1".</summary>
     public string Allowed => (Type switch
@@ -39,4 +39,4 @@ public record ConfigKey(string Name, ConfigType Type, ConfigRule Rule, bool IsDy
 }
 
 /// <param name="Parse">Converts a checked value. Its argument is null if the config has no value.</param>
-public sealed record ConfigKey<T>(string Name, ConfigType Type, ConfigRule Rule, Func<string?, T> Parse) : ConfigKey(Name, Type, Rule);
+internal sealed record ConfigKey<T>(string Name, ConfigType Type, ConfigRule Rule, Func<string?, T> Parse) : ConfigKey(Name, Type, Rule);

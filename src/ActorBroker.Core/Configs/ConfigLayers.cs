@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Configs;
 /// Finds the values of configs in their sources, in Kafka's order: the topic or group, the dynamic config of the broker, the dynamic config
 /// of all brokers, the broker's configuration file, the defaults of reference.conf.
 /// </summary>
-public static class ConfigLayers
+internal static class ConfigLayers
 {
     /// <summary>All configs of brokers, and those that this broker has without using them.</summary>
     public static IEnumerable<ConfigKey> KeysOfBroker(MetadataImage image, BrokerId broker, BrokerSettings settings)
@@ -94,11 +94,11 @@ public static class ConfigLayers
 }
 
 /// <summary>The value of a config in one source, with the key that it has there.</summary>
-public sealed record ConfigValue(string Key, string Value, ConfigSource Source);
+internal sealed record ConfigValue(string Key, string Value, ConfigSource Source);
 
 /// <summary>A config as DescribeConfigs shows it.</summary>
 /// <param name="Value">Null if no source has a value, and for secrets.</param>
 /// <param name="Synonyms">The values of all sources. The first one counts.</param>
-public sealed record ConfigEntry(
+internal sealed record ConfigEntry(
     ConfigKey Key, string? Value, ConfigSource Source, bool IsReadOnly, bool IsSensitive, ImmutableArray<ConfigValue> Synonyms,
     string Doc);

@@ -4,7 +4,7 @@ using ActorBroker.Core.Replicas;
 namespace ActorBroker.Core.Configs;
 
 /// <summary>Restricts the values of a config beyond its type.</summary>
-public abstract record ConfigRule
+internal abstract record ConfigRule
 {
     /// <summary>Any value of the type.</summary>
     public static readonly ConfigRule Any = new AnyValue();

@@ -5,7 +5,7 @@ namespace ActorBroker.Core.Configs;
 
 /// <summary>A field of <see cref="BrokerConfigs"/> or <see cref="TopicConfigs"/>. As text it is the name of its config.</summary>
 /// <remarks>Each read parses the value, so a hot path keeps the value in a field.</remarks>
-public abstract class DeclaredKey(string name)
+internal abstract class DeclaredKey(string name)
 {
     public string Name => name;
 
@@ -15,13 +15,13 @@ public abstract class DeclaredKey(string name)
 }
 
 /// <summary>A config of the broker that is fixed when the broker starts.</summary>
-public sealed class BrokerKey<T>(ConfigKey<T> key) : DeclaredKey(BrokerConfigs.Declare(key))
+internal sealed class BrokerKey<T>(ConfigKey<T> key) : DeclaredKey(BrokerConfigs.Declare(key))
 {
     public T Of(BrokerSettings settings) => key.Parse(settings[Name]);
 }
 
 /// <summary>A config of the broker that clients can change while the broker runs. So each read needs the metadata.</summary>
-public sealed class DynamicKey<T>(ConfigKey<T> key) : DeclaredKey(BrokerConfigs.Declare(key with { IsDynamic = true }))
+internal sealed class DynamicKey<T>(ConfigKey<T> key) : DeclaredKey(BrokerConfigs.Declare(key with { IsDynamic = true }))
 {
     public T Of(MetadataImage image, BrokerId broker, BrokerSettings settings) =>
         key.Parse(ConfigLayers.OfBroker(Name, image, broker, settings).FirstOrDefault()?.Value);
@@ -30,7 +30,7 @@ public sealed class DynamicKey<T>(ConfigKey<T> key) : DeclaredKey(BrokerConfigs.
 /// <summary>A config of each group, and the config of the broker that is its default.</summary>
 /// <param name="key">The config of the broker, whose name starts with <c>group.</c>.</param>
 /// <param name="name">The name in a group. By default it is the name of <paramref name="key"/> without <c>group.</c>.</param>
-public sealed class GroupKey<T>(ConfigKey<T> key, string? name = null)
+internal sealed class GroupKey<T>(ConfigKey<T> key, string? name = null)
     : DeclaredKey(BrokerConfigs.Declare(key, nameInGroup: name ?? key.Name["group.".Length..]))
 {
     /// <param name="own">The configs of the group itself.</param>
@@ -44,21 +44,21 @@ public sealed class GroupKey<T>(ConfigKey<T> key, string? name = null)
 /// <summary>A config of each topic, and the configs of the broker that are its default.</summary>
 /// <param name="synonym">The name of the default, which becomes a dynamic config of the broker.</param>
 /// <param name="others">These configs of the broker count if <paramref name="synonym"/> has no value.</param>
-public sealed class TopicKey<T>(ConfigKey<T> key, string doc, string synonym, params Synonym[] others)
+internal sealed class TopicKey<T>(ConfigKey<T> key, string doc, string synonym, params Synonym[] others)
     : DeclaredKey(TopicConfigs.Declare(new(key, [synonym, .. others], doc)))
 {
     public T Of(TopicSettings topic) => key.Parse(topic.TextOf(TopicConfigs.ByName[Name]));
 }
 
 /// <summary>A config that only a topic itself can have: no config of the broker is its default.</summary>
-public sealed class OwnTopicKey<T>(ConfigKey<T> key, string doc, string? shownDefault = null)
+internal sealed class OwnTopicKey<T>(ConfigKey<T> key, string doc, string? shownDefault = null)
     : DeclaredKey(TopicConfigs.Declare(new(key, [], doc) { Default = shownDefault }))
 {
     public T Of(MetadataImage image, string topic) => key.Parse(image.ConfigsOf(ConfigResource.Topic(topic)).GetValueOrDefault(Name));
 }
 
 /// <summary>A config of a group, with the type and the values of its default, which is a config of the broker.</summary>
-public sealed record GroupConfigKey(ConfigKey Key, string BrokerKey)
+internal sealed record GroupConfigKey(ConfigKey Key, string BrokerKey)
 {
     public string Name => Key.Name;
 }

@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Configs;
 /// <param name="SessionTimeout">Of members with the consumer protocol (KIP-848), like <paramref name="HeartbeatInterval"/>.</param>
 /// <param name="AssignmentInterval">The least time between two assignments of such a group (KIP-1263). Members that start together then need
 /// few of them.</param>
-public sealed record GroupConfigValues(
+internal sealed record GroupConfigValues(
     bool AssignsPartitions, TimeSpan SessionTimeout, TimeSpan HeartbeatInterval, TimeSpan AssignmentInterval)
 {
     /// <summary>The values of groups without configs of their own.</summary>

@@ -11,7 +11,7 @@ namespace ActorBroker.Core.Configs;
 /// <param name="DeadLetterTopic"><c>errors.deadletterqueue.topic.name</c> (KIP-1191); empty: none.</param>
 /// <param name="CopiesDeadLetters"><c>errors.deadletterqueue.copy.record.enable</c>: with key, value and headers of the record.</param>
 /// <param name="Deliveries">What the group's partitions need.</param>
-public sealed record ShareConfigValues(
+internal sealed record ShareConfigValues(
     TimeSpan SessionTimeout, TimeSpan HeartbeatInterval, string OffsetReset, bool OnlyCommitted, string DeadLetterTopic,
     bool CopiesDeadLetters, ShareSettings Deliveries)
 {

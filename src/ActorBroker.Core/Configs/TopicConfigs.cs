@@ -18,7 +18,7 @@ public sealed record Synonym(string BrokerKey, long Factor)
 }
 
 /// <param name="Synonyms">The broker's keys. The first one with a value counts.</param>
-public sealed record TopicConfigKey(ConfigKey Key, ImmutableArray<Synonym> Synonyms, string Doc)
+internal sealed record TopicConfigKey(ConfigKey Key, ImmutableArray<Synonym> Synonyms, string Doc)
 {
     public string Name => Key.Name;
 
@@ -32,7 +32,7 @@ public sealed record TopicConfigKey(ConfigKey Key, ImmutableArray<Synonym> Synon
 
 /// <summary>The configs of topics, with Kafka's names. The defaults of their synonyms are in hocon/reference.conf.</summary>
 /// <remarks>The field declares a key, and code reads the value by it: <c>TopicConfigs.RetentionMs.Of(topic)</c>.</remarks>
-public static class TopicConfigs
+internal static class TopicConfigs
 {
     private const long Minute = 60_000;
     private const long Hour = 60 * Minute;

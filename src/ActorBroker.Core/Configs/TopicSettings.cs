@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Core.Configs;
 
 /// <summary>The sources of a topic's configs on one broker. The fields of <see cref="TopicConfigs"/> read their values from it.</summary>
-public sealed class TopicSettings(string topic, MetadataImage image, BrokerId broker, BrokerSettings settings)
+internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId broker, BrokerSettings settings)
 {
     public bool Delete => TopicConfigs.CleanupPolicy.Of(this).Contains("delete");
 

@@ -9,7 +9,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Creates and deletes ACLs.</summary>
-public static class AclRules
+internal static class AclRules
 {
     /// <summary>Each filter is answered with all ACLs that it selects. A request may list each ACL once, and this many again.</summary>
     private const int MaxDeletions = 10_000;

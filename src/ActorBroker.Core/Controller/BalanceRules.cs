@@ -9,7 +9,7 @@ namespace ActorBroker.Core.Controller;
 /// <summary>The settings of <c>auto.replica.rebalance.enable</c>.</summary>
 /// <param name="DeadAfter">The replicas of a broker move away when it has been fenced for this long.</param>
 /// <param name="BytesPerSecond">The throttle of each broker.</param>
-public sealed record BalancePolicy(TimeSpan Interval, TimeSpan DeadAfter, long BytesPerSecond)
+internal sealed record BalancePolicy(TimeSpan Interval, TimeSpan DeadAfter, long BytesPerSecond)
 {
     /// <returns>Null: the controller does not balance replicas.</returns>
     public static BalancePolicy? From(BrokerSettings settings) => BrokerConfigs.AutoReplicaRebalanceEnable.Of(settings)

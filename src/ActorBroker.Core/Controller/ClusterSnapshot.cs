@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Controller;
 /// <summary>A state as a short list of events, so that a controller need not replay all events since the first one.</summary>
 /// <param name="Version">The image's version, which is larger than the number of these events.</param>
 /// <param name="FirstEpoch">See <see cref="ClusterState"/>; only the controller needs it.</param>
-public sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEvent> Events, Epoch FirstEpoch = default)
+internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEvent> Events, Epoch FirstEpoch = default)
 {
     private const short Format = 0;
 

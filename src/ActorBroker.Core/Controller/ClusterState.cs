@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Controller;
 
 /// <summary>Settings of the controller, and defaults for requests.</summary>
 /// <param name="Settings">Defaults of configs.</param>
-public sealed record ControllerPolicy(
+internal sealed record ControllerPolicy(
     int NumPartitions, int DefaultReplicationFactor, bool DeleteTopicEnabled, BrokerSettings Settings)
 {
     /// <summary>Between two checks whether preferred replicas should lead again; null: never.</summary>
@@ -50,7 +50,7 @@ public sealed record ControllerPolicy(
 /// <param name="FirstEpoch">The leader epoch of new partitions: higher than that of every deleted partition. Clients ignore a leader with a
 /// lower epoch than one that they have seen for the same topic name. One number for all names needs no memory of deleted topics.</param>
 /// <remarks>The same events, applied to <see cref="Empty"/>, give the same state. A refused command has no events.</remarks>
-public sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoch FirstEpoch)
+internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoch FirstEpoch)
 {
     public static readonly ClusterState Empty = new(MetadataImage.Empty, 0, Epoch.Zero);
 

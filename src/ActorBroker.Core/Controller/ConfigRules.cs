@@ -10,7 +10,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Changes configs at run time.</summary>
-public static class ConfigRules
+internal static class ConfigRules
 {
     internal static Decision Change(MetadataImage image, ControllerCommand.ChangeConfigs command, ControllerPolicy policy)
     {

@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Commands about brokers.</summary>
-public abstract partial record ControllerCommand
+internal abstract partial record ControllerCommand
 {
     /// <summary>A broker has started. It gets a broker epoch, and its partitions get leaders. The first broker also creates the
     /// cluster.</summary>
@@ -60,7 +60,7 @@ public abstract partial record ControllerCommand
     }
 }
 
-public enum BrokerChange : byte
+internal enum BrokerChange : byte
 {
     /// <summary>It is unreachable.</summary>
     Fence,

@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Commands about replicas and leaders.</summary>
-public abstract partial record ControllerCommand
+internal abstract partial record ControllerCommand
 {
     /// <summary>A broker proposes ISRs of partitions that it leads (AlterPartition).</summary>
     [Message("alter-partition")]
@@ -66,14 +66,14 @@ public abstract partial record ControllerCommand
 }
 
 /// <summary>The size of a leader's log.</summary>
-public readonly record struct PartitionSize(TopicId Topic, int Partition, long SizeBytes);
+internal readonly record struct PartitionSize(TopicId Topic, int Partition, long SizeBytes);
 
 /// <summary>The ISR that a leader proposes, and the epochs of the partition that it knows.</summary>
-public sealed record IsrChange(
+internal sealed record IsrChange(
     TopicId Topic, int Partition, Epoch LeaderEpoch, int PartitionEpoch, ImmutableArray<InSyncReplica> Isr);
 
 /// <param name="Now">The partition after the command; null if there is none.</param>
-public sealed record IsrResult(TopicId Topic, int Partition, ErrorCode Error, [Codec(typeof(IsrResult.PartitionList))] PartitionImage? Now)
+internal sealed record IsrResult(TopicId Topic, int Partition, ErrorCode Error, [Codec(typeof(IsrResult.PartitionList))] PartitionImage? Now)
 {
     /// <summary>On the wire the partition is a list of at most one item.</summary>
     internal static class PartitionList
@@ -91,7 +91,7 @@ public sealed record IsrResult(TopicId Topic, int Partition, ErrorCode Error, [C
 
 /// <summary>The state of one replica's storage.</summary>
 /// <param name="IsOnlyFull">It is offline only because its disk is full, so it can still be read.</param>
-public readonly record struct ReplicaStorage(TopicId Topic, int Partition, bool IsOffline, bool IsOnlyFull = false)
+internal readonly record struct ReplicaStorage(TopicId Topic, int Partition, bool IsOffline, bool IsOnlyFull = false)
 {
     /// <summary>The last release reads this state as "offline".</summary>
     private const sbyte OnlyFull = 2;
@@ -115,15 +115,15 @@ public readonly record struct ReplicaStorage(TopicId Topic, int Partition, bool 
 /// <param name="From">The first lost offset.</param>
 /// <param name="To">The end of the replica's log before.</param>
 /// <param name="HighWatermark">Of the replica before. It may be too low if the replica was started again.</param>
-public readonly record struct LostRange(
+internal readonly record struct LostRange(
     TopicId Topic, int Partition, Epoch LeaderEpoch, Offset From, Offset To, Offset HighWatermark);
 
-public sealed record PartitionResult(TopicPartition Partition, Verdict Verdict);
+internal sealed record PartitionResult(TopicPartition Partition, Verdict Verdict);
 
 /// <param name="Replicas">The first one is the preferred leader. Default: cancels the current move.</param>
-public sealed record Reassignment(TopicPartition Partition, ImmutableArray<BrokerId> Replicas);
+internal sealed record Reassignment(TopicPartition Partition, ImmutableArray<BrokerId> Replicas);
 
-public enum ElectionType : byte
+internal enum ElectionType : byte
 {
     /// <summary>The first replica, if it is in sync.</summary>
     Preferred,

@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Commands that change what clients may do.</summary>
-public abstract partial record ControllerCommand
+internal abstract partial record ControllerCommand
 {
     /// <summary>Changes passwords. If a change of a user is refused, none of this user is made.</summary>
     /// <param name="Secret">A random credential. The controller stores that of the first command as <see cref="DecoyCredentials.SecretKey"/>.</param>
@@ -34,7 +34,7 @@ public abstract partial record ControllerCommand
     }
 }
 
-public sealed record UserResult(string User, Verdict Verdict);
+internal sealed record UserResult(string User, Verdict Verdict);
 
 /// <summary>The ACLs that one filter has selected, which are deleted.</summary>
-public sealed record DeletedAcls(Verdict Verdict, [Codec(typeof(SecurityCodecs))] ImmutableArray<Acl> Acls);
+internal sealed record DeletedAcls(Verdict Verdict, [Codec(typeof(SecurityCodecs))] ImmutableArray<Acl> Acls);

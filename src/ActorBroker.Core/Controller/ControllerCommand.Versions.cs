@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Commands about the cluster's <see cref="MetadataVersion"/>.</summary>
-public abstract partial record ControllerCommand
+internal abstract partial record ControllerCommand
 {
     /// <summary>Finalizes an upgrade. Afterwards no broker of an older release can join.</summary>
     [Message("raise-metadata-version")]

@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Controller;
 
 /// <summary>Commands about the voters. <see cref="QuorumCandidate"/> decides the first three, because the voters are a state of
 /// the journal.</summary>
-public abstract partial record ControllerCommand
+internal abstract partial record ControllerCommand
 {
     [Message("describe-quorum")]
     public sealed record DescribeQuorum : ControllerCommand

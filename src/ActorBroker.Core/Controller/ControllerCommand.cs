@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Controller;
 
 /// <summary>A command to the controller. Each command contains the type of its answer.</summary>
 [MessageFamily]
-public abstract partial record ControllerCommand
+internal abstract partial record ControllerCommand
 {
     /// <summary>Creates topics. An invalid topic does not prevent the others.</summary>
     [Message("create-topics")]
@@ -49,14 +49,14 @@ public abstract partial record ControllerCommand
 
 /// <summary>The controller's answer to a command.</summary>
 [MessageFamily]
-public abstract partial record ControllerAnswer;
+internal abstract partial record ControllerAnswer;
 
 /// <summary>The events that follow from a command, to be committed and applied in this order, and its answer.</summary>
-public sealed record Decision(ImmutableArray<MetadataEvent> Events, ControllerAnswer Answer);
+internal sealed record Decision(ImmutableArray<MetadataEvent> Events, ControllerAnswer Answer);
 
 /// <summary>The result for one topic, partition or resource of a command.</summary>
 /// <param name="Message">Says what to do; null without an error.</param>
-public readonly record struct Verdict(ErrorCode Error, string? Message)
+internal readonly record struct Verdict(ErrorCode Error, string? Message)
 {
     public static readonly Verdict Ok = new(ErrorCode.None, null);
 
@@ -67,7 +67,7 @@ public readonly record struct Verdict(ErrorCode Error, string? Message)
 /// <param name="Partitions">-1: the broker's default.</param>
 /// <param name="ReplicationFactor">-1: the broker's default.</param>
 /// <param name="Assignment">Replicas of each partition by its index; empty: the controller chooses them.</param>
-public sealed record NewTopic(
+internal sealed record NewTopic(
     string Name, TopicId Id, int Partitions, int ReplicationFactor,
     ImmutableSortedDictionary<int, ImmutableArray<BrokerId>> Assignment,
     ImmutableArray<KeyValuePair<string, string?>> Configs)
@@ -82,19 +82,19 @@ public sealed record NewTopic(
 }
 
 /// <summary>A topic by its name, or by its id where the name is null.</summary>
-public readonly record struct TopicRef(string? Name, TopicId Id);
+internal readonly record struct TopicRef(string? Name, TopicId Id);
 
 /// <param name="Count">The new number of partitions.</param>
 /// <param name="Assignment">Replicas of each new partition in order; default: the controller chooses them.</param>
-public sealed record MorePartitions(string Topic, int Count, ImmutableArray<ImmutableArray<BrokerId>> Assignment);
+internal sealed record MorePartitions(string Topic, int Count, ImmutableArray<ImmutableArray<BrokerId>> Assignment);
 
 /// <param name="Name">Null if the command named the topic by an unknown id.</param>
 /// <param name="Topic">The topic after the command, or before its deletion; null after an error.</param>
-public sealed record TopicResult(string? Name, TopicId Id, Verdict Verdict, TopicImage? Topic = null);
+internal sealed record TopicResult(string? Name, TopicId Id, Verdict Verdict, TopicImage? Topic = null);
 
-public readonly record struct ConfigEdit(string Key, ConfigOperation Operation, string? Value);
+internal readonly record struct ConfigEdit(string Key, ConfigOperation Operation, string? Value);
 
 /// <param name="Replace">Other keys get their defaults (AlterConfigs); else they stay (IncrementalAlterConfigs).</param>
-public sealed record ConfigChange(ConfigResource Resource, ImmutableArray<ConfigEdit> Edits, bool Replace);
+internal sealed record ConfigChange(ConfigResource Resource, ImmutableArray<ConfigEdit> Edits, bool Replace);
 
-public sealed record ConfigResult(ConfigResource Resource, Verdict Verdict);
+internal sealed record ConfigResult(ConfigResource Resource, Verdict Verdict);

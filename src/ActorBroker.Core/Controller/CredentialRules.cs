@@ -9,7 +9,7 @@ namespace ActorBroker.Core.Controller;
 
 /// <summary>Checks changes of users' passwords (KIP-554).</summary>
 /// <remarks>The limits protect the memory of all brokers.</remarks>
-public static class CredentialRules
+internal static class CredentialRules
 {
     public const int MaxCredentials = 100_000;
 

@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Elections by request (ElectLeaders), and those that follow from changed configs.</summary>
-public static class ElectionRules
+internal static class ElectionRules
 {
     /// <summary>A broker does not lead too many of the partitions whose preferred leader it is.</summary>
     /// <param name="percentage">Of these partitions; an imbalance above it is too much.</param>

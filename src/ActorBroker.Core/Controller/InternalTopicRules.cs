@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Controller;
 
 /// <summary>The configured replication of an internal topic.</summary>
 /// <param name="MinInSync">Null: the topic has the brokers' <c>min.insync.replicas</c>.</param>
-public sealed record InternalReplication(string Topic, int Replicas, int? MinInSync)
+internal sealed record InternalReplication(string Topic, int Replicas, int? MinInSync)
 {
     public static ImmutableArray<InternalReplication> From(BrokerSettings settings) =>
     [

@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Controller;
 /// <summary>Partitions that lose their leader by a change, and get no other one. For the log.</summary>
 /// <param name="First">One of them.</param>
 /// <param name="Complete">Brokers with all committed records of that partition. None of them can lead now.</param>
-public sealed record LeaderLoss(int Count, TopicPartition First, ImmutableArray<BrokerId> Complete)
+internal sealed record LeaderLoss(int Count, TopicPartition First, ImmutableArray<BrokerId> Complete)
 {
     /// <param name="before">The image before the events.</param>
     /// <returns>Null: there are none.</returns>

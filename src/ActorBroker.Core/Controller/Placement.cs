@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Controller;
 /// <remarks>In a new topic, no broker leads two partitions more than another one, nor has two replicas more, as far as racks permit. The
 /// replicas of a partition are on different brokers, and spread evenly over racks. Brokers that are fenced, about to stop, or being
 /// decommissioned get none.</remarks>
-public static class Placement
+internal static class Placement
 {
     /// <param name="existing">The topic's partitions so far.</param>
     public static ImmutableArray<ImmutableArray<BrokerId>> Place(

@@ -3,7 +3,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Finds the results in an answer, for the log.</summary>
-public static class Refusals
+internal static class Refusals
 {
     public static IEnumerable<(string What, Verdict Verdict)> Of(ControllerAnswer answer) => All(answer).Where(r => !r.Verdict.IsOk);
 

@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Controller;
 
 /// <summary>The keys that users set on brokers, but that the controller applies. Each broker registers its values, because the controller
 /// may run on a node whose configuration lacks them, as with <c>process.roles=controller</c>.</summary>
-public static class SharedSettings
+internal static class SharedSettings
 {
     private static readonly string[] Keys =
     [

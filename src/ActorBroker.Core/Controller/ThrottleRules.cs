@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Controller;
 
 /// <summary>Throttles moves, and ends the throttles together with the moves. (Kafka leaves that to kafka-reassign-partitions
 /// --verify.)</summary>
-public static class ThrottleRules
+internal static class ThrottleRules
 {
     private static readonly string[] Lists = [ThrottledReplicas.OfLeaders, ThrottledReplicas.OfFollowers];
     private static readonly string[] Rates = [ThrottledReplicas.LeaderRate, ThrottledReplicas.FollowerRate];

@@ -9,7 +9,7 @@ namespace ActorBroker.Core.Controller;
 /// read.</summary>
 /// <remarks>A new event or command needs a line here; a test fails without it. A rule that adds new events to an old command, and an actor
 /// that sends a new message, ask <see cref="MetadataImage.Allows"/> first.</remarks>
-public static class VersionGate
+internal static class VersionGate
 {
     /// <summary>The level from which on the controller may commit the event.</summary>
     public static MetadataVersion LevelOf(MetadataEvent change) => change switch

@@ -5,7 +5,7 @@ namespace ActorBroker.Core.Controller;
 
 /// <summary>Raises the cluster's <see cref="MetadataVersion"/>.</summary>
 /// <remarks>Invariants: the level never falls, and each registered broker supports it.</remarks>
-public static class VersionRules
+internal static class VersionRules
 {
     /// <summary>Whether a broker with such a program may be in the cluster.</summary>
     public static Verdict Admits(MetadataImage image, MetadataVersions versions) => versions.Contains(image.MetadataVersion)

@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>What the metadata say about a change of the voters. <see cref="VoterChange"/> has the rules of the quorum.</summary>
-public static class VoterRules
+internal static class VoterRules
 {
     /// <param name="node">The address of the broker's actor system; not known: the broker has no cluster, or has sent no heartbeat.</param>
     /// <param name="hasFixedPort">The address is the same after a restart. Otherwise no candidate would find the voter then.</param>

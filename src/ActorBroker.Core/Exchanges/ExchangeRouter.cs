@@ -4,7 +4,7 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Core.Exchanges;
 
 /// <summary>Finds the topics for the records of an exchange. Not thread-safe.</summary>
-public sealed class ExchangeRouter
+internal sealed class ExchangeRouter
 {
     private readonly Exchange _exchange;
     private readonly Dictionary<string, List<int>> _keys = new(StringComparer.Ordinal); // direct

@@ -51,7 +51,7 @@ namespace ActorBroker.Core.Groups;
 /// </description></item>
 /// </list>
 /// </remarks>
-public sealed class Group
+internal sealed class Group
 {
     private readonly GroupContext _context;
     private Membership _membership;
@@ -276,7 +276,7 @@ public sealed class Group
 }
 
 /// <summary>The states of a group, by Kafka's names, which clients see. <see cref="Group"/> lists the transitions.</summary>
-public enum GroupState
+internal enum GroupState
 {
     /// <summary>The group has no members. It may have offsets.</summary>
     Empty,
@@ -302,13 +302,13 @@ public enum GroupState
 
 /// <summary>A group as <c>DescribeGroups</c> shows it.</summary>
 /// <param name="Protocol">The chosen protocol; empty unless the group is stable.</param>
-public sealed record GroupDescription(string Group, GroupState State, string ProtocolType, string Protocol,
+internal sealed record GroupDescription(string Group, GroupState State, string ProtocolType, string Protocol,
     ImmutableArray<MemberDescription> Members);
 
 /// <param name="Metadata">Empty unless the group is stable, as is <paramref name="Assignment"/>.</param>
-public sealed record MemberDescription(string MemberId, string? InstanceId, string ClientId, string ClientHost,
+internal sealed record MemberDescription(string MemberId, string? InstanceId, string ClientId, string ClientHost,
     ReadOnlyMemory<byte> Metadata, ReadOnlyMemory<byte> Assignment);
 
 /// <summary>A group as <c>ListGroups</c> shows it.</summary>
 /// <param name="Type">"classic" or "consumer" (KIP-848).</param>
-public sealed record GroupListing(string Group, string Type, string ProtocolType, GroupState State);
+internal sealed record GroupListing(string Group, string Type, string ProtocolType, GroupState State);

@@ -4,7 +4,7 @@ using ActorBroker.Core.Groups.Records;
 namespace ActorBroker.Core.Groups;
 
 /// <summary>What a <see cref="Group"/> asks of its actor. Effects are carried out in their order.</summary>
-public abstract record GroupEffect
+internal abstract record GroupEffect
 {
     private GroupEffect() { }
 
@@ -30,7 +30,7 @@ public abstract record GroupEffect
 }
 
 /// <summary>Names a timer of a group. Arming a timer again replaces it, and a cancelled timer never fires.</summary>
-public abstract record GroupTimer
+internal abstract record GroupTimer
 {
     private GroupTimer() { }
 

@@ -9,7 +9,7 @@ namespace ActorBroker.Core.Groups;
 /// <param name="Reasons">Why the group rebalanced, oldest first, for example "consumer-1 left: the consumer is being closed". Only the first
 /// ones are kept.</param>
 [KafkaStructure]
-public sealed partial record Rebalance(
+internal sealed partial record Rebalance(
     [Codec(typeof(KafkaTimes))] DateTimeOffset At, int Generation, int Members, ImmutableArray<string> Reasons);
 
 /// <summary>Remembers why a group rebalanced.</summary>

@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Groups;
 
 /// <summary>The inputs of a <see cref="Group"/>. Each input with a <see cref="Ticket"/> is answered exactly once, by the
 /// <see cref="GroupReply"/> that its comment names.</summary>
-public abstract record GroupInput
+internal abstract record GroupInput
 {
     private GroupInput() { }
 
@@ -111,9 +111,9 @@ public abstract record GroupInput
 
 /// <summary>A protocol that a member supports, such as <c>range</c>, with the member's metadata for it. Only for consumers the broker
 /// reads the metadata: see <see cref="ConsumerProtocol"/>.</summary>
-public readonly record struct MemberProtocol(string Name, ReadOnlyMemory<byte> Metadata);
+internal readonly record struct MemberProtocol(string Name, ReadOnlyMemory<byte> Metadata);
 
 /// <summary>What the leader assigns to one member, in the clients' encoding.</summary>
-public readonly record struct MemberAssignment(string MemberId, ReadOnlyMemory<byte> Assignment);
+internal readonly record struct MemberAssignment(string MemberId, ReadOnlyMemory<byte> Assignment);
 
-public readonly record struct OffsetToCommit(TopicPartition Partition, Offset Offset, Epoch LeaderEpoch, string? Metadata);
+internal readonly record struct OffsetToCommit(TopicPartition Partition, Offset Offset, Epoch LeaderEpoch, string? Metadata);

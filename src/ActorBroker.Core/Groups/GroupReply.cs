@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Groups;
 
 /// <summary>The replies of a <see cref="Group"/>.</summary>
 /// <param name="Error">Of the whole request. With an error, lists of results are empty.</param>
-public abstract record GroupReply(ErrorCode Error)
+internal abstract record GroupReply(ErrorCode Error)
 {
     /// <param name="Leader">Empty: the coordinator assigns the partitions.</param>
     /// <param name="MemberId">The caller's id, which may be new.</param>

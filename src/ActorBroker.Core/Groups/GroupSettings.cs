@@ -9,7 +9,7 @@ namespace ActorBroker.Core.Groups;
 /// <param name="NewMemberJoinTimeout">How long the first join of a member may wait. Kafka has no key for it.</param>
 /// <param name="Defaults">For groups without configs of their own.</param>
 /// <param name="Broker">Has the defaults of share groups.</param>
-public sealed record GroupSettings(
+internal sealed record GroupSettings(
     TimeSpan MinSessionTimeout, TimeSpan MaxSessionTimeout, int MaxSize, TimeSpan InitialRebalanceDelay, TimeSpan NewMemberJoinTimeout,
     GroupConfigValues Defaults, int MaxOffsetMetadataBytes, TimeSpan OffsetsRetention, ConsumerGroupSettings Consumers, int ShareMaxSize,
     BrokerSettings Broker)

@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Groups;
 
 /// <summary>Offsets that a group has only if open transactions are committed (KIP-98).</summary>
-public sealed class PendingOffsets
+internal sealed class PendingOffsets
 {
     private readonly Dictionary<long, Dictionary<TopicPartition, CommittedOffset>> _byProducer = [];
 
@@ -60,4 +60,4 @@ public sealed class PendingOffsets
 /// <summary>The transaction with which offsets are committed.</summary>
 /// <param name="AddsPartition">The transaction gets the group's partition of <c>__consumer_offsets</c> by this commit (KIP-890). Otherwise it
 /// must have it already.</param>
-public sealed record OffsetTransaction(string TransactionalId, ProducerIdentity Producer, bool AddsPartition);
+internal sealed record OffsetTransaction(string TransactionalId, ProducerIdentity Producer, bool AddsPartition);

@@ -4,7 +4,7 @@ using ActorBroker.Core.Groups.Records;
 namespace ActorBroker.Core.Groups;
 
 /// <summary>What the records of one group say about its members by KIP-848.</summary>
-public sealed class StoredConsumers
+internal sealed class StoredConsumers
 {
     private readonly Dictionary<string, Member> _members = [];
 

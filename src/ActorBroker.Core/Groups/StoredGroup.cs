@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Groups;
 
 /// <summary>The groups of a partition of <c>__consumer_offsets</c>, by its records from the start.</summary>
-public sealed class StoredGroups
+internal sealed class StoredGroups
 {
     private readonly Dictionary<string, StoredGroup> _groups = [];
     private readonly Dictionary<long, HashSet<string>> _transactions = [];
@@ -58,7 +58,7 @@ public sealed class StoredGroups
 }
 
 /// <summary>What the records of one group say: its members and its last offsets.</summary>
-public sealed class StoredGroup(string group)
+internal sealed class StoredGroup(string group)
 {
     private readonly Dictionary<TopicPartition, CommittedOffset> _offsets = [];
     private readonly HashSet<TopicPartition> _unstable = [];

@@ -7,12 +7,12 @@ namespace ActorBroker.Core.Membership;
 /// <param name="Node">The address of its actor system.</param>
 /// <param name="Report">Null: the broker is of a release that sends none.</param>
 /// <param name="HeardAt">By <see cref="BrokerSessions.Now"/>.</param>
-public sealed record BrokerSession(string Node, BrokerId Broker, UInt128 Incarnation, NodeReport? Report, TimeSpan HeardAt);
+internal sealed record BrokerSession(string Node, BrokerId Broker, UInt128 Incarnation, NodeReport? Report, TimeSpan HeardAt);
 
 /// <summary>The controller's knowledge of which brokers are alive: those whose heartbeats it gets (KIP-631).</summary>
 /// <remarks>Time passes only by <see cref="Advance"/>. So a controller that was paused itself does not take the others for dead.</remarks>
 /// <param name="timeout"><c>broker.session.timeout.ms</c>. A new controller waits as long for the first heartbeat of each broker.</param>
-public sealed class BrokerSessions(TimeSpan timeout)
+internal sealed class BrokerSessions(TimeSpan timeout)
 {
     private readonly SortedDictionary<string, BrokerSession> _byNode = new(StringComparer.Ordinal);
 

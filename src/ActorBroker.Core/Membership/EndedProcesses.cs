@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Membership;
 /// </summary>
 /// <remarks>A broken connection alone proves nothing. Nor does an accepted one: a process that ends may close its port last, so the port is
 /// tried several times.</remarks>
-public sealed class EndedProcesses<TNode> where TNode : notnull
+internal sealed class EndedProcesses<TNode> where TNode : notnull
 {
     /// <summary>For how long the port is tried after a connection broke.</summary>
     public static readonly TimeSpan Suspicion = TimeSpan.FromMilliseconds(500);

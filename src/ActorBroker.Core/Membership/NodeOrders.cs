@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Membership;
 
 /// <summary>The place of a broker's actor system in Akka.Cluster.</summary>
-public enum NodeStatus : byte
+internal enum NodeStatus : byte
 {
     /// <summary>It is in no cluster.</summary>
     Outside,
@@ -25,11 +25,11 @@ public enum NodeStatus : byte
 /// <param name="Age">For how long it has had this status.</param>
 /// <param name="Members">The uids of the members of its cluster.</param>
 /// <param name="HasFixedPort">It will have the same address after a restart, as a voter must.</param>
-public sealed record NodeReport(
+internal sealed record NodeReport(
     long Uid, NodeStatus Status, [Codec(typeof(Ticks))] TimeSpan Age, ImmutableArray<long> Members, bool HasFixedPort = true);
 
 /// <summary>What the controller wants a node to do.</summary>
-public enum NodeStep : byte
+internal enum NodeStep : byte
 {
     /// <summary>Nothing.</summary>
     Stay,
@@ -47,10 +47,10 @@ public enum NodeStep : byte
 /// <summary>A node whose heartbeats the controller gets.</summary>
 /// <param name="Broker">None: its process is not registered.</param>
 /// <param name="Uid">0: not known.</param>
-public readonly record struct LiveNode(BrokerId Broker, string Address, long Uid);
+internal readonly record struct LiveNode(BrokerId Broker, string Address, long Uid);
 
 /// <summary>What the controller answers to a <see cref="NodeReport"/>.</summary>
 /// <param name="JoinAt">Addresses of members, the best one first.</param>
 /// <param name="Alive">Akka.Cluster must take these for reachable.</param>
 /// <param name="IsAnyoneWaiting">A node wants to join, which Akka allows only when the unreachable members are downed.</param>
-public sealed record NodeOrders(NodeStep Step, ImmutableArray<string> JoinAt, ImmutableArray<LiveNode> Alive, bool IsAnyoneWaiting);
+internal sealed record NodeOrders(NodeStep Step, ImmutableArray<string> JoinAt, ImmutableArray<LiveNode> Alive, bool IsAnyoneWaiting);

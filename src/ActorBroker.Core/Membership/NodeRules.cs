@@ -18,7 +18,7 @@ namespace ActorBroker.Core.Membership;
 /// Two Akka clusters do no harm meanwhile: brokers send to each other by address, and each has its own shard coordinator.
 /// </remarks>
 /// <param name="here">The address of the controller's node.</param>
-public sealed class NodeRules(BrokerSessions sessions, string here)
+internal sealed class NodeRules(BrokerSessions sessions, string here)
 {
     /// <summary>For so many session timeouts a node waits until a cluster admits it.</summary>
     public const int PatienceTimeouts = 4;

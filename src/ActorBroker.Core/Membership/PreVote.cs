@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Membership;
 
 /// <summary>What a broker says about the controller.</summary>
-public enum ControllerSight : byte
+internal enum ControllerSight : byte
 {
     /// <summary>No controller answers the broker.</summary>
     Seeks,
@@ -32,7 +32,7 @@ public enum ControllerSight : byte
 /// </remarks>
 /// <param name="timeout">For how long the word of another broker counts.</param>
 /// <param name="electionTimeout"><c>controller.quorum.election.timeout.ms</c>.</param>
-public sealed class PreVote(BrokerId self, TimeSpan timeout, TimeSpan electionTimeout)
+internal sealed class PreVote(BrokerId self, TimeSpan timeout, TimeSpan electionTimeout)
 {
     /// <summary>For so many election timeouts a candidate has no rival.</summary>
     public const int CandidateTimeouts = 8;

@@ -6,12 +6,12 @@ namespace ActorBroker.Core.Metadata;
 
 /// <summary>The address of a listener for clients.</summary>
 /// <param name="Listener">Its name, for example <c>PLAINTEXT</c>.</param>
-public sealed record BrokerEndpoint(string Listener, string Host, int Port);
+internal sealed record BrokerEndpoint(string Listener, string Host, int Port);
 
 /// <summary>One registered broker.</summary>
 /// <param name="Epoch">Number of this registration: a broker that starts again gets a higher one.</param>
 /// <param name="Endpoints">Advertised addresses, one for each listener.</param>
-public sealed record BrokerImage(BrokerId Id, long Epoch, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack)
+internal sealed record BrokerImage(BrokerId Id, long Epoch, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack)
 {
     /// <summary>Identifies the broker's process, so that a repeated registration differs from one of another process with the same id; 0: not
     /// given.</summary>

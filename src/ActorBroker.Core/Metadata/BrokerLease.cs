@@ -23,7 +23,7 @@ namespace ActorBroker.Core.Metadata;
 /// </remarks>
 /// <param name="limit">For how long an answer counts.</param>
 /// <param name="voters">Without half of them there is no other controller. Those of an image replace them; empty: not known.</param>
-public sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
+internal sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
 {
     private readonly Dictionary<BrokerId, (TimeSpan Asked, long Version)> _answers = [];
     private readonly List<TimeSpan> _asked = [];

@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Metadata;
 /// <remarks>Later releases must read the journal. So an event gets only tagged fields, and a new event needs a new
 /// <see cref="MetadataVersion"/>.</remarks>
 [MessageFamily]
-public abstract partial record MetadataEvent
+internal abstract partial record MetadataEvent
 {
     /// <summary>The first event.</summary>
     [Message("cluster-created")]
@@ -116,11 +116,11 @@ public abstract partial record MetadataEvent
 
 /// <summary>The events after version <paramref name="From"/>.</summary>
 [Message("delta")]
-public sealed record MetadataDelta(long From, ImmutableArray<MetadataEvent> Events) : IControllerMessage;
+internal sealed record MetadataDelta(long From, ImmutableArray<MetadataEvent> Events) : IControllerMessage;
 
 /// <summary>Splits long lists of events into messages and entries of the journal, since a frame between brokers has a limit. An event is never
 /// split, and a new topic stays together with its configs.</summary>
-public static class MetadataEvents
+internal static class MetadataEvents
 {
     /// <summary>Events and partitions of one message; some 100 bytes each.</summary>
     private const int MaxWeight = 5000;
@@ -159,4 +159,4 @@ public static class MetadataEvents
 }
 
 /// <summary>A message between the controller and a broker, or about the controller. Most of them are declared in the broker.</summary>
-public interface IControllerMessage;
+internal interface IControllerMessage;

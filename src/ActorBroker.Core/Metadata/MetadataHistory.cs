@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace ActorBroker.Core.Metadata;
 
 /// <summary>The controller's last events, for brokers that lack no more than these.</summary>
-public sealed class MetadataHistory(int maxEvents)
+internal sealed class MetadataHistory(int maxEvents)
 {
     private readonly Queue<MetadataEvent> _events = new();
 

@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Metadata;
 /// <summary>The state of the cluster at one version. Immutable: a request uses one image from start to end.</summary>
 /// <remarks>Invariants: topics by name and by id are the same topics; a partition's index is its position; the version is the
 /// number of events applied.</remarks>
-public sealed record MetadataImage
+internal sealed record MetadataImage
 {
     public static readonly MetadataImage Empty = new();
 
@@ -215,7 +215,7 @@ public sealed record MetadataImage
 
 /// <summary>What a config belongs to.</summary>
 /// <param name="Name">Topic name, group id, or broker id in decimal; empty for the defaults of all brokers.</param>
-public readonly record struct ConfigResource(ConfigResourceType Type, string Name)
+internal readonly record struct ConfigResource(ConfigResourceType Type, string Name)
 {
     /// <summary>Dynamic defaults of every broker.</summary>
     public static readonly ConfigResource AllBrokers = new(ConfigResourceType.Broker, "");

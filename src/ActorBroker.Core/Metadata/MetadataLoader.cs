@@ -7,14 +7,14 @@ namespace ActorBroker.Core.Metadata;
 /// <summary>One of the messages that make up a <see cref="ClusterSnapshot"/>.</summary>
 /// <param name="Version">Of the whole snapshot.</param>
 [Message("snapshot")]
-public sealed record MetadataSnapshotPart(long Version, int Index, int Count, ImmutableArray<MetadataEvent> Events) : IControllerMessage;
+internal sealed record MetadataSnapshotPart(long Version, int Index, int Count, ImmutableArray<MetadataEvent> Events) : IControllerMessage;
 
 /// <summary>
 /// Builds a broker's image from the controller's messages. These may be lost, repeated, or come from a replaced controller: since all
 /// controllers send only committed changes, images with the same version are equal.
 /// </summary>
 /// <remarks>The version never decreases.</remarks>
-public sealed class MetadataLoader
+internal sealed class MetadataLoader
 {
     private ImmutableArray<MetadataEvent>.Builder? _snapshot;
     private long _snapshotVersion;

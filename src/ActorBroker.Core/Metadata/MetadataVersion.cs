@@ -3,7 +3,7 @@ namespace ActorBroker.Core.Metadata;
 /// <summary>The cluster-wide version, as Kafka's <c>metadata.version</c>: it says which events and messages all brokers can read. It only
 /// rises, and only when all registered brokers support the new level. <see cref="Controller.VersionGate"/> says what needs which
 /// level.</summary>
-public enum MetadataVersion : short
+internal enum MetadataVersion : short
 {
     /// <summary>Not known. No cluster has this level.</summary>
     None = 0,
@@ -19,7 +19,7 @@ public enum MetadataVersion : short
 }
 
 /// <summary>The levels at which a broker's program can run.</summary>
-public readonly record struct MetadataVersions(MetadataVersion Min, MetadataVersion Max)
+internal readonly record struct MetadataVersions(MetadataVersion Min, MetadataVersion Max)
 {
     /// <summary>Of this program.</summary>
     public static readonly MetadataVersions Supported = new(MetadataVersion.V1, MetadataVersion.V3);

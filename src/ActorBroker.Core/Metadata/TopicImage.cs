@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Metadata;
 
 /// <summary>One topic and its partitions, in order of their index.</summary>
-public sealed record TopicImage(string Name, TopicId Id, ImmutableArray<PartitionImage> Partitions)
+internal sealed record TopicImage(string Name, TopicId Id, ImmutableArray<PartitionImage> Partitions)
 {
     /// <summary>Written by the brokers themselves: clients may read it, not change it.</summary>
     public bool IsInternal => IsInternalName(Name);
@@ -28,7 +28,7 @@ public sealed record TopicImage(string Name, TopicId Id, ImmutableArray<Partitio
 /// <param name="Leader"><see cref="BrokerId.None"/> when no replica may lead.</param>
 /// <param name="PartitionEpoch">Grows with each change of this record.</param>
 [BrokerStructure]
-public sealed partial record PartitionImage(
+internal sealed partial record PartitionImage(
     int Index, ImmutableArray<BrokerId> Replicas, ImmutableArray<BrokerId> Isr, BrokerId Leader, Epoch LeaderEpoch,
     int PartitionEpoch)
 {
@@ -78,4 +78,4 @@ public sealed partial record PartitionImage(
 /// <summary>A replica that a leader proposes for the ISR.</summary>
 /// <param name="BrokerEpoch">The broker's registration when the replica last fetched (KIP-903): a broker that has started again since may
 /// have lost records. -1: not known, and not checked.</param>
-public readonly record struct InSyncReplica(BrokerId Broker, long BrokerEpoch);
+internal readonly record struct InSyncReplica(BrokerId Broker, long BrokerEpoch);

@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Patterns;
 /// and follows all its states at once, so it never backtracks. The states are limited, and so are the steps for all texts together:
 /// an instance serves one request.
 /// </remarks>
-public sealed class Pattern
+internal sealed class Pattern
 {
     /// <summary>An expression with the names of a thousand topics fits.</summary>
     private const int MaxNodes = 50_000;
@@ -117,4 +117,4 @@ public sealed class Pattern
 }
 
 /// <summary>A regular expression is refused. The message is a short sentence without the expression.</summary>
-public sealed class PatternException(string message) : Exception(message);
+internal sealed class PatternException(string message) : Exception(message);

@@ -4,7 +4,7 @@ namespace ActorBroker.Core.Replicas;
 
 /// <summary>The follower's side of a fetch session (KIP-227): a request names only the partitions that have changed since the
 /// last one.</summary>
-public sealed class FetchSessionHandler
+internal sealed class FetchSessionHandler
 {
     private readonly record struct Position(Epoch LeaderEpoch, Offset FetchOffset, Epoch LastFetchedEpoch, Offset LogStart, Offset Cleaned)
     {

@@ -3,7 +3,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Replicas;
 
 /// <summary>The fetch position of one partition that this broker copies from its leader.</summary>
-public sealed class FollowedPartition(TopicId topic, int index, Epoch leaderEpoch, Offset fetchOffset, Epoch lastFetchedEpoch)
+internal sealed class FollowedPartition(TopicId topic, int index, Epoch leaderEpoch, Offset fetchOffset, Epoch lastFetchedEpoch)
 {
     public TopicId Topic { get; } = topic;
 
@@ -49,7 +49,7 @@ internal enum FetchPhase : byte
 }
 
 /// <summary>What a follower must do with the leader's response for one partition.</summary>
-public enum FetchOutcome : byte
+internal enum FetchOutcome : byte
 {
     /// <summary>Ignore the response: the follower has a newer fetch position.</summary>
     Outdated,

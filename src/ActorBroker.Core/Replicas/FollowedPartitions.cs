@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Replicas;
 /// means. One request is in flight at a time. A partition with an error backs off alone.
 /// </summary>
 /// <param name="maxBackoff"><c>replica.fetch.backoff.ms</c>.</param>
-public sealed class FollowedPartitions(TimeSpan maxBackoff)
+internal sealed class FollowedPartitions(TimeSpan maxBackoff)
 {
     /// <summary>Short, because a leader that was elected a moment ago may not know it yet.</summary>
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(20);
@@ -120,7 +120,7 @@ public sealed class FollowedPartitions(TimeSpan maxBackoff)
 }
 
 /// <summary>Exponential backoff.</summary>
-public static class Backoff
+internal static class Backoff
 {
     /// <returns><paramref name="first"/>, doubled for each earlier failure, but at most <paramref name="max"/>.</returns>
     public static TimeSpan After(int earlierFailures, TimeSpan first, TimeSpan max) =>

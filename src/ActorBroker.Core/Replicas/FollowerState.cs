@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Replicas;
 
 /// <summary>A replica that copies the log of its leader in one leader epoch.</summary>
-public sealed class FollowerState : ReplicaState
+internal sealed class FollowerState : ReplicaState
 {
     /// <summary>The follower has copied records in this leader epoch while the leader's log lacked tombstones below this offset.</summary>
     private Offset _acceptedRemovals;

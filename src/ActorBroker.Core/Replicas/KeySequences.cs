@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Replicas;
 /// <summary>Decides a leader's conditional appends by the last sequence numbers of the keys that were used lately. Pure.</summary>
 /// <remarks>A known key has its number at the end of the log, staged batches included. The shell finds the other keys in the key index.
 /// That has only written batches, so the shell calls <see cref="Clear"/> only while none is staged.</remarks>
-public sealed class KeySequences
+internal sealed class KeySequences
 {
     private readonly Dictionary<UInt128, long> _last = [];
 

@@ -11,7 +11,7 @@ namespace ActorBroker.Core.Replicas;
 /// </summary>
 /// <remarks>The leader proposes another ISR, and the controller decides. There is one proposal at a time. Until its outcome is
 /// known, the high watermark waits for the replicas of both sets, because the controller may elect any of them.</remarks>
-public sealed class LeaderState : ReplicaState
+internal sealed class LeaderState : ReplicaState
 {
     private readonly List<FollowerProgress> _followers = [];
     private readonly DelayedProduces _produces = new();
@@ -249,4 +249,4 @@ public sealed class LeaderState : ReplicaState
 /// <summary>The ISR that a leader proposes to the controller (AlterPartition).</summary>
 /// <param name="PartitionEpoch">The newest that the leader knows. The controller refuses the proposal if it has a newer
 /// one.</param>
-public sealed record IsrProposal(Epoch LeaderEpoch, int PartitionEpoch, ImmutableArray<InSyncReplica> Isr);
+internal sealed record IsrProposal(Epoch LeaderEpoch, int PartitionEpoch, ImmutableArray<InSyncReplica> Isr);

@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Replicas;
 /// <remarks>All callers pass the same clock. Safe for several threads without a lock: the whole state is one number, the time at
 /// which the counted bytes fit the rate. In any time t, at most rate * (t + burst) bytes pass, and one response of each concurrent
 /// caller.</remarks>
-public sealed class RateQuota
+internal sealed class RateQuota
 {
     public const long Unlimited = long.MaxValue;
 

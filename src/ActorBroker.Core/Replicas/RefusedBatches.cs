@@ -15,7 +15,7 @@ namespace ActorBroker.Core.Replicas;
 /// </summary>
 /// <remarks>The number of producers and the time are limited. After that a gap is an error as any other. Time is time since some
 /// start.</remarks>
-public sealed class RefusedBatches
+internal sealed class RefusedBatches
 {
     private const int MaxProducers = 1000;
 

@@ -25,7 +25,7 @@ namespace ActorBroker.Core.Replicas;
 /// <para>No clock, disk or sending here. The state changes in place, because each record batch passes through it. The caller
 /// carries out the effects (<see cref="TryTakeEffect"/>).</para>
 /// </remarks>
-public abstract class ReplicaState
+internal abstract class ReplicaState
 {
     private readonly DelayedFetches _fetches;
     private readonly Queue<ReplicaEffect> _effects;
@@ -233,7 +233,7 @@ public abstract class ReplicaState
 }
 
 /// <summary>The replica serves no requests: its log has just been opened or has failed, or the replica stops.</summary>
-public sealed class OfflineState : ReplicaState
+internal sealed class OfflineState : ReplicaState
 {
     /// <summary>The state of a log that has just been opened.</summary>
     /// <param name="highWatermark">From the checkpoint, which may be outside of the log.</param>
@@ -249,7 +249,7 @@ public sealed class OfflineState : ReplicaState
 }
 
 /// <summary>What <see cref="ReplicaState"/> asks its caller to do.</summary>
-public enum ReplicaEffectKind : byte
+internal enum ReplicaEffectKind : byte
 {
     /// <summary>Answer the delayed produce with <see cref="ReplicaEffect.Error"/>. Happens once for each.</summary>
     AnswerProduce,
@@ -264,4 +264,4 @@ public enum ReplicaEffectKind : byte
 }
 
 /// <param name="Request">The produce or fetch.</param>
-public readonly record struct ReplicaEffect(ReplicaEffectKind Kind, Ticket Request, ErrorCode Error, long Bytes);
+internal readonly record struct ReplicaEffect(ReplicaEffectKind Kind, Ticket Request, ErrorCode Error, long Bytes);

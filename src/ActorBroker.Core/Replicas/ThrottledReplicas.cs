@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Replicas;
 
 /// <summary>The configs that name the throttled replicas of a topic (KIP-73): empty, <c>*</c> for all, or a comma-separated list
 /// of <c>PARTITION:BROKER</c>.</summary>
-public static class ThrottledReplicas
+internal static class ThrottledReplicas
 {
     public const string OfLeaders = "leader.replication.throttled.replicas";
     public const string OfFollowers = "follower.replication.throttled.replicas";

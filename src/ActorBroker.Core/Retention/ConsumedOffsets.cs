@@ -4,17 +4,17 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Retention;
 
 /// <param name="Partitions">By index.</param>
-public readonly record struct ConsumedTopic(TopicId Topic, ImmutableArray<ConsumedPartition> Partitions);
+internal readonly record struct ConsumedTopic(TopicId Topic, ImmutableArray<ConsumedPartition> Partitions);
 
 /// <summary>The offsets that all groups have committed in a partition.</summary>
-public readonly record struct ConsumedPartition(Offset Lowest, Offset Highest)
+internal readonly record struct ConsumedPartition(Offset Lowest, Offset Highest)
 {
     public static ConsumedPartition Of(ConsumedPartition a, ConsumedPartition b) =>
         new(Offset.Min(a.Lowest, b.Lowest), Offset.Max(a.Highest, b.Highest));
 }
 
 /// <summary>Finds the records that all groups have, for <c>retention.consumed</c>.</summary>
-public sealed class ConsumedOffsets
+internal sealed class ConsumedOffsets
 {
     private readonly Dictionary<TopicId, ImmutableArray<ConsumedPartition>> _topics = [];
 

@@ -15,7 +15,7 @@ namespace ActorBroker.Core.Scheduling;
 /// <param name="TimestampMs">The timestamp of the delivered records.</param>
 /// <param name="Sent">The offsets of the records in the order of their delivery.</param>
 /// <param name="Dropped">The offsets of due records that were cancelled.</param>
-public sealed record DeliveryAttempt(
+internal sealed record DeliveryAttempt(
     long Number, short Epoch, int Sequence, long TimestampMs, ImmutableArray<Offset> Sent, ImmutableArray<Offset> Dropped)
 {
     private const short Version = 0;

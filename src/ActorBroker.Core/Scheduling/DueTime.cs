@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Scheduling;
 /// <param name="DueMs">Milliseconds since 1970; 0: at once.</param>
 /// <param name="Cancels">The record is not delivered. It removes the earlier records with its key that still wait in its partition.</param>
 /// <param name="Problem">Null: the headers are valid.</param>
-public readonly record struct DueTime(long DueMs, bool Cancels = false, ErrorCode Error = ErrorCode.None, string? Problem = null)
+internal readonly record struct DueTime(long DueMs, bool Cancels = false, ErrorCode Error = ErrorCode.None, string? Problem = null)
 {
     /// <summary>A record waits at most 366 days.</summary>
     public const long LongestDelayMs = 366L * 24 * 3600 * 1000;

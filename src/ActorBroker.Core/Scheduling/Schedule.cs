@@ -9,7 +9,7 @@ namespace ActorBroker.Core.Scheduling;
 /// leads to the same state as <see cref="Take"/> did. Not thread-safe.
 /// </remarks>
 /// <param name="start">Where the log starts. Earlier records have left, even if a batch or an attempt in the log still has them.</param>
-public sealed class Schedule(Offset start)
+internal sealed class Schedule(Offset start)
 {
     private readonly PriorityQueue<Offset, (long DueMs, long Offset)> _waiting = new();
 

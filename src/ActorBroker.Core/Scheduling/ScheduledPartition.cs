@@ -19,7 +19,7 @@ namespace ActorBroker.Core.Scheduling;
 /// A failed step is repeated in the same phase. From Repeating on, the caller copies the next records from the log meanwhile. An attempt is
 /// committed before its batch is sent, so the next leader sends the same batch again, and the topic recognizes a duplicate.
 /// </remarks>
-public sealed class ScheduledPartition
+internal sealed class ScheduledPartition
 {
     /// <summary>The scheduler copies a record into memory this long before the record is due.</summary>
     private const long AheadMs = 5000;

@@ -3,7 +3,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Scheduling;
 
 /// <summary>The internal topic in which the records of a topic with <c>delivery.delay.ms</c> wait. It has the same partitions.</summary>
-public static class ScheduledTopic
+internal static class ScheduledTopic
 {
     private const string Prefix = "__scheduled_";
 

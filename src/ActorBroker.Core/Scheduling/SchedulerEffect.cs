@@ -3,7 +3,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Scheduling;
 
 /// <summary>What a <see cref="ScheduledPartition"/> asks its caller to do.</summary>
-public abstract record SchedulerEffect
+internal abstract record SchedulerEffect
 {
     /// <summary>Append a record to the partition's own log, and report the result. A null attempt begins this leader's epoch.</summary>
     public sealed record Append(SchedulerStep Step, DeliveryAttempt? Attempt) : SchedulerEffect;
@@ -30,7 +30,7 @@ public abstract record SchedulerEffect
     public sealed record NotDelivered(ErrorCode Error) : SchedulerEffect;
 }
 
-public enum SchedulerStep
+internal enum SchedulerStep
 {
     Open,
     Copy,
@@ -48,4 +48,4 @@ public enum SchedulerStep
 /// <param name="NowMs">Milliseconds since 1970.</param>
 /// <param name="HasUnreadRecords">The log has committed records that the caller has not passed yet.</param>
 /// <param name="MaxBatchBytes">The topic accepts no larger batch.</param>
-public readonly record struct SchedulerMoment(long NowMs, bool HasUnreadRecords, int MaxBatchBytes);
+internal readonly record struct SchedulerMoment(long NowMs, bool HasUnreadRecords, int MaxBatchBytes);

@@ -2,7 +2,7 @@ namespace ActorBroker.Core.Security;
 
 /// <summary>Who sends a request, for ACLs, quotas and logs. Written as <c>User:alice</c>.</summary>
 /// <param name="Type">Always <c>User</c> for clients. ACLs may have other types, which match no client.</param>
-public sealed record KafkaPrincipal(string Type, string Name)
+internal sealed record KafkaPrincipal(string Type, string Name)
 {
     public const string User = "User";
 

@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Security;
 /// Maps the subject of a client's certificate to the name of a user: <c>ssl.principal.mapping.rules</c> (KIP-371). The first rule that matches
 /// the whole subject decides. <c>DEFAULT</c> matches all, and keeps the subject.
 /// </summary>
-public sealed class PrincipalMappingRules
+internal sealed class PrincipalMappingRules
 {
     /// <summary>RULE:pattern/replacement/ with L or U after it for lower or upper case. A slash in the pattern has a backslash.</summary>
     private static readonly Regex Syntax = new(@"\G\s*(?:(?<default>DEFAULT)|RULE:(?<pattern>(?:\\.|[^\\/])*)/(?<name>(?:\\.|[^\\/])*)/(?<case>[LU]?))\s*(?:,|$)");

@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Security;
 
 /// <summary>Escapes text for logs and terminals. Clients choose the names of groups, users and transactions, and such a name must not
 /// start a new line, control a terminal, or reverse the text that follows it.</summary>
-public static class PrintableText
+internal static class PrintableText
 {
     private static readonly SearchValues<char> Unsafe = SearchValues.Create(
         [.. Between('\0', '\x1F'), .. Between('\x7F', '\x9F'), .. Between('\u2028', '\u202E'), .. Between('\u2066', '\u2069')]);

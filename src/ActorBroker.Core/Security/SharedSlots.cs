@@ -5,7 +5,7 @@ namespace ActorBroker.Core.Security;
 /// <summary>Divides a limited number of slots, such as sessions, between users. Not thread-safe.</summary>
 /// <remarks>A single user may have all slots while no other user needs one. When all are taken, the user with the most slots loses one to a
 /// user with fewer. So each user can get an equal share, whatever the others do.</remarks>
-public sealed class SharedSlots<T>(int limit)
+internal sealed class SharedSlots<T>(int limit)
     where T : notnull
 {
     private readonly Dictionary<string, List<T>> _byUser = new(StringComparer.Ordinal);

@@ -11,7 +11,7 @@ namespace ActorBroker.Core.Shares;
 /// <param name="copies">The letter has key, value and headers of the record, not only the reason.</param>
 /// <param name="needsKey">The dead-letter topic is compacted. A letter without a key then gets its origin as the key. One without a
 /// copy also gets it as the value, because compaction would remove a letter without a value.</param>
-public sealed class DeadLetter(string group, TopicPartition source, string topic, bool copies, bool needsKey)
+internal sealed class DeadLetter(string group, TopicPartition source, string topic, bool copies, bool needsKey)
 {
     /// <summary>The header with the dead-letter topics through which the record has passed, separated by commas.</summary>
     public const string PathHeader = DeadLetterNames.Prefix + "path";

@@ -4,7 +4,7 @@ using ActorBroker.Core.Metadata;
 namespace ActorBroker.Core.Shares;
 
 /// <summary>Which topics can get the records that share groups give up (KIP-1191).</summary>
-public static class DeadLetterTopic
+internal static class DeadLetterTopic
 {
     /// <returns>Why the topic can't be used; null: it can.</returns>
     public static string? ProblemWith(string topic, MetadataImage image)

@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Shares;
 /// thread-safe.
 /// </summary>
 /// <param name="limit">The largest number of records that the member accepts.</param>
-public sealed class DeliverySize(long limit = long.MaxValue)
+internal sealed class DeliverySize(long limit = long.MaxValue)
 {
     /// <summary>The delivery before the last one has at most so many records, and each earlier one so many times more.</summary>
     private const int Factor = 4;

@@ -20,7 +20,7 @@ namespace ActorBroker.Core.Shares;
 /// One write runs at a time, so each write has all changes since the last one. Dead letters are written only after the state that has them is
 /// stored, because until then another leader would deliver their records again.
 /// </remarks>
-public sealed class ShareLeader(Epoch leaderEpoch)
+internal sealed class ShareLeader(Epoch leaderEpoch)
 {
     /// <summary>Each of these acknowledgements is answered when the state of its version is stored.</summary>
     private readonly Queue<(long Version, object Ticket)> _unstored = new();
@@ -148,7 +148,7 @@ public sealed class ShareLeader(Epoch leaderEpoch)
 }
 
 /// <summary>What a <see cref="ShareLeader"/> asks its caller to do.</summary>
-public abstract record ShareEffect
+internal abstract record ShareEffect
 {
     /// <summary>Ask the coordinator for the state, and call Retry if the coordinator does not answer in time.</summary>
     public sealed record ReadState : ShareEffect;

@@ -14,7 +14,7 @@ namespace ActorBroker.Core.Shares;
 /// delivered. Neighbours with the same state, or that are done, are one range, so thousands of records need few objects; the number of ranges is limited by
 /// <see cref="ShareSettings.MaxLocks"/>. Times are positions of a clock that never jumps.
 /// </remarks>
-public sealed class SharePartition
+internal sealed class SharePartition
 {
     /// <summary>Consecutive, from <see cref="Start"/> to <see cref="End"/>. The first one is not done.</summary>
     private readonly List<Range> _ranges = [];

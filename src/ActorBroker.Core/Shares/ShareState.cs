@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Shares;
 
 /// <summary>The states of a record in a share group, with Kafka's numbers.</summary>
-public enum DeliveryState : sbyte
+internal enum DeliveryState : sbyte
 {
     /// <summary>A member can acquire it, when its back-off has ended.</summary>
     Available = 0,
@@ -24,7 +24,7 @@ public enum DeliveryState : sbyte
 }
 
 /// <summary>Why a record gets to the dead-letter topic.</summary>
-public enum DeadLetterCause : sbyte
+internal enum DeadLetterCause : sbyte
 {
     None = 0,
     Rejected = 1,
@@ -35,12 +35,12 @@ public enum DeadLetterCause : sbyte
 }
 
 /// <param name="Last">Inclusive.</param>
-public readonly record struct DeadLetters(Offset First, Offset Last, short Deliveries, DeadLetterCause Cause);
+internal readonly record struct DeadLetters(Offset First, Offset Last, short Deliveries, DeadLetterCause Cause);
 
 /// <summary>The stored state of a <see cref="SharePartition"/>.</summary>
 /// <param name="Start">All records before are done.</param>
 /// <param name="Ranges">Consecutive, from <paramref name="Start"/> on. All later records were never delivered.</param>
-public sealed record ShareState(Offset Start, ImmutableArray<StoredRange> Ranges)
+internal sealed record ShareState(Offset Start, ImmutableArray<StoredRange> Ranges)
 {
     public bool Equals(ShareState? other) => other is not null && Start == other.Start && Ranges.SequenceEqual(other.Ranges);
 
@@ -63,7 +63,7 @@ public sealed record ShareState(Offset Start, ImmutableArray<StoredRange> Ranges
 
 /// <param name="Last">Inclusive.</param>
 /// <param name="RetryAfter">The rest of the back-off when the state was stored. <see cref="StoredShare.At"/> subtracts the time since then.</param>
-public readonly record struct StoredRange(
+internal readonly record struct StoredRange(
     Offset First, Offset Last, DeliveryState State, short Deliveries, [Codec(typeof(Milliseconds))] TimeSpan RetryAfter,
     DeadLetterCause Cause);
 
@@ -75,7 +75,7 @@ public readonly record struct StoredRange(
 /// <param name="BackoffMultiplier"><c>share.retry.backoff.multiplier</c>: each further wait is so many times as long.</param>
 /// <param name="MaxBackoff"><c>share.retry.backoff.max.ms</c>.</param>
 /// <param name="HasDeadLetterTopic">Discarded records are first written there.</param>
-public sealed record ShareSettings(
+internal sealed record ShareSettings(
     TimeSpan LockDuration, int MaxDeliveries, int MaxLocks, TimeSpan Backoff, double BackoffMultiplier, TimeSpan MaxBackoff,
     bool HasDeadLetterTopic)
 {

@@ -4,13 +4,13 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Shares;
 
 /// <summary>One topic partition in one share group.</summary>
-public readonly record struct ShareKey(string Group, TopicId Topic, int Partition);
+internal readonly record struct ShareKey(string Group, TopicId Topic, int Partition);
 
 /// <summary>The last record of <c>__share_group_state</c> about a share partition.</summary>
 /// <param name="Epoch">Grows when an administrator replaces the state. A leader with an older state can't write any more.</param>
 /// <param name="LeaderEpoch">Of the topic's partition when its leader wrote the state. An earlier leader can't write any more.</param>
 [BrokerStructure]
-public sealed partial record StoredShare(int Epoch, Epoch LeaderEpoch, ShareState State)
+internal sealed partial record StoredShare(int Epoch, Epoch LeaderEpoch, ShareState State)
 {
     /// <summary>When the coordinator stored it, in milliseconds since 1970: the timestamp of the log's record.</summary>
     [NotSent] public long StoredMs { get; init; }
@@ -32,7 +32,7 @@ public sealed partial record StoredShare(int Epoch, Epoch LeaderEpoch, ShareStat
 
 /// <summary>Reads and writes the records of <c>__share_group_state</c>. The keys are Kafka's ShareSnapshotKey. The values have a version of our
 /// own, because Kafka has no back-off.</summary>
-public static class ShareStateCodec
+internal static class ShareStateCodec
 {
     private const short SnapshotKey = 0;
 

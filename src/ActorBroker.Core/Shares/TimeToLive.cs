@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Shares;
 
 /// <summary>Discards expired records of a <see cref="SharePartition"/>. A record with the header <see cref="DeliveryHeaders.ExpiresAfter"/>
 /// expires so many milliseconds after its timestamp. With another value, or without a timestamp, it never expires.</summary>
-public sealed class TimeToLive(SharePartition partition)
+internal sealed class TimeToLive(SharePartition partition)
 {
     private const int MaxDecompressedBytes = 256 << 20;
 

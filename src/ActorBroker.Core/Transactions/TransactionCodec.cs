@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Transactions;
 /// Reads and writes the records of <c>__transaction_state</c> in Kafka's format: TransactionLogKey, and TransactionLogValue of versions 0 and 1.
 /// A record without a value is a tombstone.
 /// </summary>
-public static class TransactionCodec
+internal static class TransactionCodec
 {
     private const short KeyVersion = 0;
     private const short ValueVersion = 1;

@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Transactions;
 
 /// <summary>The inputs of a <see cref="TransactionalProducer"/>. Requests are answered by a <see cref="TransactionReply"/>.</summary>
-public abstract record TransactionInput
+internal abstract record TransactionInput
 {
     private TransactionInput() { }
 
@@ -45,10 +45,10 @@ public abstract record TransactionInput
 }
 
 /// <param name="Producer">After InitProducerId and EndTxn: the producer's id and epoch from now on.</param>
-public readonly record struct TransactionReply(ErrorCode Error, ProducerIdentity Producer);
+internal readonly record struct TransactionReply(ErrorCode Error, ProducerIdentity Producer);
 
 /// <summary>What a <see cref="TransactionalProducer"/> asks of its actor.</summary>
-public abstract record TransactionEffect
+internal abstract record TransactionEffect
 {
     private TransactionEffect() { }
 

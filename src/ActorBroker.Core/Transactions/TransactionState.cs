@@ -11,7 +11,7 @@ namespace ActorBroker.Core.Transactions;
 /// <param name="UpdatedAt">When the producer last changed the state.</param>
 /// <param name="StartedAt">When the last transaction began.</param>
 [KafkaStructure(Flexible = "1+")]
-public sealed partial record TransactionState(
+internal sealed partial record TransactionState(
     ProducerIdentity Producer,
     [Codec(typeof(KafkaTimes))] TimeSpan Timeout,
     TransactionStatus Status,
@@ -40,7 +40,7 @@ public sealed partial record TransactionState(
 }
 
 /// <summary>States by Kafka's names and numbers.</summary>
-public enum TransactionStatus : byte
+internal enum TransactionStatus : byte
 {
     /// <summary>The producer has begun no transaction yet.</summary>
     Empty = 0,
@@ -53,7 +53,7 @@ public enum TransactionStatus : byte
 
 /// <summary>A producer, and how often its id was taken over. Only the newest epoch may write.</summary>
 [BrokerStructure]
-public readonly partial record struct ProducerIdentity(long Id, short Epoch)
+internal readonly partial record struct ProducerIdentity(long Id, short Epoch)
 {
     public static readonly ProducerIdentity None = new(-1, -1);
 

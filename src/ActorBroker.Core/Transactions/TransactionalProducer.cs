@@ -19,7 +19,7 @@ namespace ActorBroker.Core.Transactions;
 /// partitions, whatever fails. Requests that come while a state is appended or a transaction ends wait for it; Kafka refuses them, and its
 /// clients try again later.
 /// </remarks>
-public sealed class TransactionalProducer(TransactionSettings settings)
+internal sealed class TransactionalProducer(TransactionSettings settings)
 {
     /// <summary>From this version of the protocol on, each transaction has its own epoch (KIP-890).</summary>
     private const short FirstVersionWithEpochs = 2;
@@ -340,4 +340,4 @@ public sealed class TransactionalProducer(TransactionSettings settings)
 
 /// <param name="MaxTimeout"><c>transaction.max.timeout.ms</c>.</param>
 /// <param name="Expiration"><c>transactional.id.expiration.ms</c>: ids that are unused for this time are removed.</param>
-public sealed record TransactionSettings(TimeSpan MaxTimeout, TimeSpan Expiration);
+internal sealed record TransactionSettings(TimeSpan MaxTimeout, TimeSpan Expiration);

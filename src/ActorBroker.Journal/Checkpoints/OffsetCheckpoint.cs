@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Checkpoints;
 
 /// <summary>A file of a data directory with one offset for each partition: <c>topic partition offset</c>.</summary>
-public sealed class OffsetCheckpoint(ILogFileSystem files, string path)
+internal sealed class OffsetCheckpoint(ILogFileSystem files, string path)
 {
     /// <summary>This file has the recovery points. All records below such a point are flushed, and recovery reads the others.</summary>
     public const string RecoveryPoint = "recovery-point-offset-checkpoint";

@@ -7,7 +7,7 @@ namespace ActorBroker.Journal.Compaction;
 /// that newer records replace.</summary>
 /// <param name="To">The end of a segment.</param>
 /// <param name="DirtyRatio">The share of the uncompacted bytes in all bytes before <paramref name="To"/>.</param>
-public readonly record struct CompactionRange(Offset From, Offset To, double DirtyRatio)
+internal readonly record struct CompactionRange(Offset From, Offset To, double DirtyRatio)
 {
     /// <summary>How often the log had been truncated. After another truncation the offsets may belong to other records.</summary>
     internal int Truncations { get; init; }

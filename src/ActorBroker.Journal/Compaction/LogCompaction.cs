@@ -220,10 +220,10 @@ public sealed class LogCompaction : IDisposable
 /// <summary>What a step of a compaction has done.</summary>
 /// <param name="Bytes">The bytes that the step has read and written.</param>
 /// <param name="Compacted">The log's owner puts it into the log before the next step.</param>
-public readonly record struct CompactionStep(long Bytes, CompactedSegment? Compacted);
+internal readonly record struct CompactionStep(long Bytes, CompactedSegment? Compacted);
 
 /// <summary>A segment with what compaction has left of one or more others. Its files have the suffix <c>.cleaned</c>.</summary>
-public sealed class CompactedSegment
+internal sealed class CompactedSegment
 {
     internal CompactedSegment(PartitionLog log, ImmutableArray<LogSegment> sources, int truncations, Offset? cleanedUpTo, LogSegment segment) =>
         (Log, Sources, Truncations, CleanedUpTo, Segment) = (log, sources, truncations, cleanedUpTo, segment);

@@ -6,7 +6,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Directories;
 
 /// <summary>Recognizes directories and folders of other programs, brokers and clusters, so that a broker changes nothing in them.</summary>
-public static class DirectoryOwnership
+internal static class DirectoryOwnership
 {
     /// <summary>The folder of the controller's journal. Only ActorBroker has a folder with this name.</summary>
     public const string MetadataFolder = "__cluster_metadata";

@@ -9,7 +9,7 @@ namespace ActorBroker.Journal.Directories;
 /// <remarks>When the disk is full, the file is deleted. Replicas write no records while <see cref="IsFull"/>, so the room stays for the
 /// other files. The directory is full until twice the reserve could be written. Any thread may use this class, but only one at a time may
 /// call the methods that use the disk.</remarks>
-public sealed class DiskReserve(ILogFileSystem files, string directory)
+internal sealed class DiskReserve(ILogFileSystem files, string directory)
 {
     public const string FileName = ".reserve";
 

@@ -10,7 +10,7 @@ namespace ActorBroker.Journal.Directories;
 /// </summary>
 /// <remarks>The bytes of a segment change only by a truncation, which the log counts, and by compaction, which makes another segment. So
 /// the copied bytes of a file stay right while that count and the file's segment are the same.</remarks>
-public sealed class LogCopy
+internal sealed class LogCopy
 {
     /// <summary>A step copies this many bytes. It also limits the rest for which the log's owner has to wait.</summary>
     private const int StepBytes = 4 << 20;

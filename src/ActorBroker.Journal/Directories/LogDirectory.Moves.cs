@@ -10,7 +10,7 @@ namespace ActorBroker.Journal.Directories;
 /// only then does this one rename the copy. So a partition never has two folders, and after a crash a marked copy counts only if no
 /// directory has a folder.
 /// </remarks>
-public sealed partial class LogDirectory
+internal sealed partial class LogDirectory
 {
     /// <summary>This file has the partition's name, which the name of the folder may shorten.</summary>
     private const string CompleteMark = "copy-complete";

@@ -345,7 +345,7 @@ public sealed partial class LogDirectory : IDisposable
 /// <summary>The broker that opens a data directory.</summary>
 /// <param name="ClusterId">Null if the id is not known yet. A new directory then gets it by <see cref="LogDirectory.Join"/>.</param>
 /// <param name="NewDirectoryId">The id for a directory that has none yet.</param>
-public sealed record DirectoryOwner(string? ClusterId, BrokerId Broker, TopicId NewDirectoryId)
+internal sealed record DirectoryOwner(string? ClusterId, BrokerId Broker, TopicId NewDirectoryId)
 {
     /// <summary>The directory lies in a data directory whose owner is checked, so its logs are this owner's even without a
     /// <c>meta.properties</c>.</summary>

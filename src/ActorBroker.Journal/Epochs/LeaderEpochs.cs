@@ -4,10 +4,10 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Epochs;
 
 /// <summary>The first offset of a leader epoch.</summary>
-public readonly record struct EpochStart(Epoch Epoch, Offset StartOffset);
+internal readonly record struct EpochStart(Epoch Epoch, Offset StartOffset);
 
 /// <summary>The end offset of a leader epoch, for OffsetForLeaderEpoch.</summary>
-public readonly record struct EpochEnd(Epoch Epoch, Offset EndOffset)
+internal readonly record struct EpochEnd(Epoch Epoch, Offset EndOffset)
 {
     public static readonly EpochEnd Unknown = new(Epoch.None, Offset.None);
 }
@@ -15,7 +15,7 @@ public readonly record struct EpochEnd(Epoch Epoch, Offset EndOffset)
 /// <summary>The immutable list of a log's leader epochs with their first offsets (KIP-101, KIP-279). A follower compares them with the
 /// leader's to find the offset at which the logs diverge.</summary>
 /// <remarks>Epochs and start offsets both strictly increase.</remarks>
-public sealed class LeaderEpochs
+internal sealed class LeaderEpochs
 {
     public static readonly LeaderEpochs Empty = new([]);
 

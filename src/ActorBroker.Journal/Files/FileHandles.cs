@@ -9,7 +9,7 @@ namespace ActorBroker.Journal.Files;
 /// the lowest free number, so if connections close all handles above a number, they never use up the reserved ones. At its start
 /// .NET raises the soft limit to the hard one.
 /// </remarks>
-public sealed class FileHandles(int limit)
+internal sealed class FileHandles(int limit)
 {
     private const int MinReserved = 64;
     private const int MaxReserved = 1024;

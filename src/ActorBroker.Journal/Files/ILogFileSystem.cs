@@ -7,7 +7,7 @@ namespace ActorBroker.Journal.Files;
 /// As in POSIX, a file's content is durable after <see cref="ILogFile.Flush"/>, and a created, renamed or removed name after
 /// <see cref="FlushDirectory"/> of its folder. All calls may throw <see cref="IOException"/>.
 /// </remarks>
-public interface ILogFileSystem
+internal interface ILogFileSystem
 {
     /// <exception cref="FileNotFoundException">The mode needs an existing file, and there is none.</exception>
     ILogFile Open(string path, LogFileMode mode);
@@ -50,7 +50,7 @@ public interface ILogFileSystem
     IDisposable? TryLock(string path);
 }
 
-public enum LogFileMode
+internal enum LogFileMode
 {
     OpenExisting,
     OpenOrCreate,
@@ -63,7 +63,7 @@ public enum LogFileMode
 
 /// <summary>The sizes of a disk, which are -1 if they are unknown.</summary>
 /// <param name="UsableBytes">The free space that this process may use.</param>
-public readonly record struct DiskSpace(long TotalBytes, long UsableBytes)
+internal readonly record struct DiskSpace(long TotalBytes, long UsableBytes)
 {
     public static readonly DiskSpace Unknown = new(-1, -1);
 
@@ -83,4 +83,4 @@ public readonly record struct DiskSpace(long TotalBytes, long UsableBytes)
 
 /// <summary>A file or folder.</summary>
 /// <param name="LastWriteMs">Milliseconds since 1970 UTC.</param>
-public readonly record struct LogFileInfo(string Name, bool IsDirectory, long LengthBytes, long LastWriteMs);
+internal readonly record struct LogFileInfo(string Name, bool IsDirectory, long LengthBytes, long LastWriteMs);

@@ -75,7 +75,7 @@ public sealed class LogStorageException : IOException
     }
 
     /// <summary>The kind of an error; for a failed flush, the kind of its cause.</summary>
-    public static LogStorageFailure KindOf(Exception failure) => failure switch
+    internal static LogStorageFailure KindOf(Exception failure) => failure switch
     {
         LogStorageException { Failure: LogStorageFailure.Offline, InnerException: { } cause } => KindOf(cause),
         LogStorageException known => known.Failure,
@@ -97,7 +97,7 @@ public sealed class LogStorageException : IOException
     public static bool IsOfDirectory(Exception failure) =>
         IsOfDisk(failure) || KindOf(failure) == LogStorageFailure.Inaccessible;
 
-    public static bool IsFull(Exception failure) => KindOf(failure) == LogStorageFailure.DiskFull;
+    internal static bool IsFull(Exception failure) => KindOf(failure) == LogStorageFailure.DiskFull;
 
     /// <summary>Returns whether the error comes from the operating system, and not from the broker's own logic.</summary>
     public static bool IsStorageError(Exception exception) => exception is IOException or UnauthorizedAccessException;

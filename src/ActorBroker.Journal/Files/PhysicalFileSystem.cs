@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 namespace ActorBroker.Journal.Files;
 
 /// <summary>The operating system's files.</summary>
-public sealed class PhysicalFileSystem : ILogFileSystem
+internal sealed class PhysicalFileSystem : ILogFileSystem
 {
     // These are values of Linux's errno.
     private const int InputOutputError = 5;

@@ -2,7 +2,7 @@ namespace ActorBroker.Journal.Files;
 
 /// <summary>Small files that are replaced as a whole: a reader finds either the old or the new content, also after a
 /// crash.</summary>
-public static class WholeFile
+internal static class WholeFile
 {
     internal const string Temporary = ".tmp";
 

@@ -103,7 +103,7 @@ public static class SegmentDump
 /// <summary>A batch in a <c>.log</c> file.</summary>
 /// <param name="Bytes">The whole batch; empty if the bytes are not a batch.</param>
 /// <param name="IsValid">Length and CRC are right.</param>
-public sealed record DumpedBatch(long Position, RecordBatchHeader Header, byte[] Bytes, bool IsValid);
+internal sealed record DumpedBatch(long Position, RecordBatchHeader Header, byte[] Bytes, bool IsValid);
 
 /// <summary>An entry of a <c>.txnindex</c>.</summary>
 /// <param name="LastOffset">The offset of the abort marker.</param>
@@ -111,4 +111,4 @@ public sealed record DumpedBatch(long Position, RecordBatchHeader Header, byte[]
 public sealed record AbortedTransaction(long ProducerId, Offset FirstOffset, Offset LastOffset, Offset LastStableOffset);
 
 /// <summary>An index entry that does not match the log.</summary>
-public sealed record IndexMismatch(string Path, string Entry);
+internal sealed record IndexMismatch(string Path, string Entry);

@@ -6,7 +6,7 @@ namespace ActorBroker.Journal.Keys;
 /// <summary>The sequence numbers of a key in a part of a log. They are 0 if the key has none there.</summary>
 /// <param name="Sequence">The highest number of a record.</param>
 /// <param name="DeletedTo">The highest number up to which a marker deletes records.</param>
-public readonly record struct KeyState(long Sequence, long DeletedTo)
+internal readonly record struct KeyState(long Sequence, long DeletedTo)
 {
     /// <summary>The key's last sequence number. A marker keeps it when compaction has removed the records.</summary>
     public long Last => Math.Max(Sequence, DeletedTo);

@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Journal.Keys;
 
 /// <summary>Finds keys in a <see cref="PartitionLog"/> by the indexes of its segments, on any thread that may wait for the disk.</summary>
-public static class KeyReading
+internal static class KeyReading
 {
     /// <summary>Returns whether <see cref="IndexKeys"/> has work. It does not touch the disk.</summary>
     /// <param name="onlyNewest">Looks only at the segments that an append changes.</param>

@@ -7,14 +7,14 @@ namespace ActorBroker.Journal.Producers;
 /// <summary>One batch of a producer in a <c>.snapshot</c> file, with the producer's state.</summary>
 /// <param name="LastSequence">The sequence and <paramref name="LastOffset"/> are -1 if the producer has no batch of this epoch.</param>
 /// <param name="OpenTransaction">The first offset of the producer's open transaction.</param>
-public readonly record struct ProducerSnapshotEntry(
+internal readonly record struct ProducerSnapshotEntry(
     long ProducerId, short ProducerEpoch, int LastSequence, Offset LastOffset, int OffsetDelta, long TimestampMs,
     int CoordinatorEpoch, Offset OpenTransaction);
 
 /// <summary>
 /// The format of a <c>.snapshot</c> file: version 1, CRC-32C of the rest, number of entries, 46 bytes for each entry; big endian.
 /// </summary>
-public static class ProducerSnapshot
+internal static class ProducerSnapshot
 {
     private const short Version = 1;
     private const int CrcAt = 2;

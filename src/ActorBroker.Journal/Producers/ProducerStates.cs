@@ -192,7 +192,7 @@ public sealed class ProducerStates
 /// <param name="IsGap">The batch is refused because the one before it is missing.</param>
 /// <param name="Earlier">The log's copy of a duplicate; or before a gap the producer's last batch, with <see cref="Offset.None"/>
 /// if there is none.</param>
-public readonly record struct SequenceCheck(ErrorCode Error, bool IsDuplicate, bool IsGap, BatchMetadata Earlier)
+internal readonly record struct SequenceCheck(ErrorCode Error, bool IsDuplicate, bool IsGap, BatchMetadata Earlier)
 {
     public static readonly SequenceCheck Append;
 

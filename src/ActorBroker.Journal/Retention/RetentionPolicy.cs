@@ -21,7 +21,7 @@ internal interface ISegmentFacts
 }
 
 /// <summary>Why segments are deleted.</summary>
-public enum RetentionReason
+internal enum RetentionReason
 {
     None,
 

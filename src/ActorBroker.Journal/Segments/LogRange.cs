@@ -9,7 +9,7 @@ namespace ActorBroker.Journal.Segments;
 /// Consecutive whole batches of one segment file, to be sent or read on any thread. The file stays open until the range is
 /// disposed, even if the segment is deleted meanwhile.
 /// </summary>
-public sealed class LogRange : IDisposable
+internal sealed class LogRange : IDisposable
 {
     private const int LoadBytes = 256 << 10;
 

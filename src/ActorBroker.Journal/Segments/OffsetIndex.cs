@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Segments;
 
 /// <summary>An entry of the offset index: a batch's last offset and its position in the file.</summary>
-public readonly record struct OffsetPosition(Offset LastOffset, long Position);
+internal readonly record struct OffsetPosition(Offset LastOffset, long Position);
 
 /// <summary>
 /// The <c>.index</c> of a segment, with an entry about every <c>index.interval.bytes</c>: 4 bytes for the offset relative to the

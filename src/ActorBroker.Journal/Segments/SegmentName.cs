@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Segments;
 
 /// <summary>Names of a partition's files: an offset with 20 digits, and a suffix for the kind of file.</summary>
-public static class SegmentName
+internal static class SegmentName
 {
     public const string Log = ".log";
     public const string OffsetIndex = ".index";

@@ -6,7 +6,7 @@ namespace ActorBroker.Journal.Segments;
 /// <summary>
 /// An entry of the time index: the highest timestamp so far, and the last offset of the batch with that timestamp.
 /// </summary>
-public readonly record struct TimestampOffset(long TimestampMs, Offset Offset)
+internal readonly record struct TimestampOffset(long TimestampMs, Offset Offset)
 {
     public static readonly TimestampOffset None = new(-1, Offset.None);
 }

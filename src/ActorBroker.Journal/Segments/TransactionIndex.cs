@@ -6,7 +6,7 @@ namespace ActorBroker.Journal.Segments;
 /// <summary>A transaction whose records a read_committed consumer must skip.</summary>
 /// <param name="LastOffset">The offset of its abort marker.</param>
 /// <param name="LastStableOffset">The last stable offset after the marker. All transactions that began before it had ended by then.</param>
-public readonly record struct AbortedTransaction(long ProducerId, Offset FirstOffset, Offset LastOffset, Offset LastStableOffset);
+internal readonly record struct AbortedTransaction(long ProducerId, Offset FirstOffset, Offset LastOffset, Offset LastStableOffset);
 
 /// <summary>
 /// The <c>.txnindex</c> of a segment: the aborted transactions whose markers it has, in the order of the markers. Each entry has 34 bytes:

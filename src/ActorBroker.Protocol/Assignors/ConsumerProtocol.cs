@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Assignors;
 
 /// <summary>Reads and writes the subscriptions and assignments of groups with the protocol type "consumer". Members send a subscription
 /// with each protocol that they support. Later versions only add fields at the end.</summary>
-public static class ConsumerProtocol
+internal static class ConsumerProtocol
 {
     public const string Type = "consumer";
 

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Assignors;
 
 /// <summary>Assigns the partitions of topics to the members of one group, as Kafka's Java client does. The same input gives the same
 /// assignment.</summary>
-public interface IAssignor
+internal interface IAssignor
 {
     /// <summary>Kafka's name, as in <c>partition.assignment.strategy</c>.</summary>
     string Name { get; }
@@ -18,7 +18,7 @@ public interface IAssignor
         IReadOnlyCollection<AssignableTopic> topics, IReadOnlyCollection<MemberSubscription> members);
 }
 
-public static class AssignorList
+internal static class AssignorList
 {
     /// <summary>The protocol of kafkajs that works as <see cref="RoundRobinAssignor"/>.</summary>
     public const string KafkaJsRoundRobin = "RoundRobinAssigner";
@@ -47,7 +47,7 @@ public static class AssignorList
 }
 
 /// <summary>A topic whose partitions are assigned.</summary>
-public sealed record AssignableTopic(string Name, int Partitions)
+internal sealed record AssignableTopic(string Name, int Partitions)
 {
     /// <summary>The racks of each partition's replicas. The list is empty if no member has a rack.</summary>
     public IReadOnlyList<IReadOnlySet<string>> Racks { get; init; } = [];
@@ -58,7 +58,7 @@ public sealed record AssignableTopic(string Name, int Partitions)
 /// <param name="Owned">Partitions of the member's last assignment, for assignors that keep them.</param>
 /// <param name="OwnedGeneration">The generation of that assignment, or -1 if it is unknown. If two members claim a partition, the later
 /// generation counts.</param>
-public sealed record MemberSubscription(
+internal sealed record MemberSubscription(
     string MemberId, string? InstanceId, IReadOnlyCollection<string> Topics, IReadOnlyCollection<TopicPartition> Owned,
     int OwnedGeneration = -1)
 {

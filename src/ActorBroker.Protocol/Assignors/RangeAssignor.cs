@@ -8,7 +8,7 @@ namespace ActorBroker.Protocol.Assignors;
 /// If racks matter, members first get partitions that have a replica on their rack (KIP-881). This changes neither how many partitions a
 /// member gets, nor that it gets the same numbers of topics with the same subscribers and number of partitions.
 /// </remarks>
-public sealed class RangeAssignor : IAssignor
+internal sealed class RangeAssignor : IAssignor
 {
     public string Name => "range";
 

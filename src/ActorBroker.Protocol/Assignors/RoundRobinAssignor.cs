@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Assignors;
 
 /// <summary>Assigns the partitions of all topics to the members in turn, and skips members that do not subscribe to the topic.</summary>
-public sealed class RoundRobinAssignor : IAssignor
+internal sealed class RoundRobinAssignor : IAssignor
 {
     public string Name => "roundrobin";
 

@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Assignors;
 /// Divides partitions as evenly as the subscriptions allow, and otherwise lets members keep those that they own: a partition moves only
 /// if its owner has at least two partitions more than another subscribed member (KIP-54), or to a member on a rack with a replica.
 /// </summary>
-public sealed class StickyAssignor : IAssignor
+internal sealed class StickyAssignor : IAssignor
 {
     public string Name => "sticky";
 
@@ -29,7 +29,7 @@ public sealed class StickyAssignor : IAssignor
 /// <summary>Like <see cref="StickyAssignor"/>, for members that keep their partitions while the group rebalances (KIP-429).</summary>
 /// <remarks>When a member revokes partitions, the group rebalances again. Revocations because of racks end: each lowers the number of
 /// partitions without a replica on their owner's rack.</remarks>
-public sealed class CooperativeStickyAssignor : IAssignor
+internal sealed class CooperativeStickyAssignor : IAssignor
 {
     public string Name => "cooperative-sticky";
 

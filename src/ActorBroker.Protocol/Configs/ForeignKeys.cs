@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol.Configs;
 /// <summary>Keys of Kafka's server.properties that ActorBroker does not use. Keys that only tune Kafka's implementation are accepted with a
 /// warning, so that Kafka's files work unchanged. Keys of security features are refused, because the user would rely on missing
 /// protection.</summary>
-public static class ForeignKeys
+internal static class ForeignKeys
 {
     private const string ListenerPrefix = "listener.name.";
 

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Configs;
 
 /// <summary>Suggestions for a mistyped name.</summary>
-public static class SimilarNames
+internal static class SimilarNames
 {
     /// <returns><c>Did you mean a or b?</c>, or null if no known name is similar.</returns>
     public static string? Suggest(string name, IEnumerable<string> known)

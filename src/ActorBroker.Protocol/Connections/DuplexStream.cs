@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Connections;
 
 /// <summary>One end of a connection between a client and a broker, which carries bytes in both directions. It has one reader and one writer
 /// at a time. Any thread may call <see cref="IDisposable.Dispose"/>, which ends both their waits.</summary>
-public abstract class DuplexStream : IDisposable
+internal abstract class DuplexStream : IDisposable
 {
     /// <summary>The stream calls this action when the broker announces new metadata. The action must not block.</summary>
     public Action? MetadataChanged { get; set; }
@@ -26,4 +26,4 @@ public abstract class DuplexStream : IDisposable
 }
 
 /// <summary>A <see cref="DuplexStream"/> can no longer be used.</summary>
-public sealed class StreamEndedException(string reason) : IOException(reason);
+internal sealed class StreamEndedException(string reason) : IOException(reason);

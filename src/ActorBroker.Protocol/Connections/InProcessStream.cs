@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Connections;
 
 /// <summary>A connection between a client and a broker in the same process. The reader copies the bytes from the writer's buffer, and
 /// nothing is serialized.</summary>
-public sealed class InProcessStream : DuplexStream, IValueTaskSource
+internal sealed class InProcessStream : DuplexStream, IValueTaskSource
 {
     private readonly Lock _gate = new();
     private readonly Inbox _inbox;

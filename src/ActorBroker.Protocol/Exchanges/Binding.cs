@@ -39,7 +39,7 @@ public sealed record Binding(string Target, string Key, ImmutableArray<HeaderCon
         return null;
     }
 
-    public string ToText(ExchangeType type)
+    internal string ToText(ExchangeType type)
     {
         if (type != ExchangeType.Headers) return Key.Length == 0 ? Target : $"{Target}?{Escape(Key)}";
         var text = new StringBuilder(Target).Append('?').Append(MatchesAny ? Any : All);

@@ -36,20 +36,20 @@ public sealed record Exchange(ExchangeType Type, ImmutableArray<Binding> Binding
     public const int MaxDecompressedBytes = 32 << 20;
 
     /// <summary>The values of <see cref="TypeKey"/>.</summary>
-    public static readonly ImmutableArray<string> TypeNames = ["direct", "fanout", "topic", "headers"];
+    internal static readonly ImmutableArray<string> TypeNames = ["direct", "fanout", "topic", "headers"];
 
-    public static bool IsConfig(string key) => key is TypeKey or BindingsKey or AlternateKey;
+    internal static bool IsConfig(string key) => key is TypeKey or BindingsKey or AlternateKey;
 
     /// <summary>The path of an actor, such as <c>/user/mailer</c>, is no name of a topic.</summary>
-    public static bool IsActor(string target) => target.Contains('/', StringComparison.Ordinal);
+    internal static bool IsActor(string target) => target.Contains('/', StringComparison.Ordinal);
 
     /// <summary>Returns whether the path names one actor of the program in the broker's own actor system. An address would make the broker
     /// connect where a client wants, and <c>..</c> or a wildcard would reach other actors than the path shows.</summary>
-    public static bool IsLocalActor(string path) => path.Split('/') is ["", "user", _, ..] and var names
+    internal static bool IsLocalActor(string path) => path.Split('/') is ["", "user", _, ..] and var names
         && !Array.Exists(names[1..], name => name is "" or "." or ".." || name.AsSpan().ContainsAny('*', '?', '%'));
 
     /// <summary>All topics and actors that may get records, each once.</summary>
-    public IEnumerable<string> Targets => Bindings.Select(b => b.Target).Concat(Alternate is null ? [] : [Alternate]).Distinct(StringComparer.Ordinal);
+    internal IEnumerable<string> Targets => Bindings.Select(b => b.Target).Concat(Alternate is null ? [] : [Alternate]).Distinct(StringComparer.Ordinal);
 
     /// <param name="configs">The topic's own configs.</param>
     /// <param name="exchange">The exchange, or null if the topic is no exchange.</param>

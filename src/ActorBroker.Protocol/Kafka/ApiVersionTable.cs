@@ -3,11 +3,11 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>The supported versions of one API.</summary>
 /// <param name="AdvertisedMin">The lowest version that ApiVersions lists. It is below <paramref name="Min"/> only for Produce.</param>
 /// <param name="FlexibleFrom">The first version with compact lengths and tagged fields (KIP-482).</param>
-public readonly record struct ApiVersionRange(ApiKey Key, short Min, short Max, short AdvertisedMin, short FlexibleFrom);
+internal readonly record struct ApiVersionRange(ApiKey Key, short Min, short Max, short AdvertisedMin, short FlexibleFrom);
 
 /// <summary>The supported versions of all APIs, from the <see cref="KafkaRequestAttribute{TResponse}"/> of their requests.</summary>
 /// <remarks>The minima are those of Kafka 4 (KIP-896).</remarks>
-public static partial class ApiVersionTable
+internal static partial class ApiVersionTable
 {
     private static readonly ApiVersionRange[] Ranges = Declared();
 

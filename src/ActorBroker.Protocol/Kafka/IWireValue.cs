@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>A message of the protocol, or a structure in one, with its encoding in all versions.</summary>
-public interface IWireValue<TSelf>
+internal interface IWireValue<TSelf>
     where TSelf : IWireValue<TSelf>
 {
     /// <summary>Reads up to the structure's end, and ignores bytes after it, as Kafka does.</summary>
@@ -13,7 +13,7 @@ public interface IWireValue<TSelf>
 }
 
 /// <summary>The body of a request with the type of its response.</summary>
-public interface IRequest<TSelf, TResponse> : IWireValue<TSelf>
+internal interface IRequest<TSelf, TResponse> : IWireValue<TSelf>
     where TSelf : IRequest<TSelf, TResponse>
     where TResponse : IWireValue<TResponse>
 {

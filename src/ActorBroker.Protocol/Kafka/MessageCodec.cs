@@ -9,7 +9,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// structures in a message have no tagged fields, unless they declare some. An <c>ImmutableArray</c> may be <c>default</c>.
 /// Brokers of two releases exchange messages during an upgrade, and each release reads older journals. So a new field must be a tagged one.
 /// </remarks>
-public abstract class MessageCodec<T>
+internal abstract class MessageCodec<T>
 {
     private const short Version = 0;
 

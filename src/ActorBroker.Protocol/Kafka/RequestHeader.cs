@@ -8,7 +8,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <remarks>
 /// The client id is not copied from the frame, because most requests of a connection have the same one.
 /// </remarks>
-public readonly ref struct RequestHeader
+internal readonly ref struct RequestHeader
 {
     private readonly bool _hasClientId;
 

@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// The header of a response: the request's correlation id, and tagged fields before a flexible body. ApiVersions never has tagged
 /// fields, as its client does not know the broker's versions yet.
 /// </summary>
-public static class ResponseHeader
+internal static class ResponseHeader
 {
     /// <returns>The correlation id.</returns>
     public static int Read(ref WireReader wire, ApiKey key, short version)

@@ -17,7 +17,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <param name="key">The number of the API in the header of a request. ActorBroker's own APIs have numbers from 1000 on.</param>
 /// <param name="versions">The supported versions, in the notation of Kafka's schemas: <c>0</c> or <c>0-4</c>.</param>
 [AttributeUsage(AttributeTargets.Class)]
-public sealed class KafkaRequestAttribute<TResponse>(short key, string versions) : Attribute
+internal sealed class KafkaRequestAttribute<TResponse>(short key, string versions) : Attribute
 {
     /// <summary>The versions with compact lengths and tagged fields (KIP-482), such as <c>4+</c>. By default there are none.</summary>
     public string? Flexible { get; set; }
@@ -28,7 +28,7 @@ public sealed class KafkaRequestAttribute<TResponse>(short key, string versions)
 
 /// <summary>Gives a structure in Kafka's format its own Read and Write. Only a structure that other code calls needs them.</summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct)]
-public sealed class KafkaStructureAttribute : Attribute
+internal sealed class KafkaStructureAttribute : Attribute
 {
     /// <inheritdoc cref="KafkaRequestAttribute{T}.Flexible"/>
     public string? Flexible { get; set; }
@@ -36,38 +36,38 @@ public sealed class KafkaStructureAttribute : Attribute
 
 /// <summary>Gives a structure in the format of <see cref="MessageCodec{T}"/> its own Read and Write.</summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct)]
-public sealed class BrokerStructureAttribute : Attribute;
+internal sealed class BrokerStructureAttribute : Attribute;
 
 /// <summary>Gives a type the static property <c>Codec</c>: the <see cref="MessageCodec{T}"/> for all messages that derive from the family's
 /// type. Each of them must have <see cref="MessageAttribute"/> or <see cref="NotSentAttribute"/>.</summary>
 /// <param name="family">The base type or interface of the messages. By default it is the type with this attribute.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Interface, Inherited = false)]
-public sealed class MessageFamilyAttribute(Type? family = null) : Attribute;
+internal sealed class MessageFamilyAttribute(Type? family = null) : Attribute;
 
 /// <summary>Names a message of a family. Other brokers and the controller's journal know this name, so it never changes.</summary>
 [AttributeUsage(AttributeTargets.Class)]
-public sealed class MessageAttribute(string name) : Attribute;
+internal sealed class MessageAttribute(string name) : Attribute;
 
 /// <summary>This message or field never leaves its broker.</summary>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Parameter | AttributeTargets.Property)]
-public sealed class NotSentAttribute : Attribute;
+internal sealed class NotSentAttribute : Attribute;
 
 /// <summary>The base of the attributes that describe a field.</summary>
 [AttributeUsage(AttributeTargets.Parameter | AttributeTargets.Property)]
-public abstract class FieldAttribute : Attribute;
+internal abstract class FieldAttribute : Attribute;
 
 /// <summary>Only these versions have the field: <c>3+</c> or <c>8-10</c>.</summary>
-public sealed class VersionsAttribute(string versions) : FieldAttribute;
+internal sealed class VersionsAttribute(string versions) : FieldAttribute;
 
 /// <summary>Only these versions allow null. In the others a null string is written as empty, and a null list is an error.</summary>
-public sealed class NullableVersionsAttribute(string versions) : FieldAttribute;
+internal sealed class NullableVersionsAttribute(string versions) : FieldAttribute;
 
 /// <summary>In these versions the list has exactly one item, whose fields stand in the place of the list (KIP-699, KIP-709).</summary>
-public sealed class SingleItemAttribute(string versions) : FieldAttribute;
+internal sealed class SingleItemAttribute(string versions) : FieldAttribute;
 
 /// <summary>A tagged field (KIP-482), which an older reader skips. It is written only if it differs from its default. Fields with the
 /// same number follow each other in one tag. In Kafka's messages, our own tags have numbers from 10,000 on.</summary>
-public sealed class TagAttribute(uint number) : FieldAttribute
+internal sealed class TagAttribute(uint number) : FieldAttribute
 {
     /// <summary>The field is written even if it has its default.</summary>
     public bool Always { get; set; }
@@ -77,20 +77,20 @@ public sealed class TagAttribute(uint number) : FieldAttribute
 }
 
 /// <summary>On the wire this field comes first, although the constructor has it later.</summary>
-public sealed class FirstAttribute : FieldAttribute;
+internal sealed class FirstAttribute : FieldAttribute;
 
 /// <summary>On the wire this field comes directly before the named one, although the constructor has it later.</summary>
-public sealed class BeforeAttribute(string field) : FieldAttribute;
+internal sealed class BeforeAttribute(string field) : FieldAttribute;
 
 /// <summary>This last field is a structure whose tagged fields also end the structure around it.</summary>
-public sealed class InlineAttribute : FieldAttribute;
+internal sealed class InlineAttribute : FieldAttribute;
 
 /// <summary>On the wire this field is the only field of a flexible structure. If the field is null, the structure is null.</summary>
-public sealed class InStructureAttribute : FieldAttribute;
+internal sealed class InStructureAttribute : FieldAttribute;
 
 /// <summary>The boolean fields with this attribute share one byte, which stands in the place of bit 0.</summary>
-public sealed class BitAttribute(int bit) : FieldAttribute;
+internal sealed class BitAttribute(int bit) : FieldAttribute;
 
 /// <summary>A static class reads and writes the field, or each item of it. The class has a method <c>(ref WireReader)</c> that returns the
 /// value, and a method <c>Write(WireWriter, value)</c>. Both may have the further parameters <c>version</c> and <c>flexible</c>.</summary>
-public sealed class CodecAttribute(Type codec) : FieldAttribute;
+internal sealed class CodecAttribute(Type codec) : FieldAttribute;

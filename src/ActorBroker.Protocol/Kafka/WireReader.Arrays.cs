@@ -1,6 +1,6 @@
 namespace ActorBroker.Protocol.Kafka;
 
-public ref partial struct WireReader
+internal ref partial struct WireReader
 {
     /// <summary>The reader allocates at most this many items before it has read them, so a wrong count causes no large
     /// allocation.</summary>
@@ -70,4 +70,4 @@ public ref partial struct WireReader
 }
 
 /// <summary>Reads one item of a list.</summary>
-public delegate T ReadItem<out T>(ref WireReader wire, short version);
+internal delegate T ReadItem<out T>(ref WireReader wire, short version);

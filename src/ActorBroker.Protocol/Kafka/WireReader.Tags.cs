@@ -1,6 +1,6 @@
 namespace ActorBroker.Protocol.Kafka;
 
-public ref partial struct WireReader
+internal ref partial struct WireReader
 {
     /// <summary>Starts the tagged fields that end each structure of a flexible version (KIP-482).</summary>
     public Tags Tags()
@@ -46,7 +46,7 @@ public ref partial struct WireReader
 }
 
 /// <summary>The position of <see cref="WireReader.Next"/> in a structure's tagged fields.</summary>
-public struct Tags
+internal struct Tags
 {
     /// <summary>The number of the current field.</summary>
     public uint Number { get; internal set; }

@@ -11,7 +11,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// Allocates only the returned strings and arrays, and only after their length was compared with the rest of the frame: so a
 /// small frame can't cause a large allocation.
 /// </remarks>
-public ref partial struct WireReader
+internal ref partial struct WireReader
 {
     private readonly ReadOnlySpan<byte> _frame;
     private readonly ReadOnlyMemory<byte> _memory;
@@ -178,7 +178,7 @@ public ref partial struct WireReader
 
 /// <summary>A range of bytes in a frame, for a caller that does not copy them.</summary>
 /// <param name="Start">The index of the first byte in the frame.</param>
-public readonly record struct ByteRange(int Start, int Length)
+internal readonly record struct ByteRange(int Start, int Length)
 {
     public int End => Start + Length;
 
@@ -186,7 +186,7 @@ public readonly record struct ByteRange(int Start, int Length)
 }
 
 /// <summary>The bytes are not a valid message of Kafka's protocol. Decoding throws no other exception.</summary>
-public sealed class WireException : Exception
+internal sealed class WireException : Exception
 {
     public WireException()
     {

@@ -1,6 +1,6 @@
 namespace ActorBroker.Protocol.Kafka;
 
-public sealed partial class WireWriter
+internal sealed partial class WireWriter
 {
     /// <summary>Writes the number of items, which is -1 for a null list.</summary>
     public void ArrayLength(int count, bool flexible)

@@ -7,7 +7,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Writes the primitives of Kafka's protocol into a growing buffer from the shared pool, for <see cref="WireReader"/> to read. It
 /// is not thread-safe. <see cref="Clear"/> prepares it for the next message, and <see cref="Dispose"/> returns the buffer.</summary>
-public sealed partial class WireWriter(int capacity = 1024) : IDisposable
+internal sealed partial class WireWriter(int capacity = 1024) : IDisposable
 {
     /// <summary>
     /// <see cref="Clear"/> returns a larger buffer to the pool, so that an idle connection does not keep the memory of one large

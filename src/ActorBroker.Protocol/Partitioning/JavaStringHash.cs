@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Partitioning;
 /// Java's <c>String.hashCode</c>, which selects a group's partition of <c>__consumer_offsets</c> and a transactional id's
 /// partition of <c>__transaction_state</c>.
 /// </summary>
-public static class JavaStringHash
+internal static class JavaStringHash
 {
     /// <summary>Hashes the UTF-16 units of the text, modulo 2^32.</summary>
     public static int Of(string text)

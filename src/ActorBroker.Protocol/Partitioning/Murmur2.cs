@@ -6,7 +6,7 @@ namespace ActorBroker.Protocol.Partitioning;
 /// The 32-bit MurmurHash2 that Java's producer uses to select the partition of a record with a key. All clients with this hash
 /// send a key to the same partition.
 /// </summary>
-public static class Murmur2
+internal static class Murmur2
 {
     private const uint Seed = 0x9747b28c;
     private const uint Mix = 0x5bd1e995;

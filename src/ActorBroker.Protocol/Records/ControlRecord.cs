@@ -3,14 +3,14 @@ using System.Buffers.Binary;
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>The end of a transaction (KIP-98).</summary>
-public enum ControlRecordType : short
+internal enum ControlRecordType : short
 {
     Abort = 0,
     Commit = 1,
 }
 
 /// <summary>The only record of a control batch, which ends a transaction.</summary>
-public readonly record struct ControlRecord(ControlRecordType Type, int CoordinatorEpoch)
+internal readonly record struct ControlRecord(ControlRecordType Type, int CoordinatorEpoch)
 {
     private const short Version = 0;
 

@@ -12,7 +12,7 @@ namespace ActorBroker.Protocol.Records;
 /// input are computed in parallel, and joined by a multiplication modulo the polynomial. Without the instruction .NET uses a
 /// table.
 /// </remarks>
-public static class Crc32C
+internal static class Crc32C
 {
     private const uint ReflectedPolynomial = 0x82F63B78;
     private const int LongLaneBytes = 4096;

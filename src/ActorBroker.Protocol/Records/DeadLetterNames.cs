@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Records;
 
 /// <summary>The headers by which a record in a dead-letter topic says where it comes from and why it is there, with Kafka's names
 /// (KIP-1191). Their values are text.</summary>
-public static class DeadLetterNames
+internal static class DeadLetterNames
 {
     public const string Prefix = "__dlq.errors.";
 

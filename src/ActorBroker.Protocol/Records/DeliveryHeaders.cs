@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>The headers by which a producer says when a record is delivered. Their values are milliseconds, as text.</summary>
-public static class DeliveryHeaders
+internal static class DeliveryHeaders
 {
     /// <summary>The time since 1970 at which the record is due.</summary>
     public const string At = "ab-deliver-at";

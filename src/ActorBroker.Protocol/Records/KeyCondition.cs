@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol.Records;
 /// <summary>A record of a producer's batch that has <see cref="KeyHeaders"/>, which the partition's leader must check.</summary>
 /// <param name="Index">The record's index in its batch.</param>
 /// <param name="Key">The <see cref="HashOf"/> the record's key.</param>
-public readonly record struct KeyCondition(int Index, UInt128 Key, KeyHeaders Headers)
+internal readonly record struct KeyCondition(int Index, UInt128 Key, KeyHeaders Headers)
 {
     /// <summary>Stands for a key in the key index. Two keys do not get the same 128 bits by chance. A client that constructs such a key
     /// gains nothing, because it may write to the other key anyway.</summary>

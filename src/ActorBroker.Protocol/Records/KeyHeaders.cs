@@ -7,7 +7,7 @@ namespace ActorBroker.Protocol.Records;
 /// <param name="DeleteTo">The value of <see cref="DeleteToName"/>, or 0 if the record lacks that header.</param>
 /// <param name="ExpectedSequence">The value of <see cref="ExpectedSequenceName"/>, or -1 if the record lacks that header.</param>
 /// <param name="ExpectedOffset">The value of <see cref="ExpectedOffsetName"/>, or -1 if the record lacks that header.</param>
-public readonly record struct KeyHeaders(long Sequence, long DeleteTo, long ExpectedSequence, long ExpectedOffset)
+internal readonly record struct KeyHeaders(long Sequence, long DeleteTo, long ExpectedSequence, long ExpectedOffset)
 {
     /// <summary>The record's number among those of its key. It must be above the key's last one, and may leave a gap.</summary>
     public const string SequenceName = "ab-sequence";

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>The 16 attribute bits of a batch. Bits 7-15 are unused.</summary>
-public readonly record struct RecordBatchAttributes(short Bits)
+internal readonly record struct RecordBatchAttributes(short Bits)
 {
     private const int CodecMask = 0b111;
     internal const int LogAppendTimeBit = 1 << 3;
@@ -40,7 +40,7 @@ public readonly record struct RecordBatchAttributes(short Bits)
 }
 
 /// <summary>The compression of a batch's records: bits 0-2 of its attributes. The header is never compressed.</summary>
-public enum CompressionCodec
+internal enum CompressionCodec
 {
     None = 0,
     Gzip = 1,
@@ -50,7 +50,7 @@ public enum CompressionCodec
 }
 
 /// <summary>The source of a batch's timestamps: bit 3 of its attributes (KIP-32).</summary>
-public enum TimestampType
+internal enum TimestampType
 {
     /// <summary>The producer sets the timestamp of each record.</summary>
     CreateTime = 0,

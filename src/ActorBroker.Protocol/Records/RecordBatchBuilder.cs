@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol.Records;
 
 /// <summary>Collects records and writes them as one batch. It is not thread-safe, and its owner must dispose it to return the pooled
 /// memory.</summary>
-public sealed class RecordBatchBuilder : IDisposable
+internal sealed class RecordBatchBuilder : IDisposable
 {
     /// <summary>The maximum size of a record's own numbers: length, attributes, timestamp, offset, and the lengths of key, value and
     /// headers.</summary>
@@ -171,7 +171,7 @@ public sealed class RecordBatchBuilder : IDisposable
 /// <summary>
 /// The fields of a batch's header that do not depend on its records. The defaults are those of a producer that is not idempotent.
 /// </summary>
-public sealed record RecordBatchOptions
+internal sealed record RecordBatchOptions
 {
     public static readonly RecordBatchOptions Default = new();
 

@@ -6,7 +6,7 @@ namespace ActorBroker.Protocol.Records;
 /// The 61 bytes before a batch's records (record batch version 2, KIP-98). The fields may have any values;
 /// <see cref="RecordBatchValidator"/> checks them.
 /// </summary>
-public readonly record struct RecordBatchHeader
+internal readonly record struct RecordBatchHeader
 {
     public const int SizeBytes = 61;
     public const byte CurrentMagic = 2;

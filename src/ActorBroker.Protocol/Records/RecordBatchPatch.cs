@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>Changes header fields of a batch in place, before the leader appends it.</summary>
-public static class RecordBatchPatch
+internal static class RecordBatchPatch
 {
     /// <summary>Sets offset and epoch, which the CRC does not cover.</summary>
     public static void AssignOffset(Span<byte> batch, Offset baseOffset, Epoch leaderEpoch)

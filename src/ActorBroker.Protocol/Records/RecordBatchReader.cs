@@ -6,7 +6,7 @@ namespace ActorBroker.Protocol.Records;
 /// The records of one batch, for <c>foreach</c>. Uncompressed records are not copied; others are decompressed into a pooled
 /// buffer, which <see cref="Dispose"/> returns. This does not check the CRC: <see cref="RecordBatchValidator"/> does.
 /// </summary>
-public readonly ref struct RecordBatchReader
+internal readonly ref struct RecordBatchReader
 {
     private readonly ReadOnlySpan<byte> _records;
     private readonly PooledBuffer? _decompressed;

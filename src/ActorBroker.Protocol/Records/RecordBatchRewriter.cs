@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Records;
 
 /// <summary>Writes a batch again without some of its records, for compaction. Offsets, sequences, leader epoch and codec do not change. It
 /// is not thread-safe, and its owner must dispose it to return the pooled memory.</summary>
-public sealed class RecordBatchRewriter : IDisposable
+internal sealed class RecordBatchRewriter : IDisposable
 {
     private readonly PooledBuffer _records = new();
     private RecordBatchHeader _original;

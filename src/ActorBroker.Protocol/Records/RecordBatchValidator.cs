@@ -6,7 +6,7 @@ namespace ActorBroker.Protocol.Records;
 /// Checks whether a client's batch may be appended. The caller first uses <see cref="CheckProduce"/>, which needs only the bytes,
 /// then <see cref="CheckTopic"/>. Together they read each record, also of a compressed batch, so no stored batch stops a consumer.
 /// </summary>
-public static class RecordBatchValidator
+internal static class RecordBatchValidator
 {
     private static BatchError Ok => default;
 
@@ -112,11 +112,11 @@ public static class RecordBatchValidator
 /// <summary>The reason why a batch is refused. The <c>default</c> value means that the batch is valid.</summary>
 /// <param name="Message">Produce responses have the message from version 8 on.</param>
 /// <param name="Records">The invalid records, if the others are valid (Produce response version 8, KIP-467).</param>
-public readonly record struct BatchError(ErrorCode Code, string? Message, ImmutableArray<RecordError> Records = default)
+internal readonly record struct BatchError(ErrorCode Code, string? Message, ImmutableArray<RecordError> Records = default)
 {
     public bool IsNone => Code == ErrorCode.None;
 }
 
 /// <summary>An invalid record.</summary>
 /// <param name="Index">The record's index in the batch.</param>
-public readonly record struct RecordError(int Index, string Message);
+internal readonly record struct RecordError(int Index, string Message);

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>One batch within a sequence of batches.</summary>
-public readonly ref struct RecordBatchSlice(scoped in RecordBatchHeader header, ReadOnlySpan<byte> bytes, int position)
+internal readonly ref struct RecordBatchSlice(scoped in RecordBatchHeader header, ReadOnlySpan<byte> bytes, int position)
 {
     public RecordBatchHeader Header { get; } = header;
 
@@ -16,7 +16,7 @@ public readonly ref struct RecordBatchSlice(scoped in RecordBatchHeader header, 
 /// The whole batches in a Fetch response's records or in a part of a segment, for <c>foreach</c>. The enumeration ends before an
 /// incomplete batch, which a Fetch response may have at its end, or before bytes that are not a batch.
 /// </summary>
-public readonly ref struct RecordBatches(ReadOnlySpan<byte> bytes)
+internal readonly ref struct RecordBatches(ReadOnlySpan<byte> bytes)
 {
     private readonly ReadOnlySpan<byte> _bytes = bytes;
 

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>One record with its own memory, made by <see cref="RecordView.Copy"/>. It never changes.</summary>
-public sealed class RecordCopy
+internal sealed class RecordCopy
 {
     /// <summary>A record needs at most this many bytes in a batch beside its key, its value and its headers.</summary>
     private const int OverheadBytes = 32;

@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Records;
 
 /// <summary>Reads the records of one batch like <see cref="RecordBatchReader"/>, but can pause between two records while the caller awaits
 /// something. It does not copy records that are not compressed.</summary>
-public sealed class RecordCursor : IDisposable
+internal sealed class RecordCursor : IDisposable
 {
     private readonly ReadOnlyMemory<byte> _records;
     private readonly PooledBuffer? _decompressed;

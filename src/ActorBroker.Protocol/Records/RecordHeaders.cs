@@ -3,7 +3,7 @@ using System.Text;
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>One header (KIP-82).</summary>
-public readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool hasValue)
+internal readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool hasValue)
 {
     /// <summary>The header's name in UTF-8.</summary>
     public ReadOnlySpan<byte> Key { get; } = key;
@@ -15,7 +15,7 @@ public readonly ref struct RecordHeaderView(ReadOnlySpan<byte> key, ReadOnlySpan
 }
 
 /// <summary>A record's headers, for <c>foreach</c>.</summary>
-public readonly ref struct RecordHeaders
+internal readonly ref struct RecordHeaders
 {
     private readonly ReadOnlySpan<byte> _bytes;
     private readonly int _count;

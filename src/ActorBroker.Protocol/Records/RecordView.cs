@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Records;
 
 /// <summary>One record, valid until its <see cref="RecordBatchReader"/> is disposed.</summary>
-public readonly ref struct RecordView
+internal readonly ref struct RecordView
 {
     private readonly ReadOnlySpan<byte> _records;
     private readonly RecordLayout _layout;

@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol.Records;
 /// <summary>The <c>compression.type</c> of a topic, if that is not <c>producer</c>. The broker compresses all batches with this
 /// codec.</summary>
 /// <param name="Level">The codec's compression level, or null for Kafka's default.</param>
-public readonly record struct StoredCompression(CompressionCodec Codec, int? Level = null)
+internal readonly record struct StoredCompression(CompressionCodec Codec, int? Level = null)
 {
     /// <summary>
     /// Compresses the records of a batch with this codec, which takes time. The header's other fields do not change.

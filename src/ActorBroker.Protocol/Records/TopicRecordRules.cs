@@ -17,7 +17,7 @@ namespace ActorBroker.Protocol.Records;
 /// <param name="DeliveryDelayMs">The value of <c>delivery.delay.ms</c>. With -1 records never wait.</param>
 /// <param name="AllowsDeletion"><c>cleanup.policy</c> has <c>delete</c>, so DeleteRecords may remove the oldest records.</param>
 /// <param name="HasKeyIndex">The leader checks the <see cref="KeyHeaders"/> of the records (<c>key.index.enable</c>).</param>
-public sealed record TopicRecordRules(
+internal sealed record TopicRecordRules(
     int MaxMessageBytes,
     int SegmentBytes,
     bool RequiresKeys,

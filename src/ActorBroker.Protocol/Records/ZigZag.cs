@@ -6,7 +6,7 @@ namespace ActorBroker.Protocol.Records;
 /// The signed variable-length numbers in records: zigzag, then 7 bits per byte, lowest first. The lengths in flexible versions of
 /// the protocol are unsigned and have another encoding, see <see cref="Kafka.WireReader"/>.
 /// </summary>
-public static class ZigZag
+internal static class ZigZag
 {
     public const int MaxBytesOfInt64 = 10;
 

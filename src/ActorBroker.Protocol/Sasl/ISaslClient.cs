@@ -3,7 +3,7 @@ using System.Text;
 namespace ActorBroker.Protocol.Sasl;
 
 /// <summary>The client's side of one authentication.</summary>
-public interface ISaslClient
+internal interface ISaslClient
 {
     /// <summary>Returns the next token to send, or null if the server has proved what it must and the authentication is complete.</summary>
     /// <param name="challenge">The server's answer to the last token; empty before the first one.</param>
@@ -12,7 +12,7 @@ public interface ISaslClient
 }
 
 /// <summary>The other side does not speak the mechanism, or can't prove that it knows the password.</summary>
-public sealed class SaslException(ErrorCode code, string message) : Exception(message)
+internal sealed class SaslException(ErrorCode code, string message) : Exception(message)
 {
     public SaslException(string message) : this(ErrorCode.SaslAuthenticationFailed, message)
     {
@@ -22,7 +22,7 @@ public sealed class SaslException(ErrorCode code, string message) : Exception(me
 }
 
 /// <summary>The client's side of PLAIN (RFC 4616).</summary>
-public sealed class PlainClient(string user, string password) : ISaslClient
+internal sealed class PlainClient(string user, string password) : ISaslClient
 {
     private bool _sent;
 

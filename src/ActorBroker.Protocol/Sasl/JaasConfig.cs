@@ -6,7 +6,7 @@ namespace ActorBroker.Protocol.Sasl;
 /// <summary>The value of <c>sasl.jaas.config</c>, as Kafka's users write it:
 /// <c>org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="secret";</c></summary>
 /// <param name="Module">The name of the login module without its package.</param>
-public sealed partial record JaasConfig(string Module, ImmutableDictionary<string, string> Options)
+internal sealed partial record JaasConfig(string Module, ImmutableDictionary<string, string> Options)
 {
     private const string UserPrefix = "user_";
 

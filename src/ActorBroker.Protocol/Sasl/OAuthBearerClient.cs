@@ -3,7 +3,7 @@ using System.Text;
 namespace ActorBroker.Protocol.Sasl;
 
 /// <summary>The client's side of OAUTHBEARER (RFC 7628).</summary>
-public sealed class OAuthBearerClient(string token) : ISaslClient
+internal sealed class OAuthBearerClient(string token) : ISaslClient
 {
     public const string Mechanism = "OAUTHBEARER";
 

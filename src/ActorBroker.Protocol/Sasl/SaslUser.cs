@@ -7,7 +7,7 @@ namespace ActorBroker.Protocol.Sasl;
 /// <param name="Mechanism">The mechanism is PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER.</param>
 /// <param name="Name">The name is empty with OAUTHBEARER, because the token has the name.</param>
 /// <param name="Password">With OAUTHBEARER this is the token.</param>
-public sealed record SaslUser(string Mechanism, string Name, string Password)
+internal sealed record SaslUser(string Mechanism, string Name, string Password)
 {
     /// <param name="choose">Sends the request and waits for its response, as does <paramref name="authenticate"/>.</param>
     /// <returns>The time after which the client must repeat the login, or null if it need not.</returns>

@@ -7,7 +7,7 @@ namespace ActorBroker.Protocol.Sasl;
 
 /// <summary>The client's side of SCRAM (RFC 5802).</summary>
 /// <param name="nonce">A random text without commas.</param>
-public sealed class ScramClient(ScramMechanism mechanism, string user, string password, string nonce) : ISaslClient
+internal sealed class ScramClient(ScramMechanism mechanism, string user, string password, string nonce) : ISaslClient
 {
     private const string Binding = "n,,";
 

@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Protocol.Sasl;
 
 /// <summary>The functions of SCRAM (RFC 5802, section 2.2) with the hash of a mechanism.</summary>
-public static class ScramHash
+internal static class ScramHash
 {
     /// <summary>These are Kafka's limits (KIP-554).</summary>
     public const int MinIterations = 4096, MaxIterations = 16384;

@@ -4,7 +4,7 @@ using System.Text;
 namespace ActorBroker.Protocol.Sasl;
 
 /// <summary>The attributes of a message of SCRAM: <c>r=...,s=...,i=...</c> (RFC 5802, section 7).</summary>
-public readonly struct ScramMessage
+internal readonly struct ScramMessage
 {
     private readonly string[] _attributes;
 

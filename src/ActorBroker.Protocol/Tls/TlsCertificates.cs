@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace ActorBroker.Protocol.Tls;
 
 /// <summary>The certificates of <see cref="TlsSettings"/>. New connections use changed files, without a restart. Thread-safe.</summary>
-public sealed class TlsCertificates
+internal sealed class TlsCertificates
 {
     /// <summary>The broker checks this often whether the files have changed.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);

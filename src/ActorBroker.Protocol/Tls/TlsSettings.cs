@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol.Tls;
 /// <summary>Where a side of TLS has its own certificate, and those that it trusts: Kafka's <c>ssl.</c> keys.</summary>
 /// <param name="Own">This side's certificate, or null if it has none.</param>
 /// <param name="Trusted">The trusted certificates, or null for those of the operating system.</param>
-public sealed record TlsSettings(TlsStore? Own, TlsStore? Trusted, SslProtocols Protocols)
+internal sealed record TlsSettings(TlsStore? Own, TlsStore? Trusted, SslProtocols Protocols)
 {
     /// <param name="valueOf">Returns the value of a key, or null.</param>
     /// <exception cref="FormatException">Keys are missing or contradict each other.</exception>
@@ -41,7 +41,7 @@ public sealed record TlsSettings(TlsStore? Own, TlsStore? Trusted, SslProtocols 
 
 /// <summary>A store of certificates. Each text is PEM, or the path of a file in PEM or PKCS#12.</summary>
 /// <param name="Key">The private key, or null if it is in the file of the certificates.</param>
-public sealed record TlsStore(string Certificates, string? Key, string? Password, string? KeyPassword)
+internal sealed record TlsStore(string Certificates, string? Key, string? Password, string? KeyPassword)
 {
     /// <summary>Returns a text for logs, without keys and passwords.</summary>
     public override string ToString() => CertificateFiles.IsPath(Certificates) ? Certificates : "PEM";

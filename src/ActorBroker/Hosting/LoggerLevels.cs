@@ -7,7 +7,7 @@ namespace ActorBroker.Hosting;
 /// <summary>Gives loggers levels that Kafka's admin clients can change while the broker runs (KIP-412).</summary>
 /// <remarks>A logger without its own level has that of the root. The wrapped factory may have a filter of its own, which still
 /// applies. All lines of a broker pass these loggers, so they also escape the names that clients have chosen.</remarks>
-public sealed class LoggerLevels : ILoggerFactory
+internal sealed class LoggerLevels : ILoggerFactory
 {
     /// <summary>The name of the root, whose level applies to all loggers without their own.</summary>
     public const string RootName = "root";

@@ -30,7 +30,7 @@ namespace ActorBroker.Tests.Actors.Groups;
 public abstract class GroupsTestKit : TestKit, IDisposable
 {
     protected const int Partitions = 3;
-    protected static readonly BrokerId Self = new(1);
+    private protected static readonly BrokerId Self = new(1);
     protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly List<MetadataEvent> _events = [];
@@ -65,7 +65,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
     /// <summary>The id depends on the length of the name.</summary>
     protected static TopicId IdOf(string topic) => new((UInt128)(100 + topic.Length));
 
-    protected static MetadataEvent NewTopic(string name, int partitions)
+    private protected static MetadataEvent NewTopic(string name, int partitions)
     {
         var images = Enumerable.Range(0, partitions).Select(i => PartitionImage.New(i, [Self]));
         return new MetadataEvent.TopicCreated(new TopicImage(name, IdOf(name), [.. images]));
@@ -77,7 +77,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
         Publish(NewTopic(TopicImage.ConsumerOffsets, Partitions));
     }
 
-    protected void Publish(params MetadataEvent[] events)
+    private protected void Publish(params MetadataEvent[] events)
     {
         _events.AddRange(events);
         var image = MetadataImage.Empty.Apply(new MetadataDelta(0, [.. _events]));
@@ -92,7 +92,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
     /// <summary>Renews the lease of the broker, or ends it.</summary>
     protected void HasLease(bool hasLease) => _lease.Publish(hasLease ? TimeSpan.MaxValue : TimeSpan.MinValue);
 
-    protected Offset LogEndOf(string group) => _logs[JavaStringHash.PartitionOf(group, Partitions)].LogEndOffset;
+    private protected Offset LogEndOf(string group) => _logs[JavaStringHash.PartitionOf(group, Partitions)].LogEndOffset;
 
     /// <summary>The group's actor throws.</summary>
     protected void FailGroup(string group)
@@ -137,7 +137,7 @@ public abstract class GroupsTestKit : TestKit, IDisposable
     protected void DeleteTopic(string name) => Publish(new MetadataEvent.TopicDeleted(_metadata.Current.Topic(name)!.Id));
 
     /// <summary>Publishes a new leader epoch of the offsets topic with the same leader.</summary>
-    protected void PublishEpoch(Epoch epoch)
+    private protected void PublishEpoch(Epoch epoch)
     {
         var topic = _metadata.Current.Topic(TopicImage.ConsumerOffsets)!;
         Publish(new MetadataEvent.PartitionsChanged(

@@ -84,7 +84,7 @@ public sealed class BadBatches : AcceptanceTest
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Gzip)]
     [InlineData(CompressionCodec.Zstd)]
-    public async Task A_compacted_topic_refuses_records_without_a_key(CompressionCodec codec)
+    internal async Task A_compacted_topic_refuses_records_without_a_key(CompressionCodec codec)
     {
         await Client.CreateAsync("t", 1, ("cleanup.policy", "compact"));
         var options = new RecordBatchOptions { Codec = codec };

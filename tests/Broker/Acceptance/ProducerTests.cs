@@ -94,7 +94,7 @@ public sealed class ProducerTests : AcceptanceTest
     [InlineData(CompressionCodec.Snappy)]
     [InlineData(CompressionCodec.Lz4)]
     [InlineData(CompressionCodec.Zstd)]
-    public async Task Compressed_batches_are_stored_unchanged(CompressionCodec codec)
+    internal async Task Compressed_batches_are_stored_unchanged(CompressionCodec codec)
     {
         await Client.CreateAsync("t", 1);
         var values = Enumerable.Range(0, 100).Select(i => $"value {i} of many that look alike").ToArray();

@@ -42,7 +42,7 @@ public sealed class OneWayInTests : AcceptanceTest
     [InlineData("producer", CompressionCodec.Snappy, CompressionCodec.Snappy)]
     [InlineData("uncompressed", CompressionCodec.Snappy, CompressionCodec.None)]
     [InlineData("gzip", CompressionCodec.None, CompressionCodec.Gzip)]
-    public async Task A_dead_letter_has_the_codec_of_its_topic_or_of_its_producer(
+    internal async Task A_dead_letter_has_the_codec_of_its_topic_or_of_its_producer(
         string setting, CompressionCodec sent, CompressionCodec stored)
     {
         await Client.CreateAsync("dead", 1, AcceptsLetters, ("compression.type", setting));

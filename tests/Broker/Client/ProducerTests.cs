@@ -111,7 +111,7 @@ public sealed class ProducerTests : IAsyncLifetime
     [InlineData(CompressionCodec.Snappy)]
     [InlineData(CompressionCodec.Lz4)]
     [InlineData(CompressionCodec.Zstd)]
-    public async Task Batches_are_compressed(CompressionCodec codec)
+    internal async Task Batches_are_compressed(CompressionCodec codec)
     {
         await OffsetsAsync(await SendAsync(new() { Codec = codec, Linger = TimeSpan.FromMinutes(1) }, ["a", "b"]));
         Assert.Equal(["a", "b"], ValuesOf(_batches.Single()));

@@ -222,7 +222,7 @@ public sealed class ShareGroupTests : AcceptanceTest
     [Theory]
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Lz4)]
-    public async Task Expired_records_are_dead_letters_and_other_groups_see_them(CompressionCodec codec)
+    internal async Task Expired_records_are_dead_letters_and_other_groups_see_them(CompressionCodec codec)
     {
         Configs["group.errors.deadletterqueue.topic.name"] = "dead";
         await RestartAsync();

@@ -12,7 +12,7 @@ namespace ActorBroker.Tests.Support.Checker;
 /// <summary>
 /// Reads replicas from a broker's data directory. The broker must have been stopped, so that its checkpoints are exact.
 /// </summary>
-public static class DataDirectory
+internal static class DataDirectory
 {
     private const int MaxDecompressedBytes = 64 << 20;
 

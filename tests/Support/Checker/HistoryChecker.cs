@@ -6,7 +6,7 @@ namespace ActorBroker.Tests.Support.Checker;
 /// <summary>
 /// Finds all anomalies of a history. Pure.
 /// </summary>
-public static class HistoryChecker
+internal static class HistoryChecker
 {
     /// <exception cref="ArgumentException">Two records have the same value, so they can't be distinguished.</exception>
     public static ImmutableArray<Anomaly> Check(History history)

@@ -13,7 +13,7 @@ public class HoconValueTests
     [InlineData("d", HoconType.String)]
     [InlineData("e", HoconType.Boolean)]
     [InlineData("n", HoconType.String)]
-    public void A_value_has_the_type_of_its_text(string key, HoconType type) => Assert.Equal(type, A[key].Value.Type);
+    internal void A_value_has_the_type_of_its_text(string key, HoconType type) => Assert.Equal(type, A[key].Value.Type);
 
     [Fact]
     public void Fields_keep_their_order() => Assert.Equal(["b", "c", "d", "e", "n"], A.Keys);

@@ -16,7 +16,7 @@ public class IncludeTests
     [InlineData("include url(\"x.conf\")", HoconCallbackType.Url)]
     [InlineData("include required(url(\"x.conf\"))", HoconCallbackType.Url)]
     [InlineData("include classpath(\"x.conf\")", HoconCallbackType.Resource)]
-    public void An_include_adds_the_fields_of_the_other_text(string statement, HoconCallbackType kind)
+    internal void An_include_adds_the_fields_of_the_other_text(string statement, HoconCallbackType kind)
     {
         _files["x.conf"] = "a = 1, b = 1";
         Same(Parsed("a = 1, b = 2"), Parse($"a = 0\n{statement}\nb = 2"));

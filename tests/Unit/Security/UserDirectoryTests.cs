@@ -22,7 +22,7 @@ public sealed class UserDirectoryTests
     [Theory]
     [InlineData(ScramMechanism.Sha256)]
     [InlineData(ScramMechanism.Sha512)]
-    public void A_password_is_right_until_it_changes(ScramMechanism mechanism)
+    internal void A_password_is_right_until_it_changes(ScramMechanism mechanism)
     {
         var metadata = new MetadataCache();
         var users = new UserDirectory(new Dictionary<string, string> { ["admin"] = "first" }, () => metadata.Current);

@@ -4,7 +4,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// start.</summary>
 /// <remarks>Each attempt reads the whole journal, so the pauses grow. They stay short enough that a voter is back soon after the disk
 /// has room again.</remarks>
-public sealed class DiskBackoff
+internal sealed class DiskBackoff
 {
     public static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(500), LongestPause = TimeSpan.FromSeconds(10);
 

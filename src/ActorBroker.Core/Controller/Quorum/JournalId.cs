@@ -2,7 +2,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>The id of a journal is a random number. A recovery keeps its lower half and raises its upper half, so every message with a
 /// journal's id also says which journals it has replaced.</summary>
-public static class JournalId
+internal static class JournalId
 {
     /// <summary>The id of the journal that is recovered from <paramref name="journal"/>.</summary>
     /// <param name="random">Makes two recoveries from different disks of one journal differ.</param>

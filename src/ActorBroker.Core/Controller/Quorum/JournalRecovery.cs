@@ -15,7 +15,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// The id of the new journal says that it replaces the old one (<see cref="JournalId"/>): a disk with the old journal is not counted by a
 /// candidate that has an answer of the new one, and is replaced when the new leader writes to it.
 /// </remarks>
-public sealed class JournalRecovery
+internal sealed class JournalRecovery
 {
     private const int EpochJump = 100_000;
     private const long CounterJump = 1_000_000_000;

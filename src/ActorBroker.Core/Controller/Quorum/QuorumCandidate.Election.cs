@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>Wins the election and copies the newest log.</summary>
-public sealed partial class QuorumCandidate
+internal sealed partial class QuorumCandidate
 {
     /// <summary>The voter with the newest log.</summary>
     private VoterProgress? _source;

@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>Replicates the log to the voters, commits, and changes the voters.</summary>
-public sealed partial class QuorumCandidate
+internal sealed partial class QuorumCandidate
 {
     /// <summary>A voter that has not answered for so many request timeouts is missing.</summary>
     private const int TimeoutsUntilMissing = 4;

@@ -33,7 +33,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// third, both empty, can't distinguish that from a new cluster.
 /// </para>
 /// </remarks>
-public sealed partial class QuorumCandidate
+internal sealed partial class QuorumCandidate
 {
     private readonly CandidateId _self;
     private readonly TimeSpan _requestTimeout;
@@ -188,7 +188,7 @@ public sealed partial class QuorumCandidate
 }
 
 /// <summary>What <see cref="QuorumCandidate"/> asks its shell to do, and reports.</summary>
-public abstract record CandidateEffect
+internal abstract record CandidateEffect
 {
     public sealed record Send(VoterAddress To, QuorumRequest Request) : CandidateEffect;
 
@@ -216,7 +216,7 @@ public abstract record CandidateEffect
 }
 
 /// <summary>See the table at <see cref="QuorumCandidate"/>.</summary>
-public enum CandidateStage : byte
+internal enum CandidateStage : byte
 {
     Idle,
     Voting,

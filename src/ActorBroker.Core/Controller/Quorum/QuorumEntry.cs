@@ -10,18 +10,18 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <param name="Events">Of the controller (<see cref="Metadata.MetadataEvent"/>).</param>
 /// <param name="Voters">Not null: the entry has no events, but the voters from here on. Each epoch starts with such an entry.</param>
 [BrokerStructure]
-public sealed partial record QuorumEntry(Epoch Epoch, ReadOnlyMemory<byte> Events, VoterSet? Voters = null);
+internal sealed partial record QuorumEntry(Epoch Epoch, ReadOnlyMemory<byte> Events, VoterSet? Voters = null);
 
 /// <summary>Replaces all entries before <paramref name="End"/>, which are committed.</summary>
 /// <param name="LastEpoch">Of the last of these entries.</param>
 /// <param name="Voters">As of <paramref name="End"/>.</param>
 /// <param name="State">Of the controller (<see cref="Controller.ClusterSnapshot"/>).</param>
 [BrokerStructure]
-public sealed partial record QuorumSnapshot(Offset End, Epoch LastEpoch, VoterSet Voters, ReadOnlyMemory<byte> State);
+internal sealed partial record QuorumSnapshot(Offset End, Epoch LastEpoch, VoterSet Voters, ReadOnlyMemory<byte> State);
 
 /// <summary>The end of a log. Of two logs, the one whose last entry has the higher epoch is newer; with equal epochs, the longer
 /// one.</summary>
-public readonly record struct LogTail(Epoch LastEpoch, Offset End)
+internal readonly record struct LogTail(Epoch LastEpoch, Offset End)
 {
     public bool IsNewerThan(LogTail other) =>
         LastEpoch > other.LastEpoch || (LastEpoch == other.LastEpoch && End > other.End);
@@ -30,7 +30,7 @@ public readonly record struct LogTail(Epoch LastEpoch, Offset End)
 /// <summary>One run of one broker's candidate.</summary>
 /// <param name="Run">Drawn for each <see cref="QuorumCandidate"/>: an earlier one of this broker may have written other entries in the
 /// same epoch.</param>
-public readonly record struct CandidateId(BrokerId Broker, long Run)
+internal readonly record struct CandidateId(BrokerId Broker, long Run)
 {
     public static readonly CandidateId None = new(BrokerId.None, 0);
 }

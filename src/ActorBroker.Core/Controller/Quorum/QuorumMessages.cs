@@ -6,11 +6,11 @@ namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>A message between a candidate and a voter.</summary>
 [MessageFamily]
-public partial interface IQuorumMessage;
+internal partial interface IQuorumMessage;
 
 /// <summary>A request of a candidate or leader to a voter. Requests may be lost, repeated and reordered.</summary>
 /// <param name="Number">Grows with each request of this candidate; the answer has the same number.</param>
-public abstract record QuorumRequest(CandidateId From, Epoch Epoch, long Number) : IQuorumMessage
+internal abstract record QuorumRequest(CandidateId From, Epoch Epoch, long Number) : IQuorumMessage
 {
     /// <summary>The journal that the request is for; see <see cref="VoterSet.Journal"/>. 0: whichever the voter has.</summary>
     public virtual UInt128 Journal => UInt128.Zero;
@@ -51,12 +51,12 @@ public abstract record QuorumRequest(CandidateId From, Epoch Epoch, long Number)
 /// <summary>The state of the voter that answers.</summary>
 /// <param name="Journal">The journal on its disk; 0: none. See <see cref="VoterSet.Journal"/>.</param>
 /// <param name="SnapshotEnd">Of its snapshot.</param>
-public readonly record struct VoterInfo(BrokerId Id, UInt128 Disk, UInt128 Journal, bool IsConfirmed, Offset SnapshotEnd);
+internal readonly record struct VoterInfo(BrokerId Id, UInt128 Disk, UInt128 Journal, bool IsConfirmed, Offset SnapshotEnd);
 
 /// <summary>An answer of a voter. Everything that it acknowledges is durable.</summary>
 /// <param name="Epoch">Of the request.</param>
 /// <param name="Number">Of the request.</param>
-public abstract record QuorumAnswer(VoterInfo Voter, Epoch Epoch, long Number) : IQuorumMessage
+internal abstract record QuorumAnswer(VoterInfo Voter, Epoch Epoch, long Number) : IQuorumMessage
 {
     /// <param name="Voters">The newest ones in its log; null: the log never had an entry.</param>
     [Message("answer:voted")]
@@ -98,7 +98,7 @@ public abstract record QuorumAnswer(VoterInfo Voter, Epoch Epoch, long Number) :
 /// <param name="SnapshotBytes"><c>controller.quorum.fetch.snapshot.max.bytes</c> (KIP-1219): a part of a snapshot.</param>
 /// <param name="LargestEntryBytes">The size that fits into a message. A larger entry must not be appended: it would stay on the disk of
 /// the leader's own voter, be copied after each election, and never reach a majority.</param>
-public sealed record QuorumLimits(int EntryBytes, int SnapshotBytes, int LargestEntryBytes = int.MaxValue)
+internal sealed record QuorumLimits(int EntryBytes, int SnapshotBytes, int LargestEntryBytes = int.MaxValue)
 {
     public static readonly QuorumLimits Default = new(1 << 20, 1 << 20);
 }

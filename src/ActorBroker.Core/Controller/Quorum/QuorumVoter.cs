@@ -25,7 +25,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// Invariants: the epoch of the vote never decreases; committed entries never change; one candidate is accepted in each epoch. What
 /// the vote of a new disk means is at <see cref="VoterSet"/>.
 /// </remarks>
-public sealed class QuorumVoter
+internal sealed class QuorumVoter
 {
     private readonly BrokerId _self;
     private readonly QuorumLimits _limits;
@@ -221,7 +221,7 @@ public sealed class QuorumVoter
 
 /// <summary>What <see cref="QuorumVoter"/> asks its shell to do, in this order. Everything stored must be durable before a later
 /// <see cref="Send"/> is sent; several steps may share one flush.</summary>
-public abstract record VoterEffect
+internal abstract record VoterEffect
 {
     /// <summary>Replace the stored state; all or nothing.</summary>
     public sealed record SaveMeta(VoterMeta Meta) : VoterEffect;
@@ -250,7 +250,7 @@ public abstract record VoterEffect
 /// <param name="IsConfirmed">A committed entry records this disk, and the log holds all entries before it; see
 /// <see cref="VoterSet"/>.</param>
 [MessageFamily, Message(Name)]
-public sealed partial record VoterMeta(UInt128 Disk, Epoch VotedEpoch, CandidateId VotedFor, bool IsConfirmed)
+internal sealed partial record VoterMeta(UInt128 Disk, Epoch VotedEpoch, CandidateId VotedFor, bool IsConfirmed)
 {
     public const string Name = "voter-state";
 
@@ -258,5 +258,5 @@ public sealed partial record VoterMeta(UInt128 Disk, Epoch VotedEpoch, Candidate
 }
 
 /// <summary>All that a voter finds on its disk when it starts.</summary>
-public sealed record StoredVoter(
+internal sealed record StoredVoter(
     VoterMeta Meta, QuorumSnapshot? Snapshot, Offset LogStart, ImmutableArray<QuorumEntry> Entries);

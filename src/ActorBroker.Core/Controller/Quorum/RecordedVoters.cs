@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// after a recovery. The controller adds each of them when it serves.</param>
 /// <param name="At">The end of the journal when the voters were recorded.</param>
 [BrokerStructure]
-public sealed partial record RecordedVoters(ImmutableArray<VoterAddress> Voters, ImmutableArray<BrokerId> Awaited, LogTail At)
+internal sealed partial record RecordedVoters(ImmutableArray<VoterAddress> Voters, ImmutableArray<BrokerId> Awaited, LogTail At)
 {
     public static readonly RecordedVoters None = new([], [], new LogTail(Epoch.None, Offset.Zero));
 

@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <summary>A part of a <see cref="QuorumSnapshot"/>, which may be too large for one message.</summary>
 /// <param name="Length">Of the whole state, in bytes.</param>
 /// <param name="Position">Of this part in the state.</param>
-public sealed record SnapshotPart(
+internal sealed record SnapshotPart(
     Offset End, Epoch LastEpoch, VoterSet Voters, int Length, int Position, ReadOnlyMemory<byte> Bytes)
 {
     public bool IsLast => Position + Bytes.Length == Length;

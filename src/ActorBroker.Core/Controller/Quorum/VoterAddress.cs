@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>A voter of the metadata quorum with the address of its actor system.</summary>
 [BrokerStructure]
-public sealed partial record VoterAddress(BrokerId Id, string Host, int Port)
+internal sealed partial record VoterAddress(BrokerId Id, string Host, int Port)
 {
     /// <summary>The voter has an address. A broker without a cluster has none.</summary>
     public bool IsKnown => Port > 0;

@@ -69,4 +69,4 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
 
 /// <summary>The result of one attempt to change the voters.</summary>
 /// <param name="IsPending">The verdict says what the change waits for. The sender repeats the change soon, or it ends.</param>
-public readonly record struct VoterOutcome(Verdict Verdict, bool IsPending);
+internal readonly record struct VoterOutcome(Verdict Verdict, bool IsPending);

@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// may have, until it is confirmed.</param>
 /// <param name="Address">Null until the voters change for the first time: the configuration has the address. Brokers of
 /// <see cref="Metadata.MetadataVersion.V1"/> can't read a set with addresses.</param>
-public readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAddress? Address = null)
+internal readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAddress? Address = null)
 {
     /// <summary>These are the bits of a byte that was a boolean before voters had addresses.</summary>
     private const int Founding = 1, HasAddress = 2;
@@ -61,7 +61,7 @@ public readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAddr
 /// </remarks>
 /// <param name="journal">Identifies the journal. A disk with another journal neither counts nor is written to.</param>
 /// <param name="disks">The disk of each voter.</param>
-public sealed class VoterSet(UInt128 journal, ImmutableSortedDictionary<BrokerId, VoterDisk> disks)
+internal sealed class VoterSet(UInt128 journal, ImmutableSortedDictionary<BrokerId, VoterDisk> disks)
 {
     public UInt128 Journal { get; } = journal;
 

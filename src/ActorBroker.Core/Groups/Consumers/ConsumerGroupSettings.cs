@@ -9,7 +9,7 @@ namespace ActorBroker.Core.Groups.Consumers;
 /// <param name="CanUpgrade"><c>group.consumer.migration.policy</c>: a group of the classic protocol changes to the new one when a member with
 /// the new one joins.</param>
 /// <param name="CanDowngrade">The same policy: a group changes back when the last member with the new protocol leaves.</param>
-public sealed record ConsumerGroupSettings(int MaxSize, ImmutableArray<string> Assignors, bool CanUpgrade, bool CanDowngrade)
+internal sealed record ConsumerGroupSettings(int MaxSize, ImmutableArray<string> Assignors, bool CanUpgrade, bool CanDowngrade)
 {
     /// <summary>Decides which topics the regular expressions of members can match; null: all.</summary>
     public AclPolicy? Acls { get; init; }

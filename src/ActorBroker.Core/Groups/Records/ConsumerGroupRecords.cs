@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Groups.Records;
 
 /// <summary>The records of a group of the consumer protocol (KIP-848). The numbers are the types of their keys.</summary>
-public enum ConsumerRecordKind : short
+internal enum ConsumerRecordKind : short
 {
     /// <summary><see cref="OffsetsRecord.ConsumerGroupStored"/>.</summary>
     Group = 3,
@@ -25,7 +25,7 @@ public enum ConsumerRecordKind : short
 }
 
 /// <summary>Partitions of one topic.</summary>
-public readonly record struct TopicPartitions(TopicId Topic, ImmutableArray<int> Partitions)
+internal readonly record struct TopicPartitions(TopicId Topic, ImmutableArray<int> Partitions)
 {
     /// <summary>For each partition the member epoch in which the member got it (KIP-1251). Exists only in
     /// <see cref="CurrentAssignment"/>; default in records of Kafka before 4.3.</summary>
@@ -38,7 +38,7 @@ public readonly record struct TopicPartitions(TopicId Topic, ImmutableArray<int>
 /// <param name="Assignor">The assignor that the member prefers.</param>
 /// <param name="Classic">Null for a member that uses the consumer protocol.</param>
 [KafkaStructure(Flexible = "0+")]
-public sealed partial record ConsumerMemberMetadata(
+internal sealed partial record ConsumerMemberMetadata(
     string? InstanceId,
     string? RackId,
     string ClientId,
@@ -55,18 +55,18 @@ public sealed partial record ConsumerMemberMetadata(
 
 /// <summary>What a member of the classic protocol sent in JoinGroup.</summary>
 [KafkaStructure(Flexible = "0+")]
-public sealed partial record ClassicMemberMetadata(
+internal sealed partial record ClassicMemberMetadata(
     [Codec(typeof(KafkaTimes))] TimeSpan SessionTimeout, ImmutableArray<MemberProtocol> Protocols);
 
 /// <param name="PreviousMemberEpoch">Also accepted from the member, because it may not have received the response with its new
 /// epoch.</param>
 /// <param name="Assigned">The partitions that the member may use.</param>
 /// <param name="Revoking">The partitions that the member must give up, and has not acknowledged yet.</param>
-public sealed record CurrentAssignment(int MemberEpoch, int PreviousMemberEpoch, ConsumerMemberState State,
+internal sealed record CurrentAssignment(int MemberEpoch, int PreviousMemberEpoch, ConsumerMemberState State,
     ImmutableArray<TopicPartitions> Assigned, ImmutableArray<TopicPartitions> Revoking);
 
 /// <summary>How far a member is on the way to its target assignment, with Kafka's numbers.</summary>
-public enum ConsumerMemberState : sbyte
+internal enum ConsumerMemberState : sbyte
 {
     /// <summary>The member has its target assignment.</summary>
     Stable = 0,

@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Groups.Records;
 
 /// <summary>A record of <c>__consumer_offsets</c>.</summary>
-public abstract record OffsetsRecord(string Group)
+internal abstract record OffsetsRecord(string Group)
 {
     /// <summary>The offset that a group committed in one partition.</summary>
     public sealed record OffsetCommitted(string Group, TopicPartition Partition, CommittedOffset Offset) : OffsetsRecord(Group);
@@ -56,7 +56,7 @@ public abstract record OffsetsRecord(string Group)
 
 /// <param name="ExpiresAt">The client's own expiry time (OffsetCommit v2-v4); null: <c>offsets.retention.minutes</c> decides.</param>
 [KafkaStructure(Flexible = "4+")]
-public sealed partial record CommittedOffset(
+internal sealed partial record CommittedOffset(
     Offset Offset,
     [Versions("3+")] Epoch LeaderEpoch,
     string Metadata,
@@ -66,7 +66,7 @@ public sealed partial record CommittedOffset(
 /// <param name="ProtocolType">Empty for a group that never had members.</param>
 /// <param name="StateChangedAt">When the group entered its state; null in records of versions 0 and 1.</param>
 [KafkaStructure(Flexible = "4+")]
-public sealed partial record GroupMetadata(
+internal sealed partial record GroupMetadata(
     string ProtocolType,
     int Generation,
     string? Protocol,
@@ -74,7 +74,7 @@ public sealed partial record GroupMetadata(
     [Versions("2+"), Codec(typeof(KafkaTimes))] DateTimeOffset? StateChangedAt,
     ImmutableArray<StoredMember> Members);
 
-public sealed record StoredMember(
+internal sealed record StoredMember(
     string MemberId,
     [Versions("3+")] string? InstanceId,
     string ClientId,

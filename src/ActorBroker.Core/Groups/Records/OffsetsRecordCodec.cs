@@ -12,7 +12,7 @@ namespace ActorBroker.Core.Groups.Records;
 /// offsets and classic groups in versions that each Kafka since 2.1 reads. The
 /// last rebalances of a group have a key type of our own. Other types are ignored. Two of them belong to consumer groups,
 /// 4 (the topics' metadata) and 16 (the topics of an expression): the broker computes both from the cluster's metadata.</remarks>
-public static class OffsetsRecordCodec
+internal static class OffsetsRecordCodec
 {
     private const short OldestOffsetKey = 0;
     private const short OffsetKey = 1;

@@ -4,7 +4,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Security.Acls;
 
 /// <summary>Kafka's rules about which resources, clients and operations an ACL concerns.</summary>
-public static class AclMatching
+internal static class AclMatching
 {
     /// <summary>Each name, or each host.</summary>
     public const string Any = "*";

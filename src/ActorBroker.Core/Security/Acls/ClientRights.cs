@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Security.Acls;
 
 /// <summary>An operation on a resource of some type.</summary>
-public readonly record struct Right(AclOperation Operation, AclResourceType Type)
+internal readonly record struct Right(AclOperation Operation, AclResourceType Type)
 {
     public static Right ReadTopic => new(AclOperation.Read, AclResourceType.Topic);
     public static Right WriteTopic => new(AclOperation.Write, AclResourceType.Topic);
@@ -28,7 +28,7 @@ public readonly record struct Right(AclOperation Operation, AclResourceType Type
 /// <param name="host">The client's address.</param>
 /// <param name="acls">Returns the present ACLs.</param>
 /// <param name="denied">Reports a refusal: once for each right and resource, until the ACLs change.</param>
-public sealed class ClientRights(
+internal sealed class ClientRights(
     AclPolicy policy, KafkaPrincipal principal, string host, Func<AclSet> acls, Action<Right, string>? denied = null)
 {
     /// <summary>Remembered resources of each type, and characters in their names. Others are decided each time.</summary>

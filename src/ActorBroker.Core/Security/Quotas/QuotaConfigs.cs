@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Security.Quotas;
 
 /// <summary>The quotas of clients, with Kafka's names (KIP-13, 124, 546, 599 and 612).</summary>
-public static class QuotaConfigs
+internal static class QuotaConfigs
 {
     /// <summary>Bytes per second of Produce requests.</summary>
     public const string Producer = "producer_byte_rate";

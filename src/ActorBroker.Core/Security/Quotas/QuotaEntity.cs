@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Security.Quotas;
 /// <summary>The clients that a quota is for: a user, a client id, both, or an address. A part that is null does not matter. <see cref="Default"/>
 /// means each one without a quota of its own.</summary>
 /// <remarks>The quotas are configs of the entity, so that the controller keeps them as those of topics.</remarks>
-public readonly record struct QuotaEntity(string? User, string? ClientId, string? Ip = null)
+internal readonly record struct QuotaEntity(string? User, string? ClientId, string? Ip = null)
 {
     public const string Default = "";
 

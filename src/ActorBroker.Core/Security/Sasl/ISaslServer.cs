@@ -1,7 +1,7 @@
 namespace ActorBroker.Core.Security.Sasl;
 
 /// <summary>The server's side of one authentication by a mechanism of SASL (RFC 4422).</summary>
-public interface ISaslServer
+internal interface ISaslServer
 {
     /// <summary>Processes the client's next token. Not called again after <see cref="SaslStep.Accepted"/> or
     /// <see cref="SaslStep.Refused"/>.</summary>
@@ -9,7 +9,7 @@ public interface ISaslServer
 }
 
 /// <summary>The server's reaction to a token.</summary>
-public abstract record SaslStep
+internal abstract record SaslStep
 {
     /// <summary>The client must send another token.</summary>
     public sealed record Continue(byte[] Reply) : SaslStep;

@@ -4,7 +4,7 @@ namespace ActorBroker.Core.Security.Sasl;
 
 /// <summary>OAUTHBEARER (RFC 7628): the client sends a token that an identity provider has signed.</summary>
 /// <param name="check">Checks a token.</param>
-public sealed class OAuthBearerServer(Func<string, SaslStep> check) : ISaslServer
+internal sealed class OAuthBearerServer(Func<string, SaslStep> check) : ISaslServer
 {
     private const char Separator = '\u0001';
 

@@ -4,7 +4,7 @@ namespace ActorBroker.Core.Security.Sasl;
 
 /// <summary>PLAIN (RFC 4616): one token with user and password.</summary>
 /// <param name="matches">Is it the password of the user? It must take the same time for an unknown user.</param>
-public sealed class PlainServer(Func<string, string, bool> matches) : ISaslServer
+internal sealed class PlainServer(Func<string, string, bool> matches) : ISaslServer
 {
     public SaslStep Next(ReadOnlySpan<byte> token)
     {

@@ -8,7 +8,7 @@ using ActorBroker.Protocol.Sasl;
 namespace ActorBroker.Core.Security.Sasl;
 
 /// <summary>What a broker stores of a user's password for one mechanism (RFC 5802, section 3). The password can't be computed from it.</summary>
-public sealed record ScramCredential(
+internal sealed record ScramCredential(
     ScramMechanism Mechanism, int Iterations, ImmutableArray<byte> Salt, ImmutableArray<byte> StoredKey, ImmutableArray<byte> ServerKey)
 {
     public static ScramCredential Of(
@@ -33,7 +33,7 @@ public sealed record ScramCredential(
 /// So a client can't find out which users exist.</summary>
 /// <param name="secret">Only the brokers know it.</param>
 /// <param name="real">The credentials of all users. Decoys have the same numbers of iterations and kinds of salt, in the same proportions.</param>
-public sealed class DecoyCredentials(byte[] secret, IEnumerable<ScramCredential> real)
+internal sealed class DecoyCredentials(byte[] secret, IEnumerable<ScramCredential> real)
 {
     /// <summary>The key of a random credential in the metadata. Its <see cref="ScramCredential.StoredKey"/> is the secret that all brokers
     /// share. No user can have the empty name.</summary>

@@ -12,7 +12,7 @@ namespace ActorBroker.Core.Security.Sasl;
 /// <param name="find">Returns the credential of a user; of an unknown user one of <see cref="DecoyCredentials"/>. So a client gets the same
 /// answers for an unknown user and a wrong password.</param>
 /// <param name="nonce">Random, without commas.</param>
-public sealed class ScramServer(ScramMechanism mechanism, Func<string, ScramCredential> find, string nonce) : ISaslServer
+internal sealed class ScramServer(ScramMechanism mechanism, Func<string, ScramCredential> find, string nonce) : ISaslServer
 {
     private string _user = "";
     private string _binding = "";

@@ -2,14 +2,14 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Replaces all configs of each resource.</summary>
 [KafkaRequest<AlterConfigsResponse>(33, "0-2", Flexible = "2+")]
-public sealed partial record AlterConfigsRequest(AlterConfigsRequest.Resource[] Resources, bool ValidateOnly = false)
+internal sealed partial record AlterConfigsRequest(AlterConfigsRequest.Resource[] Resources, bool ValidateOnly = false)
 {
     public readonly record struct Resource(ConfigResourceType ResourceType, string ResourceName, Config[] Configs);
 
     public readonly record struct Config(string Name, string? Value);
 }
 
-public sealed partial record AlterConfigsResponse(AlterConfigsResponse.Result[] Responses, [First] int ThrottleTimeMs = 0)
+internal sealed partial record AlterConfigsResponse(AlterConfigsResponse.Result[] Responses, [First] int ThrottleTimeMs = 0)
 {
     public readonly record struct Result(ErrorCode ErrorCode, string? ErrorMessage, ConfigResourceType ResourceType, string ResourceName);
 }

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Starts or cancels the moves of replicas between brokers (KIP-455, KIP-860).</summary>
 [KafkaRequest<AlterPartitionReassignmentsResponse>(45, "0-1", Flexible = "0+")]
-public sealed partial record AlterPartitionReassignmentsRequest(
+internal sealed partial record AlterPartitionReassignmentsRequest(
     AlterPartitionReassignmentsRequest.Topic[] Topics,
     [First] int TimeoutMs,
     [Before(nameof(Topics)), Versions("1+")] bool AllowReplicationFactorChange = true)
@@ -13,7 +13,7 @@ public sealed partial record AlterPartitionReassignmentsRequest(
     public readonly record struct Partition(int Index, BrokerId[]? Replicas);
 }
 
-public sealed partial record AlterPartitionReassignmentsResponse
+internal sealed partial record AlterPartitionReassignmentsResponse
 {
     public int ThrottleTimeMs { get; init; }
 

@@ -2,12 +2,12 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Moves replicas between the data directories of the broker that receives the request (KIP-113).</summary>
 [KafkaRequest<AlterReplicaLogDirsResponse>(34, "1-2", Flexible = "2+")]
-public sealed partial record AlterReplicaLogDirsRequest(AlterReplicaLogDirsRequest.Dir[] Dirs)
+internal sealed partial record AlterReplicaLogDirsRequest(AlterReplicaLogDirsRequest.Dir[] Dirs)
 {
     public readonly record struct Dir(string Path, DescribeLogDirsRequest.Topic[] Topics);
 }
 
-public sealed partial record AlterReplicaLogDirsResponse(AlterReplicaLogDirsResponse.Topic[] Results, [First] int ThrottleTimeMs = 0)
+internal sealed partial record AlterReplicaLogDirsResponse(AlterReplicaLogDirsResponse.Topic[] Results, [First] int ThrottleTimeMs = 0)
 {
     /// <summary>The response with an error code for each partition of the request.</summary>
     /// <param name="errorOf">Returns the error code for a partition and its directory.</param>

@@ -31,7 +31,7 @@ public enum ConfigSource : sbyte
 }
 
 /// <summary>The type of a config's value (KIP-569).</summary>
-public enum ConfigType : sbyte
+internal enum ConfigType : sbyte
 {
     Unknown = 0,
     Boolean = 1,
@@ -46,7 +46,7 @@ public enum ConfigType : sbyte
 }
 
 /// <summary>How IncrementalAlterConfigs changes a value; the last two are for lists (KIP-339).</summary>
-public enum ConfigOperation : sbyte
+internal enum ConfigOperation : sbyte
 {
     Set = 0,
     Delete = 1,

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Adds partitions to topics. From v3 on, the broker may answer with ThrottlingQuotaExceeded (KIP-599).</summary>
 [KafkaRequest<CreatePartitionsResponse>(37, "0-3", Flexible = "2+")]
-public sealed partial record CreatePartitionsRequest(CreatePartitionsRequest.Topic[] Topics, int TimeoutMs, bool ValidateOnly = false)
+internal sealed partial record CreatePartitionsRequest(CreatePartitionsRequest.Topic[] Topics, int TimeoutMs, bool ValidateOnly = false)
 {
     /// <param name="Count">The new total number of partitions.</param>
     /// <param name="Assignments">The brokers of each new partition. With null the controller selects them.</param>
@@ -11,7 +11,7 @@ public sealed partial record CreatePartitionsRequest(CreatePartitionsRequest.Top
     public readonly record struct Assignment(BrokerId[] BrokerIds);
 }
 
-public sealed partial record CreatePartitionsResponse(CreatePartitionsResponse.Result[] Results, [First] int ThrottleTimeMs = 0)
+internal sealed partial record CreatePartitionsResponse(CreatePartitionsResponse.Result[] Results, [First] int ThrottleTimeMs = 0)
 {
     public readonly record struct Result(string Name, ErrorCode ErrorCode, string? ErrorMessage = null);
 }

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Creates topics. From v4 on, -1 partitions or replicas mean the broker's default (KIP-464).</summary>
 [KafkaRequest<CreateTopicsResponse>(19, "2-7", Flexible = "5+")]
-public sealed partial record CreateTopicsRequest(CreateTopicsRequest.Topic[] Topics, int TimeoutMs = 60_000, bool ValidateOnly = false)
+internal sealed partial record CreateTopicsRequest(CreateTopicsRequest.Topic[] Topics, int TimeoutMs = 60_000, bool ValidateOnly = false)
 {
     public sealed record Topic
     {
@@ -26,7 +26,7 @@ public sealed partial record CreateTopicsRequest(CreateTopicsRequest.Topic[] Top
 }
 
 /// <summary>From v5 on, the response describes the new topics (KIP-525).</summary>
-public sealed partial record CreateTopicsResponse(CreateTopicsResponse.Topic[] Topics, [First] int ThrottleTimeMs = 0)
+internal sealed partial record CreateTopicsResponse(CreateTopicsResponse.Topic[] Topics, [First] int ThrottleTimeMs = 0)
 {
     public sealed record Topic
     {

@@ -3,8 +3,8 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>Moves all replicas away from a broker, which then gets no new replicas. Only ActorBroker has this API.</summary>
 /// <param name="Cancel">Cancels the decommission: the broker keeps the replicas that have not moved yet, and gets new ones.</param>
 [KafkaRequest<DecommissionBrokerResponse>(1000, "0", Flexible = "0+")]
-public sealed partial record DecommissionBrokerRequest(BrokerId Broker, int TimeoutMs, bool Cancel = false);
+internal sealed partial record DecommissionBrokerRequest(BrokerId Broker, int TimeoutMs, bool Cancel = false);
 
 /// <param name="Moving">The number of partitions that are being moved.</param>
-public sealed partial record DecommissionBrokerResponse(
+internal sealed partial record DecommissionBrokerResponse(
     ErrorCode ErrorCode, string? ErrorMessage = null, int Moving = 0, [First] int ThrottleTimeMs = 0);

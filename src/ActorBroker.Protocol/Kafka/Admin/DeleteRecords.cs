@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Deletes the records of partitions below an offset.</summary>
 [KafkaRequest<DeleteRecordsResponse>(21, "0-2", Flexible = "2+")]
-public sealed partial record DeleteRecordsRequest(DeleteRecordsRequest.Topic[] Topics, int TimeoutMs)
+internal sealed partial record DeleteRecordsRequest(DeleteRecordsRequest.Topic[] Topics, int TimeoutMs)
 {
     /// <summary>This value instead of an offset deletes all records below the high watermark.</summary>
     public static readonly Offset HighWatermark = new(-1);
@@ -13,7 +13,7 @@ public sealed partial record DeleteRecordsRequest(DeleteRecordsRequest.Topic[] T
     public readonly record struct Partition(int Index, Offset Offset);
 }
 
-public sealed partial record DeleteRecordsResponse(DeleteRecordsResponse.Topic[] Topics, [First] int ThrottleTimeMs = 0)
+internal sealed partial record DeleteRecordsResponse(DeleteRecordsResponse.Topic[] Topics, [First] int ThrottleTimeMs = 0)
 {
     public readonly record struct Topic(string Name, Partition[] Partitions);
 

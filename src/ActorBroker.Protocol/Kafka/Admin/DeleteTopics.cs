@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Deletes topics by name, or from v6 on by id (KIP-516).</summary>
 [KafkaRequest<DeleteTopicsResponse>(20, "1-6", Flexible = "4+")]
-public sealed partial record DeleteTopicsRequest(DeleteTopicsRequest.Topic[] Topics, int TimeoutMs)
+internal sealed partial record DeleteTopicsRequest(DeleteTopicsRequest.Topic[] Topics, int TimeoutMs)
 {
     /// <param name="Name">The topic's name, or null if the request has its id.</param>
     /// <remarks>Before v6 a topic is only a string, not a structure.</remarks>
@@ -24,7 +24,7 @@ public sealed partial record DeleteTopicsRequest(DeleteTopicsRequest.Topic[] Top
     }
 }
 
-public sealed partial record DeleteTopicsResponse(DeleteTopicsResponse.Topic[] Responses, [First] int ThrottleTimeMs = 0)
+internal sealed partial record DeleteTopicsResponse(DeleteTopicsResponse.Topic[] Responses, [First] int ThrottleTimeMs = 0)
 {
     /// <param name="Name">The topic's name. From v6 on it is null if the topic id is unknown.</param>
     public readonly record struct Topic(

@@ -2,14 +2,14 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Reads the configs of topics, brokers and groups (KIP-133, KIP-569).</summary>
 [KafkaRequest<DescribeConfigsResponse>(32, "1-4", Flexible = "4+")]
-public sealed partial record DescribeConfigsRequest(
+internal sealed partial record DescribeConfigsRequest(
     DescribeConfigsRequest.Resource[] Resources, bool IncludeSynonyms = false, [Versions("3+")] bool IncludeDocumentation = false)
 {
     /// <param name="ConfigurationKeys">The keys to describe, or null for all keys.</param>
     public readonly record struct Resource(ConfigResourceType ResourceType, string ResourceName, string[]? ConfigurationKeys);
 }
 
-public sealed partial record DescribeConfigsResponse(DescribeConfigsResponse.Result[] Results, [First] int ThrottleTimeMs = 0)
+internal sealed partial record DescribeConfigsResponse(DescribeConfigsResponse.Result[] Results, [First] int ThrottleTimeMs = 0)
 {
     public sealed record Result
     {

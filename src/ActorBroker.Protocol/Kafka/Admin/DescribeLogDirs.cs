@@ -3,12 +3,12 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>Lists the data directories of a broker, with the sizes of their replicas and disks (KIP-113, KIP-827).</summary>
 /// <param name="Topics">The partitions to describe, or null for all partitions.</param>
 [KafkaRequest<DescribeLogDirsResponse>(35, "1-4", Flexible = "2+")]
-public sealed partial record DescribeLogDirsRequest(DescribeLogDirsRequest.Topic[]? Topics)
+internal sealed partial record DescribeLogDirsRequest(DescribeLogDirsRequest.Topic[]? Topics)
 {
     public readonly record struct Topic(string Name, int[] Partitions);
 }
 
-public sealed partial record DescribeLogDirsResponse(
+internal sealed partial record DescribeLogDirsResponse(
     DescribeLogDirsResponse.Result[] Results,
     [Before(nameof(Results)), Versions("3+")] ErrorCode ErrorCode = ErrorCode.None,
     [First] int ThrottleTimeMs = 0)

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Describes the voters of the controller's journal (KIP-836, KIP-853).</summary>
 [KafkaRequest<DescribeQuorumResponse>(55, "0-2", Flexible = "0+")]
-public sealed partial record DescribeQuorumRequest(DescribeQuorumRequest.Topic[] Topics)
+internal sealed partial record DescribeQuorumRequest(DescribeQuorumRequest.Topic[] Topics)
 {
     /// <summary>Partition 0 of this name stands for the controller's journal.</summary>
     public const string MetadataTopic = "__cluster_metadata";
@@ -15,7 +15,7 @@ public sealed partial record DescribeQuorumRequest(DescribeQuorumRequest.Topic[]
     public readonly record struct Partition(int Index);
 }
 
-public sealed partial record DescribeQuorumResponse(
+internal sealed partial record DescribeQuorumResponse(
     ErrorCode ErrorCode,
     [Versions("2+")] string? ErrorMessage,
     DescribeQuorumResponse.Topic[] Topics,

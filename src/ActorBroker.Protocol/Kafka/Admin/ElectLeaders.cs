@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <param name="ElectionType">The type is <see cref="Preferred"/> or <see cref="Unclean"/>.</param>
 /// <param name="Topics">The partitions that get a leader, or null for all partitions.</param>
 [KafkaRequest<ElectLeadersResponse>(43, "0-2", Flexible = "2+")]
-public sealed partial record ElectLeadersRequest([Versions("1+")] sbyte ElectionType, ElectLeadersRequest.Topic[]? Topics, int TimeoutMs)
+internal sealed partial record ElectLeadersRequest([Versions("1+")] sbyte ElectionType, ElectLeadersRequest.Topic[]? Topics, int TimeoutMs)
 {
     /// <summary>The controller elects the first replica, if that replica is in sync.</summary>
     public const sbyte Preferred = 0;
@@ -15,7 +15,7 @@ public sealed partial record ElectLeadersRequest([Versions("1+")] sbyte Election
     public readonly record struct Topic(string Name, int[] Partitions);
 }
 
-public sealed partial record ElectLeadersResponse(
+internal sealed partial record ElectLeadersResponse(
     ElectLeadersResponse.Topic[] Topics,
     [Before(nameof(Topics)), Versions("1+")] ErrorCode ErrorCode = ErrorCode.None,
     [First] int ThrottleTimeMs = 0)

@@ -3,12 +3,12 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>Lists the partitions whose replicas are being moved (KIP-455).</summary>
 /// <param name="Topics">The partitions to list, or null for all partitions.</param>
 [KafkaRequest<ListPartitionReassignmentsResponse>(46, "0", Flexible = "0+")]
-public sealed partial record ListPartitionReassignmentsRequest(ListPartitionReassignmentsRequest.Topic[]? Topics, [First] int TimeoutMs)
+internal sealed partial record ListPartitionReassignmentsRequest(ListPartitionReassignmentsRequest.Topic[]? Topics, [First] int TimeoutMs)
 {
     public readonly record struct Topic(string Name, int[] Partitions);
 }
 
-public sealed partial record ListPartitionReassignmentsResponse(
+internal sealed partial record ListPartitionReassignmentsResponse(
     ListPartitionReassignmentsResponse.Topic[] Topics,
     [Before(nameof(Topics))] ErrorCode ErrorCode = ErrorCode.None,
     [Before(nameof(Topics))] string? ErrorMessage = null,

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Changes the levels of the cluster's features (KIP-584, KIP-778).</summary>
 [KafkaRequest<UpdateFeaturesResponse>(57, "0-2", Flexible = "0+")]
-public sealed partial record UpdateFeaturesRequest(
+internal sealed partial record UpdateFeaturesRequest(
     UpdateFeaturesRequest.Update[] Updates,
     [First] int TimeoutMs,
     [Versions("1+")] bool ValidateOnly = false)
@@ -29,7 +29,7 @@ public sealed partial record UpdateFeaturesRequest(
 }
 
 /// <summary>From v2 on, all updates succeed or fail together.</summary>
-public sealed partial record UpdateFeaturesResponse(
+internal sealed partial record UpdateFeaturesResponse(
     ErrorCode ErrorCode,
     string? ErrorMessage,
     [Versions("0-1")] UpdateFeaturesResponse.Result[] Results,

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Asks for the broker's APIs, versions and features (KIP-511, KIP-584).</summary>
 [KafkaRequest<ApiVersionsResponse>(18, "0-4", Flexible = "3+")]
-public sealed partial record ApiVersionsRequest([Versions("3+")] string ClientSoftwareName, [Versions("3+")] string ClientSoftwareVersion)
+internal sealed partial record ApiVersionsRequest([Versions("3+")] string ClientSoftwareName, [Versions("3+")] string ClientSoftwareVersion)
 {
     /// <summary>Returns whether the name and the version are safe for metrics and logs. Otherwise the response is InvalidRequest.</summary>
     public bool HasValidSoftware(short version) =>
@@ -16,7 +16,7 @@ public sealed partial record ApiVersionsRequest([Versions("3+")] string ClientSo
         && word.All(static c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-');
 }
 
-public sealed partial record ApiVersionsResponse
+internal sealed partial record ApiVersionsResponse
 {
     public ErrorCode ErrorCode { get; init; }
 

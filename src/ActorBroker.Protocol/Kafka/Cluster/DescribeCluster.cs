@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Lists the brokers or controllers of the cluster (KIP-700, KIP-919).</summary>
 [KafkaRequest<DescribeClusterResponse>(60, "0-2", Flexible = "0+")]
-public sealed partial record DescribeClusterRequest
+internal sealed partial record DescribeClusterRequest
 {
     public const sbyte Brokers = 1;
 
@@ -16,7 +16,7 @@ public sealed partial record DescribeClusterRequest
     [Versions("2+")] public bool IncludeFencedBrokers { get; init; }
 }
 
-public sealed partial record DescribeClusterResponse
+internal sealed partial record DescribeClusterResponse
 {
     public int ThrottleTimeMs { get; init; }
 

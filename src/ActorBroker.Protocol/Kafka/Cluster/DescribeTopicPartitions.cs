@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <param name="Topics">The names in ascending order. An empty list means all topics.</param>
 /// <param name="Cursor">The start of the page, or null for the first page.</param>
 [KafkaRequest<DescribeTopicPartitionsResponse>(75, "0", Flexible = "0+")]
-public sealed partial record DescribeTopicPartitionsRequest(
+internal sealed partial record DescribeTopicPartitionsRequest(
     [Codec(typeof(DescribeTopicPartitionsRequest.TopicName))] string[] Topics,
     int ResponsePartitionLimit = 2000,
     DescribeTopicPartitionsCursor? Cursor = null)
@@ -23,9 +23,9 @@ public sealed partial record DescribeTopicPartitionsRequest(
 }
 
 /// <summary>The first topic and partition of a page of DescribeTopicPartitions.</summary>
-public readonly record struct DescribeTopicPartitionsCursor(string TopicName, int PartitionIndex);
+internal readonly record struct DescribeTopicPartitionsCursor(string TopicName, int PartitionIndex);
 
-public sealed partial record DescribeTopicPartitionsResponse(
+internal sealed partial record DescribeTopicPartitionsResponse(
     DescribeTopicPartitionsResponse.Topic[] Topics, DescribeTopicPartitionsCursor? NextCursor = null, [First] int ThrottleTimeMs = 0)
 {
     public sealed record Topic

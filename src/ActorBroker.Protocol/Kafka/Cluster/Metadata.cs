@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>Asks for the brokers, and for the partitions and leaders of topics. From v12 on, a client may name a topic by its
 /// id.</summary>
 [KafkaRequest<MetadataResponse>(3, "0-13", Flexible = "9+")]
-public sealed partial record MetadataRequest
+internal sealed partial record MetadataRequest
 {
     /// <summary>Null means all topics, and an empty list means none. In v0 an empty list means all topics, and is read as null.</summary>
     public Topic[]? Topics { get; init; }
@@ -22,7 +22,7 @@ public sealed partial record MetadataRequest
     public readonly record struct Topic([NullableVersions("10+")] string? Name, [First, Versions("10+")] TopicId TopicId = default);
 }
 
-public sealed partial record MetadataResponse
+internal sealed partial record MetadataResponse
 {
     [Versions("3+")] public int ThrottleTimeMs { get; init; }
 
@@ -75,7 +75,7 @@ public sealed partial record MetadataResponse
 }
 
 /// <summary>Bit fields of the operations that a client may do with a topic, group or cluster (KIP-430).</summary>
-public static class AuthorizedOperations
+internal static class AuthorizedOperations
 {
     /// <summary>The client did not request the field.</summary>
     public const int NotRequested = int.MinValue;

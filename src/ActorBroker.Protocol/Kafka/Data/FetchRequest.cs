@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// codec is written by hand, because the request is on the hot path.</summary>
 /// <remarks>Only followers use v18, so ApiVersions does not list it.</remarks>
 [KafkaRequest<FetchResponse>(1, "4-17", Flexible = "12+")]
-public sealed partial record FetchRequest
+internal sealed partial record FetchRequest
 {
     /// <summary>The number of the tagged fields with which our brokers coordinate compaction. Kafka counts its tags from 0, and skips
     /// unknown tags.</summary>

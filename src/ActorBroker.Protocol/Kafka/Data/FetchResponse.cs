@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>The records of each partition, with its offsets or its error. From v16 on, the response has the addresses of new leaders
 /// (KIP-951).</summary>
 /// <remarks>Clients and tests use this type. The broker uses <see cref="FetchResponseWriter"/>, which does not copy the records.</remarks>
-public sealed partial record FetchResponse
+internal sealed partial record FetchResponse
 {
     public int ThrottleTimeMs { get; init; }
 
@@ -211,7 +211,7 @@ public sealed partial record FetchResponse
 /// never compacted, and in the response of an older broker.</summary>
 /// <param name="RemovableBelow">All replicas have compacted the records below this offset. It moves back when a replica is added.</param>
 /// <param name="RemovedBelow">The leader's log may lack tombstones and markers below this offset.</param>
-public readonly record struct CompactionBounds(Offset RemovableBelow, Offset RemovedBelow) : IWireValue<CompactionBounds>
+internal readonly record struct CompactionBounds(Offset RemovableBelow, Offset RemovedBelow) : IWireValue<CompactionBounds>
 {
     public static CompactionBounds Read(ref WireReader wire, short version)
     {

@@ -10,7 +10,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <see cref="WireWriter.EndFrame"/>. The connection then sends the written bytes in pieces, with a file range between two of
 /// them. The records are never null, because librdkafka would refuse the whole response.
 /// </remarks>
-public readonly ref struct FetchResponseWriter(WireWriter wire, short version)
+internal readonly ref struct FetchResponseWriter(WireWriter wire, short version)
 {
     private readonly bool _flexible = version >= 12;
 

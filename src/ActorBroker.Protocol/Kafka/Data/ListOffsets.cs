@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Finds offsets by timestamp (KIP-320, KIP-734, KIP-1075). The codec also fits v11, which only tiered storage needs.</summary>
 [KafkaRequest<ListOffsetsResponse>(2, "1-10", Flexible = "6+")]
-public sealed partial record ListOffsetsRequest
+internal sealed partial record ListOffsetsRequest
 {
     /// <summary>This timestamp asks for the high watermark, or with ReadCommitted for the last stable offset.</summary>
     public const long LatestTimestamp = -1;
@@ -37,7 +37,7 @@ public sealed partial record ListOffsetsRequest
     public readonly record struct Partition(int Index, [Versions("4+")] Epoch CurrentLeaderEpoch, long Timestamp);
 }
 
-public sealed partial record ListOffsetsResponse(ListOffsetsResponse.Topic[] Topics, [First, Versions("2+")] int ThrottleTimeMs = 0)
+internal sealed partial record ListOffsetsResponse(ListOffsetsResponse.Topic[] Topics, [First, Versions("2+")] int ThrottleTimeMs = 0)
 {
     public readonly record struct Topic(string Name, Partition[] Partitions);
 

@@ -3,11 +3,11 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>The present leader of a partition, for a client that used another broker: a tagged field of Produce and Fetch
 /// (KIP-951).</summary>
 [KafkaStructure(Flexible = "0+")]
-public readonly partial record struct LeaderIdAndEpoch(BrokerId LeaderId, Epoch LeaderEpoch);
+internal readonly partial record struct LeaderIdAndEpoch(BrokerId LeaderId, Epoch LeaderEpoch);
 
 /// <summary>The address of a broker in a <see cref="LeaderIdAndEpoch"/> of the same response (KIP-951).</summary>
 [KafkaStructure(Flexible = "0+")]
-public readonly partial record struct NodeEndpoint(BrokerId NodeId, string Host, int Port, string? Rack)
+internal readonly partial record struct NodeEndpoint(BrokerId NodeId, string Host, int Port, string? Rack)
 {
     /// <summary>Writes the tagged fields at the end of a Produce or Fetch response: the endpoints have number 0.</summary>
     internal static void WriteTags(WireWriter wire, ReadOnlySpan<NodeEndpoint> endpoints, short version)

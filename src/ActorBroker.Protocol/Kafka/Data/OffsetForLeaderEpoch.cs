@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Asks where a leader epoch ends in the leader's log (KIP-320, KIP-392).</summary>
 [KafkaRequest<OffsetForLeaderEpochResponse>(23, "2-4", Flexible = "4+")]
-public sealed partial record OffsetForLeaderEpochRequest
+internal sealed partial record OffsetForLeaderEpochRequest
 {
     /// <summary>The replica id up to v2, which does not distinguish consumers from followers.</summary>
     public static readonly BrokerId Unsaid = new(-2);
@@ -18,7 +18,7 @@ public sealed partial record OffsetForLeaderEpochRequest
     public readonly record struct Partition(int Index, Epoch CurrentLeaderEpoch, Epoch LeaderEpoch);
 }
 
-public sealed partial record OffsetForLeaderEpochResponse(OffsetForLeaderEpochResponse.Topic[] Topics, [First] int ThrottleTimeMs = 0)
+internal sealed partial record OffsetForLeaderEpochResponse(OffsetForLeaderEpochResponse.Topic[] Topics, [First] int ThrottleTimeMs = 0)
 {
     public readonly record struct Topic(string Name, Partition[] Partitions);
 

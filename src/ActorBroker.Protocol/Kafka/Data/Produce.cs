@@ -5,7 +5,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// ApiVersions lists the unsupported versions 0-2: to a broker with a higher minimum, librdkafka before 2.11.1 silently sends uncompressed
 /// batches (KAFKA-18659).</remarks>
 [KafkaRequest<ProduceResponse>(0, "3-13", Flexible = "9+", AdvertisedMin = 0)]
-public sealed partial record ProduceRequest
+internal sealed partial record ProduceRequest
 {
     public string? TransactionalId { get; init; }
 
@@ -86,7 +86,7 @@ public sealed partial record ProduceRequest
 }
 
 /// <summary>The offset or the error of each batch (KIP-467, KIP-951). The broker uses <see cref="ProduceResponseWriter"/>.</summary>
-public sealed partial record ProduceResponse
+internal sealed partial record ProduceResponse
 {
     public Topic[] Responses { get; init; } = [];
 

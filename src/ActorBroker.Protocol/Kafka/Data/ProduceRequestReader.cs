@@ -12,7 +12,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// Each call reads only the next fields. A caller that must detect a malformed request before it handles the first partition
 /// calls <see cref="CountPartitions"/>, which reads to the end.
 /// </remarks>
-public ref struct ProduceRequestReader
+internal ref struct ProduceRequestReader
 {
     private readonly short _version;
     private readonly bool _flexible;

@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// Writes a Produce response without an allocation for each topic. The calls are <c>Begin (Topic Partition* EndTopic)* End</c>,
 /// as often as the given counts say.
 /// </summary>
-public readonly ref struct ProduceResponseWriter(WireWriter wire, short version)
+internal readonly ref struct ProduceResponseWriter(WireWriter wire, short version)
 {
     private readonly bool _flexible = version >= 9;
 

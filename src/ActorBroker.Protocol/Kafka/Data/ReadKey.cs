@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>Reads the committed records of one key, in the order of their offsets. Only ActorBroker has this API. The client sends the
 /// request to the leader of a partition whose topic has <c>key.index.enable</c>.</summary>
 [KafkaRequest<ReadKeyResponse>(1002, "0", Flexible = "0+")]
-public sealed partial record ReadKeyRequest(string Topic, int Partition, byte[] RecordKey)
+internal sealed partial record ReadKeyRequest(string Topic, int Partition, byte[] RecordKey)
 {
     /// <summary>This <see cref="FromSequence"/> asks for all records, also for deletion markers and records without a sequence
     /// number.</summary>
@@ -26,7 +26,7 @@ public sealed partial record ReadKeyRequest(string Topic, int Partition, byte[] 
 }
 
 /// <param name="ErrorCode">The error is INVALID_CONFIG if the topic has no key index.</param>
-public sealed partial record ReadKeyResponse(ErrorCode ErrorCode, string? ErrorMessage = null)
+internal sealed partial record ReadKeyResponse(ErrorCode ErrorCode, string? ErrorMessage = null)
 {
     [First] public int ThrottleTimeMs { get; init; }
 

@@ -2,9 +2,9 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Describes groups of the consumer protocol (KIP-848, KIP-1099).</summary>
 [KafkaRequest<ConsumerGroupDescribeResponse>(69, "0-1", Flexible = "0+")]
-public sealed partial record ConsumerGroupDescribeRequest(string[] GroupIds, bool IncludeAuthorizedOperations = false);
+internal sealed partial record ConsumerGroupDescribeRequest(string[] GroupIds, bool IncludeAuthorizedOperations = false);
 
-public sealed partial record ConsumerGroupDescribeResponse(
+internal sealed partial record ConsumerGroupDescribeResponse(
     DescribedGroup<ConsumerGroupDescribeResponse.Member>[] Groups, [First] int ThrottleTimeMs = 0)
 {
     public sealed record Member
@@ -38,7 +38,7 @@ public sealed partial record ConsumerGroupDescribeResponse(
 }
 
 /// <summary>The protocol by which a member belongs to a group of the consumer protocol.</summary>
-public enum ConsumerMemberType : sbyte
+internal enum ConsumerMemberType : sbyte
 {
     /// <summary>The response has version 0.</summary>
     Unknown = -1,

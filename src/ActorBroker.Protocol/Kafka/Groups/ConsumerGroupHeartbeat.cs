@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// the member chooses its own id (KIP-1082).</summary>
 /// <remarks>A null field has not changed since the member's last heartbeat.</remarks>
 [KafkaRequest<ConsumerGroupHeartbeatResponse>(68, "0-1", Flexible = "0+")]
-public sealed partial record ConsumerGroupHeartbeatRequest
+internal sealed partial record ConsumerGroupHeartbeatRequest
 {
     public required string GroupId { get; init; }
 
@@ -32,7 +32,7 @@ public sealed partial record ConsumerGroupHeartbeatRequest
     public TopicIdPartitions[]? TopicPartitions { get; init; }
 }
 
-public sealed partial record ConsumerGroupHeartbeatResponse
+internal sealed partial record ConsumerGroupHeartbeatResponse
 {
     public int ThrottleTimeMs { get; init; }
 
@@ -52,4 +52,4 @@ public sealed partial record ConsumerGroupHeartbeatResponse
 }
 
 /// <summary>Partitions of one topic in the heartbeats of groups.</summary>
-public readonly record struct TopicIdPartitions(TopicId TopicId, int[] Partitions);
+internal readonly record struct TopicIdPartitions(TopicId TopicId, int[] Partitions);

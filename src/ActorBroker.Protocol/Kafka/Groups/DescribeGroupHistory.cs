@@ -2,10 +2,10 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Asks a group's coordinator for the last rebalances of the group. Only ActorBroker has this API.</summary>
 [KafkaRequest<DescribeGroupHistoryResponse>(1001, "0", Flexible = "0+")]
-public sealed partial record DescribeGroupHistoryRequest(string GroupId);
+internal sealed partial record DescribeGroupHistoryRequest(string GroupId);
 
 /// <param name="Rebalances">The rebalances, with the oldest first.</param>
-public sealed partial record DescribeGroupHistoryResponse(
+internal sealed partial record DescribeGroupHistoryResponse(
     ErrorCode ErrorCode, DescribeGroupHistoryResponse.Rebalance[] Rebalances, [First] int ThrottleTimeMs = 0)
 {
     /// <param name="Generation">The generation or epoch that the rebalance started.</param>

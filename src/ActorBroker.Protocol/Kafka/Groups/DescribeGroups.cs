@@ -2,9 +2,9 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Describes groups and their members. From v6 on, an unknown group has the error GroupIdNotFound (KIP-1043).</summary>
 [KafkaRequest<DescribeGroupsResponse>(15, "0-6", Flexible = "5+")]
-public sealed partial record DescribeGroupsRequest(string[] Groups, [Versions("3+")] bool IncludeAuthorizedOperations = false);
+internal sealed partial record DescribeGroupsRequest(string[] Groups, [Versions("3+")] bool IncludeAuthorizedOperations = false);
 
-public sealed partial record DescribeGroupsResponse(DescribeGroupsResponse.Group[] Groups, [First, Versions("1+")] int ThrottleTimeMs = 0)
+internal sealed partial record DescribeGroupsResponse(DescribeGroupsResponse.Group[] Groups, [First, Versions("1+")] int ThrottleTimeMs = 0)
 {
     public sealed record Group
     {

@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>A group in the responses of <see cref="ConsumerGroupDescribeRequest"/> and <see cref="ShareGroupDescribeRequest"/>.</summary>
-public sealed record DescribedGroup<TMember>
+internal sealed record DescribedGroup<TMember>
 {
     public ErrorCode ErrorCode { get; init; }
 

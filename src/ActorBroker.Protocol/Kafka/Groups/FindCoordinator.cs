@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>The kinds of coordinators.</summary>
-public enum CoordinatorType : sbyte
+internal enum CoordinatorType : sbyte
 {
     Group = 0,
     Transaction = 1,
@@ -12,7 +12,7 @@ public enum CoordinatorType : sbyte
 /// versions have their fields in another order, so the codecs are written by hand.</summary>
 /// <param name="CoordinatorKeys">The group ids or transactional ids. Versions up to 3 have exactly one.</param>
 [KafkaRequest<FindCoordinatorResponse>(10, "0-6", Flexible = "3+")]
-public sealed partial record FindCoordinatorRequest(CoordinatorType KeyType, string[] CoordinatorKeys)
+internal sealed partial record FindCoordinatorRequest(CoordinatorType KeyType, string[] CoordinatorKeys)
 {
     public static FindCoordinatorRequest Read(ref WireReader wire, short version)
     {
@@ -35,7 +35,7 @@ public sealed partial record FindCoordinatorRequest(CoordinatorType KeyType, str
 }
 
 /// <param name="Coordinators">Versions up to 3 have exactly one coordinator, without its key.</param>
-public sealed partial record FindCoordinatorResponse(int ThrottleTimeMs, FindCoordinatorResponse.Coordinator[] Coordinators)
+internal sealed partial record FindCoordinatorResponse(int ThrottleTimeMs, FindCoordinatorResponse.Coordinator[] Coordinators)
 {
     public static FindCoordinatorResponse Read(ref WireReader wire, short version)
     {

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Keeps a member in its classic group, and informs the member of a rebalance.</summary>
 [KafkaRequest<HeartbeatResponse>(12, "0-4", Flexible = "4+")]
-public sealed partial record HeartbeatRequest(
+internal sealed partial record HeartbeatRequest(
     string GroupId, int GenerationId, string MemberId, [Versions("3+")] string? GroupInstanceId = null);
 
-public sealed partial record HeartbeatResponse(ErrorCode ErrorCode, [First, Versions("1+")] int ThrottleTimeMs = 0);
+internal sealed partial record HeartbeatResponse(ErrorCode ErrorCode, [First, Versions("1+")] int ThrottleTimeMs = 0);

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>A member joins a classic group (KIP-345, KIP-800, KIP-814). From v4 on, a new member first gets its id (KIP-394).</summary>
 [KafkaRequest<JoinGroupResponse>(11, "0-9", Flexible = "6+")]
-public sealed partial record JoinGroupRequest
+internal sealed partial record JoinGroupRequest
 {
     public required string GroupId { get; init; }
 
@@ -27,7 +27,7 @@ public sealed partial record JoinGroupRequest
     public readonly record struct Protocol(string Name, byte[] Metadata);
 }
 
-public sealed partial record JoinGroupResponse
+internal sealed partial record JoinGroupResponse
 {
     [Versions("2+")] public int ThrottleTimeMs { get; init; }
 

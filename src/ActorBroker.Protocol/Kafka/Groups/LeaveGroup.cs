@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Removes members from a classic group (KIP-345, KIP-800).</summary>
 [KafkaRequest<LeaveGroupResponse>(13, "0-5", Flexible = "4+")]
-public sealed partial record LeaveGroupRequest(string GroupId, [SingleItem("0-2")] LeaveGroupRequest.Member[] Members)
+internal sealed partial record LeaveGroupRequest(string GroupId, [SingleItem("0-2")] LeaveGroupRequest.Member[] Members)
 {
     public readonly record struct Member(
         string MemberId,
@@ -11,7 +11,7 @@ public sealed partial record LeaveGroupRequest(string GroupId, [SingleItem("0-2"
 }
 
 /// <param name="Members">Versions up to 2 have no list. The error of the only member becomes the error of the response.</param>
-public sealed partial record LeaveGroupResponse(
+internal sealed partial record LeaveGroupResponse(
     ErrorCode ErrorCode,
     [Versions("3+")] LeaveGroupResponse.Member[] Members,
     [First, Versions("1+")] int ThrottleTimeMs = 0)

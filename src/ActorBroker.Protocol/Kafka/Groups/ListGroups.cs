@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Lists the groups that a broker coordinates (KIP-518, KIP-848).</summary>
 [KafkaRequest<ListGroupsResponse>(16, "0-5", Flexible = "3+")]
-public sealed partial record ListGroupsRequest
+internal sealed partial record ListGroupsRequest
 {
     /// <summary>An empty filter selects groups in any state.</summary>
     [Versions("4+")] public string[] StatesFilter { get; init; } = [];
@@ -11,7 +11,7 @@ public sealed partial record ListGroupsRequest
     [Versions("5+")] public string[] TypesFilter { get; init; } = [];
 }
 
-public sealed partial record ListGroupsResponse(
+internal sealed partial record ListGroupsResponse(
     ErrorCode ErrorCode, ListGroupsResponse.Group[] Groups, [First, Versions("1+")] int ThrottleTimeMs = 0)
 {
     public readonly record struct Group(

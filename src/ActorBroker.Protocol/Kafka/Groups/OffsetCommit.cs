@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Stores the offsets of a group (KIP-320, KIP-345, KIP-848).</summary>
 [KafkaRequest<OffsetCommitResponse>(8, "2-10", Flexible = "8+")]
-public sealed partial record OffsetCommitRequest
+internal sealed partial record OffsetCommitRequest
 {
     public required string GroupId { get; init; }
 
@@ -27,7 +27,7 @@ public sealed partial record OffsetCommitRequest
         int Index, Offset CommittedOffset, [Versions("6+")] Epoch CommittedLeaderEpoch, string? CommittedMetadata);
 }
 
-public sealed partial record OffsetCommitResponse(OffsetCommitResponse.Topic[] Topics, [First, Versions("3+")] int ThrottleTimeMs = 0)
+internal sealed partial record OffsetCommitResponse(OffsetCommitResponse.Topic[] Topics, [First, Versions("3+")] int ThrottleTimeMs = 0)
 {
     public readonly record struct Topic(
         [Versions("0-9")] string Name,

@@ -2,12 +2,12 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Deletes offsets of a group (KIP-496).</summary>
 [KafkaRequest<OffsetDeleteResponse>(47, "0")]
-public sealed partial record OffsetDeleteRequest(string GroupId, OffsetDeleteRequest.Topic[] Topics)
+internal sealed partial record OffsetDeleteRequest(string GroupId, OffsetDeleteRequest.Topic[] Topics)
 {
     public readonly record struct Topic(string Name, int[] Partitions);
 }
 
-public sealed partial record OffsetDeleteResponse(
+internal sealed partial record OffsetDeleteResponse(
     ErrorCode ErrorCode, OffsetDeleteResponse.Topic[] Topics, [Before(nameof(Topics))] int ThrottleTimeMs = 0)
 {
     public readonly record struct Topic(string Name, Partition[] Partitions);

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Reads the committed offsets of groups (KIP-447, KIP-709, KIP-848).</summary>
 [KafkaRequest<OffsetFetchResponse>(9, "1-10", Flexible = "6+")]
-public sealed partial record OffsetFetchRequest(
+internal sealed partial record OffsetFetchRequest(
     [SingleItem("1-7")] OffsetFetchRequest.Group[] Groups,
     [Versions("7+")] bool RequireStable = false)
 {
@@ -20,7 +20,7 @@ public sealed partial record OffsetFetchRequest(
 }
 
 /// <param name="Groups">Versions up to 7 have exactly one group, without its id.</param>
-public sealed partial record OffsetFetchResponse(
+internal sealed partial record OffsetFetchResponse(
     [SingleItem("1-7")] OffsetFetchResponse.Group[] Groups,
     [First, Versions("3+")] int ThrottleTimeMs = 0)
 {

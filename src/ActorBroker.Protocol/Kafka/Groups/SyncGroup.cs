@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>A member of a classic group asks for its assignment (KIP-345, KIP-559).</summary>
 [KafkaRequest<SyncGroupResponse>(14, "0-5", Flexible = "4+")]
-public sealed partial record SyncGroupRequest
+internal sealed partial record SyncGroupRequest
 {
     public required string GroupId { get; init; }
 
@@ -22,7 +22,7 @@ public sealed partial record SyncGroupRequest
     public readonly record struct MemberAssignment(string MemberId, byte[] Assignment);
 }
 
-public sealed partial record SyncGroupResponse
+internal sealed partial record SyncGroupResponse
 {
     [Versions("1+")] public int ThrottleTimeMs { get; init; }
 

@@ -5,6 +5,6 @@ namespace ActorBroker.Protocol.Kafka;
 /// <param name="User">The user's name, or null if the client is anonymous.</param>
 /// <param name="Host">The client's address without the port.</param>
 [KafkaRequest<ActForUserResponse>(1010, "0", Flexible = "0+")]
-public sealed partial record ActForUserRequest(string? User, string Host);
+internal sealed partial record ActForUserRequest(string? User, string Host);
 
-public sealed partial record ActForUserResponse(ErrorCode ErrorCode);
+internal sealed partial record ActForUserResponse(ErrorCode ErrorCode);

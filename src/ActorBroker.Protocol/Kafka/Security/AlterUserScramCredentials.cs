@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Sets or removes passwords (KIP-554). The client salts a password, so the broker never receives it.</summary>
 [KafkaRequest<AlterUserScramCredentialsResponse>(51, "0", Flexible = "0+")]
-public sealed partial record AlterUserScramCredentialsRequest(
+internal sealed partial record AlterUserScramCredentialsRequest(
     AlterUserScramCredentialsRequest.Deletion[] Deletions, AlterUserScramCredentialsRequest.Upsertion[] Upsertions)
 {
     public readonly record struct Deletion(string Name, ScramMechanism Mechanism);
@@ -11,7 +11,7 @@ public sealed partial record AlterUserScramCredentialsRequest(
 }
 
 /// <summary>The response has one result for each user.</summary>
-public sealed partial record AlterUserScramCredentialsResponse(
+internal sealed partial record AlterUserScramCredentialsResponse(
     AlterUserScramCredentialsResponse.Result[] Results, [First] int ThrottleTimeMs = 0)
 {
     public readonly record struct Result(string User, ErrorCode ErrorCode, string? ErrorMessage);

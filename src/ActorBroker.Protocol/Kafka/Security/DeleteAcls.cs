@@ -2,10 +2,10 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Deletes the ACLs that filters select (KIP-140).</summary>
 [KafkaRequest<DeleteAclsResponse>(31, "1-3", Flexible = "2+")]
-public sealed partial record DeleteAclsRequest(AclFilter[] Filters);
+internal sealed partial record DeleteAclsRequest(AclFilter[] Filters);
 
 /// <param name="FilterResults">The results are in the order of the request.</param>
-public sealed partial record DeleteAclsResponse(DeleteAclsResponse.FilterResult[] FilterResults, [First] int ThrottleTimeMs = 0)
+internal sealed partial record DeleteAclsResponse(DeleteAclsResponse.FilterResult[] FilterResults, [First] int ThrottleTimeMs = 0)
 {
     public readonly record struct FilterResult(ErrorCode ErrorCode, string? ErrorMessage, MatchingAcl[] MatchingAcls);
 

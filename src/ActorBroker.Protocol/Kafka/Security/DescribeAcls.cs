@@ -2,9 +2,9 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Lists the ACLs that a filter selects (KIP-140).</summary>
 [KafkaRequest<DescribeAclsResponse>(29, "1-3", Flexible = "2+")]
-public sealed partial record DescribeAclsRequest([Inline] AclFilter Filter);
+internal sealed partial record DescribeAclsRequest([Inline] AclFilter Filter);
 
-public sealed partial record DescribeAclsResponse
+internal sealed partial record DescribeAclsResponse
 {
     public int ThrottleTimeMs { get; init; }
 

@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <param name="Components">An entity must match all components.</param>
 /// <param name="Strict">The response has only entities without other parts than those of <paramref name="Components"/>.</param>
 [KafkaRequest<DescribeClientQuotasResponse>(48, "0-1", Flexible = "1+")]
-public sealed partial record DescribeClientQuotasRequest(DescribeClientQuotasRequest.Component[] Components, bool Strict = false)
+internal sealed partial record DescribeClientQuotasRequest(DescribeClientQuotasRequest.Component[] Components, bool Strict = false)
 {
     /// <summary>The values of <see cref="Component.MatchType"/>: a name, the default, or any name and the default.</summary>
     public const sbyte Exact = 0, Default = 1, Any = 2;
@@ -13,7 +13,7 @@ public sealed partial record DescribeClientQuotasRequest(DescribeClientQuotasReq
     public readonly record struct Component(string EntityType, sbyte MatchType, string? Match);
 }
 
-public sealed partial record DescribeClientQuotasResponse
+internal sealed partial record DescribeClientQuotasResponse
 {
     public int ThrottleTimeMs { get; init; }
 

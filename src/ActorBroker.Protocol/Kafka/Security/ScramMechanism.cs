@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>A mechanism of SCRAM with its number in the protocol (KIP-554).</summary>
-public enum ScramMechanism : sbyte
+internal enum ScramMechanism : sbyte
 {
     Unknown = 0,
 

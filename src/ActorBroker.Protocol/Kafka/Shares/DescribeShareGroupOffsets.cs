@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Reads the start offsets of share groups (KIP-932).</summary>
 [KafkaRequest<DescribeShareGroupOffsetsResponse>(90, "0", Flexible = "0+")]
-public sealed partial record DescribeShareGroupOffsetsRequest(DescribeShareGroupOffsetsRequest.Group[] Groups)
+internal sealed partial record DescribeShareGroupOffsetsRequest(DescribeShareGroupOffsetsRequest.Group[] Groups)
 {
     /// <param name="Topics">Null means all partitions from which the group has read.</param>
     public readonly record struct Group(string GroupId, Topic[]? Topics);
@@ -10,7 +10,7 @@ public sealed partial record DescribeShareGroupOffsetsRequest(DescribeShareGroup
     public readonly record struct Topic(string TopicName, int[] Partitions);
 }
 
-public sealed partial record DescribeShareGroupOffsetsResponse(
+internal sealed partial record DescribeShareGroupOffsetsResponse(
     DescribeShareGroupOffsetsResponse.Group[] Groups, [First] int ThrottleTimeMs = 0)
 {
     public readonly record struct Group(string GroupId, Topic[] Topics, ErrorCode ErrorCode, string? ErrorMessage);

@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>A member of a share group acknowledges records without a fetch (KIP-932).</summary>
 /// <param name="ShareSessionEpoch">The epoch -1 closes the session. Otherwise the epoch is one more than in the last request.</param>
 [KafkaRequest<ShareAcknowledgeResponse>(79, "1-2", Flexible = "0+")]
-public sealed partial record ShareAcknowledgeRequest(
+internal sealed partial record ShareAcknowledgeRequest(
     string? GroupId, string? MemberId, int ShareSessionEpoch, ShareAcknowledgeRequest.Topic[] Topics)
 {
     /// <summary>The request renews locks (KIP-1222).</summary>
@@ -17,7 +17,7 @@ public sealed partial record ShareAcknowledgeRequest(
 /// <summary>What a member did with consecutive records.</summary>
 /// <param name="LastOffset">The range includes this offset.</param>
 /// <param name="AcknowledgeTypes">The list has one type for all records, or one type for each record.</param>
-public readonly record struct AcknowledgementBatch(
+internal readonly record struct AcknowledgementBatch(
     Offset FirstOffset, Offset LastOffset, [Codec(typeof(AcknowledgeTypeBytes))] AcknowledgeType[] AcknowledgeTypes);
 
 /// <summary>Reads the types as bytes. They must not count as items of the request, because there may be one for each record.</summary>
@@ -31,7 +31,7 @@ internal static class AcknowledgeTypeBytes
 }
 
 /// <summary>What a member did with a record.</summary>
-public enum AcknowledgeType : sbyte
+internal enum AcknowledgeType : sbyte
 {
     /// <summary>The member found no record at this offset.</summary>
     Gap = 0,
@@ -47,7 +47,7 @@ public enum AcknowledgeType : sbyte
     Renew = 4,
 }
 
-public sealed partial record ShareAcknowledgeResponse
+internal sealed partial record ShareAcknowledgeResponse
 {
     public int ThrottleTimeMs { get; init; }
 

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>A member of a share group acquires records, and acknowledges earlier records by the same request (KIP-932).</summary>
 [KafkaRequest<ShareFetchResponse>(78, "1-2", Flexible = "0+")]
-public sealed partial record ShareFetchRequest
+internal sealed partial record ShareFetchRequest
 {
     public string? GroupId { get; init; }
 
@@ -40,7 +40,7 @@ public sealed partial record ShareFetchRequest
 }
 
 /// <summary>Says whether a member may get more records than it has asked for (KIP-1206).</summary>
-public enum ShareAcquireMode : sbyte
+internal enum ShareAcquireMode : sbyte
 {
     /// <summary>The member gets the records up to the end of a batch.</summary>
     BatchOptimized = 0,
@@ -48,7 +48,7 @@ public enum ShareAcquireMode : sbyte
     RecordLimit = 1,
 }
 
-public sealed partial record ShareFetchResponse
+internal sealed partial record ShareFetchResponse
 {
     public int ThrottleTimeMs { get; init; }
 
@@ -91,4 +91,4 @@ public sealed partial record ShareFetchResponse
 /// <summary>Consecutive records that a member has acquired.</summary>
 /// <param name="LastOffset">The range includes this offset.</param>
 /// <param name="DeliveryCount">The count includes this delivery.</param>
-public readonly record struct AcquiredRecords(Offset FirstOffset, Offset LastOffset, short DeliveryCount);
+internal readonly record struct AcquiredRecords(Offset FirstOffset, Offset LastOffset, short DeliveryCount);

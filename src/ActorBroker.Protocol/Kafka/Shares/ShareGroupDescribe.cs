@@ -2,9 +2,9 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Describes share groups and their members (KIP-932).</summary>
 [KafkaRequest<ShareGroupDescribeResponse>(77, "1", Flexible = "0+")]
-public sealed partial record ShareGroupDescribeRequest(string[] GroupIds, bool IncludeAuthorizedOperations = false);
+internal sealed partial record ShareGroupDescribeRequest(string[] GroupIds, bool IncludeAuthorizedOperations = false);
 
-public sealed partial record ShareGroupDescribeResponse(
+internal sealed partial record ShareGroupDescribeResponse(
     DescribedGroup<ShareGroupDescribeResponse.Member>[] Groups, [First] int ThrottleTimeMs = 0)
 {
     public sealed record Member

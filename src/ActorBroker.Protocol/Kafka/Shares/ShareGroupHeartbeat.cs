@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>A member of a share group joins, changes its subscription and leaves by this request (KIP-932).</summary>
 /// <remarks>A null field has not changed since the member's last heartbeat.</remarks>
 [KafkaRequest<ShareGroupHeartbeatResponse>(76, "1", Flexible = "0+")]
-public sealed partial record ShareGroupHeartbeatRequest
+internal sealed partial record ShareGroupHeartbeatRequest
 {
     public required string GroupId { get; init; }
 
@@ -18,7 +18,7 @@ public sealed partial record ShareGroupHeartbeatRequest
     public string[]? SubscribedTopicNames { get; init; }
 }
 
-public sealed partial record ShareGroupHeartbeatResponse
+internal sealed partial record ShareGroupHeartbeatResponse
 {
     public int ThrottleTimeMs { get; init; }
 

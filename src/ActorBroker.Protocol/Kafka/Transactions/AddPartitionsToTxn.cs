@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>Adds partitions to a transaction. Clients use versions up to 3. From v4 on, a broker can verify partitions
 /// (KIP-890).</summary>
 [KafkaRequest<AddPartitionsToTxnResponse>(24, "0-5", Flexible = "3+")]
-public sealed partial record AddPartitionsToTxnRequest([SingleItem("0-3")] AddPartitionsToTxnRequest.Transaction[] Transactions)
+internal sealed partial record AddPartitionsToTxnRequest([SingleItem("0-3")] AddPartitionsToTxnRequest.Transaction[] Transactions)
 {
     public readonly record struct Transaction(
         string TransactionalId,
@@ -13,7 +13,7 @@ public sealed partial record AddPartitionsToTxnRequest([SingleItem("0-3")] AddPa
         [Before(nameof(Topics)), Versions("4+")] bool VerifyOnly = false);
 }
 
-public sealed partial record AddPartitionsToTxnResponse(
+internal sealed partial record AddPartitionsToTxnResponse(
     [Versions("4+")] ErrorCode ErrorCode,
     [SingleItem("0-3")] AddPartitionsToTxnResponse.Result[] Results,
     [First] int ThrottleTimeMs = 0)

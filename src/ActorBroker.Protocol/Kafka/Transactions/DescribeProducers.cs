@@ -2,9 +2,9 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Lists the producers whose state a partition's leader keeps, and their open transactions (KIP-664).</summary>
 [KafkaRequest<DescribeProducersResponse>(61, "0", Flexible = "0+")]
-public sealed partial record DescribeProducersRequest(TransactionTopic[] Topics);
+internal sealed partial record DescribeProducersRequest(TransactionTopic[] Topics);
 
-public sealed partial record DescribeProducersResponse(DescribeProducersResponse.Topic[] Topics, [First] int ThrottleTimeMs = 0)
+internal sealed partial record DescribeProducersResponse(DescribeProducersResponse.Topic[] Topics, [First] int ThrottleTimeMs = 0)
 {
     public readonly record struct Topic(string Name, Partition[] Partitions);
 

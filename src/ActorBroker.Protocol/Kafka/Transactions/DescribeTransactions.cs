@@ -2,9 +2,9 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Describes the present transaction of each transactional id (KIP-664).</summary>
 [KafkaRequest<DescribeTransactionsResponse>(65, "0", Flexible = "0+")]
-public sealed partial record DescribeTransactionsRequest(string[] TransactionalIds);
+internal sealed partial record DescribeTransactionsRequest(string[] TransactionalIds);
 
-public sealed partial record DescribeTransactionsResponse(
+internal sealed partial record DescribeTransactionsResponse(
     DescribeTransactionsResponse.Transaction[] Transactions, [First] int ThrottleTimeMs = 0)
 {
     /// <param name="State">Kafka's name for the state, for example <c>Ongoing</c>.</param>

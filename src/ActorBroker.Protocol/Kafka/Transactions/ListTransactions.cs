@@ -7,14 +7,14 @@ namespace ActorBroker.Protocol.Kafka;
 /// all.</param>
 /// <param name="IdPattern">A regular expression for the transactional ids. Null or an empty pattern selects all ids.</param>
 [KafkaRequest<ListTransactionsResponse>(66, "0-2", Flexible = "0+")]
-public sealed partial record ListTransactionsRequest(
+internal sealed partial record ListTransactionsRequest(
     string[] StateFilters,
     long[] ProducerIdFilters,
     [Versions("1+")] long DurationFilterMs = -1,
     [Versions("2+")] string? IdPattern = null);
 
 /// <param name="UnknownStateFilters">Names in the request that are no states.</param>
-public sealed partial record ListTransactionsResponse(
+internal sealed partial record ListTransactionsResponse(
     ErrorCode ErrorCode,
     string[] UnknownStateFilters,
     ListTransactionsResponse.Transaction[] Transactions,

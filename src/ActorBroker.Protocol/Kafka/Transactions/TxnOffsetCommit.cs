@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>Commits offsets with a transaction (KIP-447). From v5 on, the producer sends no AddOffsetsToTxn before it (KIP-890).</summary>
 [KafkaRequest<TxnOffsetCommitResponse>(28, "0-5", Flexible = "3+")]
-public sealed partial record TxnOffsetCommitRequest(
+internal sealed partial record TxnOffsetCommitRequest(
     string TransactionalId,
     string GroupId,
     long ProducerId,
@@ -22,4 +22,4 @@ public sealed partial record TxnOffsetCommitRequest(
         int Index, Offset CommittedOffset, [Versions("2+")] Epoch CommittedLeaderEpoch, string? CommittedMetadata);
 }
 
-public sealed partial record TxnOffsetCommitResponse(TransactionTopicResult[] Topics, [First] int ThrottleTimeMs = 0);
+internal sealed partial record TxnOffsetCommitResponse(TransactionTopicResult[] Topics, [First] int ThrottleTimeMs = 0);

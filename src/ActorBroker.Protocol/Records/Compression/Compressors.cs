@@ -1,7 +1,7 @@
 namespace ActorBroker.Protocol.Records.Compression;
 
 /// <summary>Kafka's compression codecs.</summary>
-public static class Compressors
+internal static class Compressors
 {
     private static readonly GzipCompressor Gzip = new();
     private static readonly SnappyCompressor Snappy = new();
@@ -38,7 +38,7 @@ public static class Compressors
 }
 
 /// <summary>Compresses and decompresses the records of batches. A compressor has no state, so several threads may use it.</summary>
-public interface ICompressor
+internal interface ICompressor
 {
     /// <param name="level">The codec's compression level, or null for Kafka's default. Snappy has no levels.</param>
     void Compress(ReadOnlySpan<byte> records, PooledBuffer output, int? level = null);

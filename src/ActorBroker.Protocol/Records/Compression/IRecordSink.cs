@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Records.Compression;
 
 /// <summary>Receives decompressed records in pieces. A <see cref="PooledBuffer"/> keeps them, and a check of the records forgets
 /// them.</summary>
-public interface IRecordSink
+internal interface IRecordSink
 {
     /// <summary>The largest number of bytes that the sink accepts in all.</summary>
     int MaxBytes { get; }

@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Records.Compression;
 
 /// <summary>A growing buffer from the shared pool with a maximum size. Its only owner returns the memory by
 /// <see cref="Dispose"/>.</summary>
-public sealed class PooledBuffer(int maxBytes = int.MaxValue, int initialBytes = 4096) : IBufferWriter<byte>, IRecordSink, IDisposable
+internal sealed class PooledBuffer(int maxBytes = int.MaxValue, int initialBytes = 4096) : IBufferWriter<byte>, IRecordSink, IDisposable
 {
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(Math.Max(1, Math.Min(initialBytes, maxBytes)));
 

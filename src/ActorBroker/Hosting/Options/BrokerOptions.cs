@@ -11,7 +11,7 @@ namespace ActorBroker.Hosting.Options;
 /// <summary>The checked configuration of a broker. <see cref="Settings"/> has the values of all keys.</summary>
 /// <param name="Config">The settings of the actor system.</param>
 /// <param name="Warnings">Names keys without effect and ports without a login, for the log.</param>
-public sealed record BrokerOptions(
+internal sealed record BrokerOptions(
     BrokerId Id,
     string? Rack,
     ImmutableArray<ListenerOptions> Listeners,

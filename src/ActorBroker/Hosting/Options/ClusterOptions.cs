@@ -15,7 +15,7 @@ namespace ActorBroker.Hosting.Options;
 /// controller or of half of the brokers: <c>broker.session.timeout.ms</c>, and at least three heartbeat intervals.</param>
 /// <param name="ControllerRetry">The interval after which an unanswered request to the controller is repeated.</param>
 /// <param name="ShutdownRetries">Null: a stopping broker does not first move its leaderships.</param>
-public sealed record ClusterOptions(
+internal sealed record ClusterOptions(
     bool IsClustered, ImmutableArray<VoterAddress> Voters, TimeSpan HeartbeatInterval, TimeSpan SessionTimeout,
     TimeSpan ControllerRetry, TimeSpan QuorumRequestTimeout, TimeSpan QuorumElectionTimeout, QuorumLimits QuorumLimits,
     int? ShutdownRetries, TimeSpan ShutdownBackoff)

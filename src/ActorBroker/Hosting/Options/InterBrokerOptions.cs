@@ -11,7 +11,7 @@ namespace ActorBroker.Hosting.Options;
 /// <param name="Tls">Null: the connection is not encrypted.</param>
 /// <param name="ChecksName">The other broker's certificate must have the name of its address.</param>
 /// <param name="User">Null: there is no login.</param>
-public sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, bool ChecksName, SaslUser? User)
+internal sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, bool ChecksName, SaslUser? User)
 {
     /// <param name="listeners">Those of this broker. The others have listeners with the same names.</param>
     internal static InterBrokerOptions From(

@@ -8,7 +8,7 @@ namespace ActorBroker.Hosting.Options;
 /// <param name="Host">Name or address; empty: all interfaces.</param>
 /// <param name="Port">0: any free port.</param>
 /// <param name="Advertised">Its entry in <c>advertised.listeners</c>; may be null. With an empty host, only the port is given.</param>
-public sealed record ListenerOptions(string Name, string Host, int Port, (string Host, int Port)? Advertised)
+internal sealed record ListenerOptions(string Name, string Host, int Port, (string Host, int Port)? Advertised)
 {
     private const string HttpName = "HTTP";
 

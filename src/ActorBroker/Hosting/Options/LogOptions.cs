@@ -4,7 +4,7 @@ using ActorBroker.Core.Configs;
 namespace ActorBroker.Hosting.Options;
 
 /// <summary>The data directories, and the values that follow from several configs of the background work on all logs.</summary>
-public sealed record LogOptions(ImmutableArray<string> Directories, BrokerSettings Settings)
+internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSettings Settings)
 {
     private const int MinDiskThreads = 4;
 
@@ -49,4 +49,4 @@ public sealed record LogOptions(ImmutableArray<string> Directories, BrokerSettin
 /// <param name="Backoff">Time between two searches for logs to compact.</param>
 /// <param name="KeyBytes">Memory for the keys of one log.</param>
 /// <param name="BytesPerSecond">Read and written, in all data directories; <see cref="long.MaxValue"/>: no limit.</param>
-public sealed record CleanerOptions(TimeSpan Backoff, long KeyBytes, long BytesPerSecond);
+internal sealed record CleanerOptions(TimeSpan Backoff, long KeyBytes, long BytesPerSecond);

@@ -9,7 +9,7 @@ namespace ActorBroker.Hosting.Options;
 /// <param name="Passwords">The users of the configuration file. The controller's metadata has further ones.</param>
 /// <param name="MaxReceiveBytes">The largest request before the client has authenticated.</param>
 /// <param name="MaxSession">After this time a client must authenticate again; null: never.</param>
-public sealed record SaslOptions(
+internal sealed record SaslOptions(
     ImmutableArray<string> Mechanisms, ImmutableDictionary<string, string> Passwords, int MaxReceiveBytes, TimeSpan? MaxSession,
     TimeSpan FailureDelay)
 {
@@ -54,7 +54,7 @@ public sealed record SaslOptions(
 /// <param name="Audiences">A token must name one of them; empty: a token must name no audience.</param>
 /// <param name="Issuer">Null: any.</param>
 /// <param name="NameClaim">The claim with the name of the user.</param>
-public sealed record TokenOptions(
+internal sealed record TokenOptions(
     Uri Keys, TimeSpan Refresh, ImmutableArray<string> Audiences, string? Issuer, string NameClaim, TimeSpan ClockSkew)
 {
     private const string KeysKey = "sasl.oauthbearer.jwks.endpoint.url";

@@ -4,7 +4,7 @@ using ActorBroker.Core.Configs;
 namespace ActorBroker.Hosting.Options;
 
 /// <summary>Keeps the configs of connections in fields, because each connection or request reads them.</summary>
-public sealed record SocketOptions(BrokerSettings Settings)
+internal sealed record SocketOptions(BrokerSettings Settings)
 {
     public int RequestMaxBytes { get; init; } = BrokerConfigs.SocketRequestMaxBytes.Of(Settings);
 

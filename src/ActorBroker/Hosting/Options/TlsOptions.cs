@@ -8,7 +8,7 @@ namespace ActorBroker.Hosting.Options;
 /// <param name="AsksClient">Clients may authenticate by a certificate.</param>
 /// <param name="NeedsClient">Clients must do that.</param>
 /// <param name="Names">Maps the subjects of their certificates to users.</param>
-public sealed record TlsOptions(TlsSettings Settings, bool AsksClient, bool NeedsClient, PrincipalMappingRules Names)
+internal sealed record TlsOptions(TlsSettings Settings, bool AsksClient, bool NeedsClient, PrincipalMappingRules Names)
 {
     private const string ClientKey = "ssl.client.auth";
 

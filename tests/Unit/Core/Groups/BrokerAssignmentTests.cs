@@ -177,7 +177,7 @@ public class BrokerAssignmentTests
     [InlineData("t", 0, GroupState.PreparingRebalance)]
     [InlineData("new", 1, GroupState.PreparingRebalance)]
     [InlineData("other", 1, GroupState.Stable)]
-    public void The_group_rebalances_when_a_subscribed_topic_changes(string topic, int partitions, GroupState expected)
+    internal void The_group_rebalances_when_a_subscribed_topic_changes(string topic, int partitions, GroupState expected)
     {
         Sync(Join(Subscribed("range", "t", "new"), Subscribed("range")));
         _bench.SetTopic(topic, partitions);

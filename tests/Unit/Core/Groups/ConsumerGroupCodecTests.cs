@@ -14,7 +14,7 @@ public class ConsumerGroupCodecTests
 
     private static readonly TopicId TopicId = TopicId.Read(Convert.FromHexString(Topic));
 
-    public static TheoryData<string, string, OffsetsRecord> Records => new()
+    public static TheoryData Records => new TheoryData<string, string, OffsetsRecord>
     {
         { "0003" + "000167", "0000" + "00000007" + "00", new OffsetsRecord.ConsumerGroupStored("g", 7) },
         {
@@ -53,7 +53,7 @@ public class ConsumerGroupCodecTests
 
     [Theory]
     [MemberData(nameof(Records))]
-    public void Records_have_the_bytes_of_Kafka(string key, string value, OffsetsRecord record)
+    internal void Records_have_the_bytes_of_Kafka(string key, string value, OffsetsRecord record)
     {
         var written = OffsetsRecordCodec.Write(record);
         Assert.Equal((key, value), (Convert.ToHexStringLower(written.Key), Convert.ToHexStringLower(written.Value!)));
@@ -66,7 +66,7 @@ public class ConsumerGroupCodecTests
     [InlineData("0006" + "000167", ConsumerRecordKind.TargetEpoch, null)]
     [InlineData("0007" + "000167" + "00016d", ConsumerRecordKind.Target, "m")]
     [InlineData("0008" + "000167" + "00016d", ConsumerRecordKind.CurrentAssignment, "m")]
-    public void A_record_without_a_value_is_a_tombstone(string key, ConsumerRecordKind kind, string? member)
+    internal void A_record_without_a_value_is_a_tombstone(string key, ConsumerRecordKind kind, string? member)
     {
         var tombstone = new OffsetsRecord.ConsumerRecordDeleted("g", kind, member);
         Assert.Equal(tombstone, Read(key, null));

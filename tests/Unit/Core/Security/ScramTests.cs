@@ -34,7 +34,7 @@ public sealed class ScramTests
     [Theory]
     [InlineData(ScramMechanism.Sha256, "alice", "secret")]
     [InlineData(ScramMechanism.Sha512, "a=b,c", "käse, =p=日本")]
-    public void Only_the_right_password_is_accepted(ScramMechanism mechanism, string user, string password)
+    internal void Only_the_right_password_is_accepted(ScramMechanism mechanism, string user, string password)
     {
         Assert.Equal(user, Assert.IsType<SaslStep.Accepted>(LogIn(mechanism, user, password, password)).User);
         Assert.IsType<SaslStep.Refused>(LogIn(mechanism, user, password, password + "x"));

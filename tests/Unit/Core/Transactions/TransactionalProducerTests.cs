@@ -37,7 +37,7 @@ public sealed class TransactionalProducerTests
     [Theory]
     [InlineData(true, TransactionStatus.CompleteCommit)]
     [InlineData(false, TransactionStatus.CompleteAbort)]
-    public void A_repeated_end_gets_the_same_answer_and_the_opposite_one_an_error(bool commits, TransactionStatus status)
+    internal void A_repeated_end_gets_the_same_answer_and_the_opposite_one_an_error(bool commits, TransactionStatus status)
     {
         var producer = _coordinator.Init().Producer;
         _coordinator.Add(producer, 0);

@@ -25,7 +25,7 @@ public class ApiVersionsTests
     [InlineData(ApiKey.JoinGroup, 0, 2)]
     [InlineData(ApiKey.ApiVersions, 0, 3)]
     [InlineData(ApiKey.InitProducerId, 0, 4)]
-    public void ApiVersions_has_the_versions_that_clients_require(ApiKey key, short first, short last)
+    internal void ApiVersions_has_the_versions_that_clients_require(ApiKey key, short first, short last)
     {
         var api = ApiVersionsResponse.Advertised().ApiKeys.Single(api => api.ApiKey == key);
         Assert.True(api.MinVersion <= first && api.MaxVersion >= last);

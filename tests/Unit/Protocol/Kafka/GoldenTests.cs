@@ -9,11 +9,11 @@ namespace ActorBroker.Tests.Unit.Protocol.Kafka;
 /// </summary>
 public class GoldenTests
 {
-    public static TheoryData<ApiKey> Keys => Codecs.Keys;
+    public static TheoryData Keys => Codecs.Keys;
 
     [Theory]
     [MemberData(nameof(Keys))]
-    public void Frames_of_another_implementation_round_trip_with_the_same_bytes(ApiKey key)
+    internal void Frames_of_another_implementation_round_trip_with_the_same_bytes(ApiKey key)
     {
         foreach (var (direction, version, fields, frame) in Samples(key))
         {
@@ -32,7 +32,7 @@ public class GoldenTests
 
     [Theory]
     [MemberData(nameof(Keys))]
-    public void Every_version_has_golden_bytes(ApiKey key)
+    internal void Every_version_has_golden_bytes(ApiKey key)
     {
         var samples = Samples(key).ToLookup(sample => (sample.Direction, sample.Version));
         foreach (var codec in Codecs.All.Where(codec => codec.Key == key))

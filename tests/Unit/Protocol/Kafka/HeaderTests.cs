@@ -14,7 +14,7 @@ public class HeaderTests
     [InlineData("0003" + "0009" + "00000007" + "ffff" + "00", ApiKey.Metadata, 9, 7, null)]
     [InlineData("0012" + "0003" + "00000000" + "ffff" + "00", ApiKey.ApiVersions, 3, 0, null)]
     [InlineData("002f" + "0000" + "00000000" + "ffff", ApiKey.OffsetDelete, 0, 0, null)]
-    public void A_request_header_is_read_and_written(string hex, ApiKey key, short version, int correlationId, string? clientId)
+    internal void A_request_header_is_read_and_written(string hex, ApiKey key, short version, int correlationId, string? clientId)
     {
         var wire = new WireReader(Convert.FromHexString(hex).AsSpan());
         var header = RequestHeader.Read(ref wire);
@@ -53,7 +53,7 @@ public class HeaderTests
     [InlineData(ApiKey.Metadata, 9, "0000000500")]
     [InlineData(ApiKey.ApiVersions, 2, "00000005")]
     [InlineData(ApiKey.ApiVersions, 4, "00000005")] // Never tagged fields
-    public void A_response_header_has_tagged_fields_in_flexible_versions_except_in_ApiVersions(
+    internal void A_response_header_has_tagged_fields_in_flexible_versions_except_in_ApiVersions(
         ApiKey key, short version, string hex)
     {
         using var writer = new WireWriter();

@@ -8,11 +8,11 @@ public class RoundTripTests
 {
     private const int MessagesPerVersion = 30;
 
-    public static TheoryData<ApiKey> Keys => Codecs.Keys;
+    public static TheoryData Keys => Codecs.Keys;
 
     [Theory]
     [MemberData(nameof(Keys))]
-    public void A_message_round_trips_with_the_same_bytes(ApiKey key) =>
+    internal void A_message_round_trips_with_the_same_bytes(ApiKey key) =>
         ForEachMessage(key, (codec, version, bytes) =>
     {
         var message = codec.Read(bytes.AsMemory(), version, out var read);
@@ -22,13 +22,13 @@ public class RoundTripTests
 
     [Theory]
     [MemberData(nameof(Keys))]
-    public void Reading_from_a_span_gives_the_same_as_reading_from_memory(ApiKey key) =>
+    internal void Reading_from_a_span_gives_the_same_as_reading_from_memory(ApiKey key) =>
         ForEachMessage(key, (codec, version, bytes) =>
         Assert.True(JsonNode.DeepEquals(Shape.Of(codec.Read(bytes, version)), Shape.Of(codec.Read(bytes.AsSpan(), version)))));
 
     [Theory]
     [MemberData(nameof(Keys))]
-    public void A_truncated_message_is_refused(ApiKey key) => ForEachMessage(key, (codec, version, bytes) =>
+    internal void A_truncated_message_is_refused(ApiKey key) => ForEachMessage(key, (codec, version, bytes) =>
     {
         for (var length = 0; length < bytes.Length; length += 1 + (bytes.Length / 50))
         {
@@ -39,7 +39,7 @@ public class RoundTripTests
 
     [Theory]
     [MemberData(nameof(Keys))]
-    public void Unknown_tagged_fields_are_skipped(ApiKey key) => ForEachMessage(key, (codec, version, bytes) =>
+    internal void Unknown_tagged_fields_are_skipped(ApiKey key) => ForEachMessage(key, (codec, version, bytes) =>
     {
         var plain = codec.Read(bytes, version);
         if (!codec.IsFlexible(version) || EndsWithTags(plain)) return;

@@ -11,12 +11,12 @@ public sealed class HostileBatchTests
 {
     private const int Limit = 1 << 20;
 
-    public static TheoryData<CompressionCodec> Codecs() =>
-        [.. Enum.GetValues<CompressionCodec>().Where(c => c != CompressionCodec.None)];
+    public static TheoryData Codecs() =>
+        (TheoryData<CompressionCodec>)[.. Enum.GetValues<CompressionCodec>().Where(c => c != CompressionCodec.None)];
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void Decompression_stops_at_the_maximum_size(CompressionCodec codec)
+    internal void Decompression_stops_at_the_maximum_size(CompressionCodec codec)
     {
         var batch = Compressed(codec, new byte[32 << 20]);
         Batch.Read(batch, 33 << 20);
@@ -30,7 +30,7 @@ public sealed class HostileBatchTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void Records_of_exactly_the_maximum_size_are_allowed(CompressionCodec codec)
+    internal void Records_of_exactly_the_maximum_size_are_allowed(CompressionCodec codec)
     {
         var plain = new byte[100_000];
         using var packed = new PooledBuffer();
@@ -47,7 +47,7 @@ public sealed class HostileBatchTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void Empty_compressed_records_are_corrupt(CompressionCodec codec)
+    internal void Empty_compressed_records_are_corrupt(CompressionCodec codec)
     {
         using var output = new PooledBuffer();
         var error = Assert.Throws<RecordFormatException>(() => Compressors.For(codec).Decompress([], output));
@@ -85,7 +85,7 @@ public sealed class HostileBatchTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void Damaged_batches_are_read_or_refused(CompressionCodec codec)
+    internal void Damaged_batches_are_read_or_refused(CompressionCodec codec)
     {
         var random = new Random((int)codec);
         var original = Compressed(codec, string.Concat(Enumerable.Repeat("some words and more words; ", 200)).Utf8());

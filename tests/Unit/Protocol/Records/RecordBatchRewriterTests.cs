@@ -12,7 +12,7 @@ public sealed class RecordBatchRewriterTests
     [InlineData(CompressionCodec.Snappy, null)]
     [InlineData(CompressionCodec.Lz4, 7L)]
     [InlineData(CompressionCodec.Zstd, null)]
-    public void The_kept_records_and_the_header_do_not_change(CompressionCodec codec, long? deleteHorizonMs)
+    internal void The_kept_records_and_the_header_do_not_change(CompressionCodec codec, long? deleteHorizonMs)
     {
         using var builder = new RecordBatchBuilder(new()
         {

@@ -8,11 +8,11 @@ namespace ActorBroker.Tests.Unit.Protocol.Records;
 
 public sealed class RecordBatchRoundTripTests
 {
-    public static TheoryData<CompressionCodec> Codecs() => [.. Enum.GetValues<CompressionCodec>()];
+    public static TheoryData Codecs() => (TheoryData<CompressionCodec>)[.. Enum.GetValues<CompressionCodec>()];
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void Any_records_round_trip(CompressionCodec codec) =>
+    internal void Any_records_round_trip(CompressionCodec codec) =>
         Prop.ForAll<NonEmptyArray<Written>>(nonEmpty =>
         {
             var written = nonEmpty.Get;
@@ -27,7 +27,7 @@ public sealed class RecordBatchRoundTripTests
             for (var i = 0; i < written.Length; i++) written[i].AssertReadAs(read[i], new(1000 + i));
         }).Check(Runs.Of(100));
 
-    public static TheoryData<CompressionCodec, CompressionCodec> CodecPairs()
+    public static TheoryData CodecPairs()
     {
         var pairs = new TheoryData<CompressionCodec, CompressionCodec>();
         foreach (var from in Enum.GetValues<CompressionCodec>())
@@ -37,7 +37,7 @@ public sealed class RecordBatchRoundTripTests
 
     [Theory]
     [MemberData(nameof(CodecPairs))]
-    public void Another_codec_changes_only_the_compression(CompressionCodec from, CompressionCodec to)
+    internal void Another_codec_changes_only_the_compression(CompressionCodec from, CompressionCodec to)
     {
         var options = new RecordBatchOptions
         {
@@ -64,7 +64,7 @@ public sealed class RecordBatchRoundTripTests
     [InlineData(CompressionCodec.Gzip, 1, 9)]
     [InlineData(CompressionCodec.Lz4, 1, 12)]
     [InlineData(CompressionCodec.Zstd, 1, 19)]
-    public void A_higher_compression_level_gives_smaller_batches(CompressionCodec codec, int low, int high)
+    internal void A_higher_compression_level_gives_smaller_batches(CompressionCodec codec, int low, int high)
     {
         var random = new Random(5);
         var words = string.Join(' ', Enumerable.Range(0, 20_000).Select(_ => $"word{random.Next(500)}"));
@@ -76,7 +76,7 @@ public sealed class RecordBatchRoundTripTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void Large_texts_and_random_bytes_round_trip(CompressionCodec codec)
+    internal void Large_texts_and_random_bytes_round_trip(CompressionCodec codec)
     {
         var noise = new byte[300_000];
         new Random(7).NextBytes(noise);
@@ -171,7 +171,7 @@ public sealed class RecordBatchRoundTripTests
     [Theory]
     [InlineData(ControlRecordType.Abort)]
     [InlineData(ControlRecordType.Commit)]
-    public void Control_records_round_trip(ControlRecordType type)
+    internal void Control_records_round_trip(ControlRecordType type)
     {
         var batch = new ControlRecord(type, CoordinatorEpoch: 7).ToBatch(1000, producerId: 5, producerEpoch: 2);
         var header = Batch.HeaderOf(batch);

@@ -151,7 +151,7 @@ public sealed class RecordBatchValidatorTests
     [InlineData(CompressionCodec.Snappy)]
     [InlineData(CompressionCodec.Lz4)]
     [InlineData(CompressionCodec.Zstd)]
-    public void A_compacted_topic_refuses_records_without_a_key_and_names_them(CompressionCodec codec)
+    internal void A_compacted_topic_refuses_records_without_a_key_and_names_them(CompressionCodec codec)
     {
         using var builder = new RecordBatchBuilder(new() { Codec = codec });
         builder.Append(1000, "k".Utf8(), "a".Utf8());

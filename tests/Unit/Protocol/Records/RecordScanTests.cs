@@ -7,12 +7,12 @@ namespace ActorBroker.Tests.Unit.Protocol.Records;
 /// <summary>The broker reads each compressed batch before it stores it.</summary>
 public sealed class RecordScanTests
 {
-    public static readonly TheoryData<CompressionCodec> Codecs =
-        [CompressionCodec.Gzip, CompressionCodec.Snappy, CompressionCodec.Lz4, CompressionCodec.Zstd];
+    public static readonly TheoryData Codecs =
+        (TheoryData<CompressionCodec>)[CompressionCodec.Gzip, CompressionCodec.Snappy, CompressionCodec.Lz4, CompressionCodec.Zstd];
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void Records_that_cross_the_pieces_of_the_decompressor_are_accepted(CompressionCodec codec)
+    internal void Records_that_cross_the_pieces_of_the_decompressor_are_accepted(CompressionCodec codec)
     {
         var random = new Random(3);
         using var builder = new RecordBatchBuilder(new() { Codec = codec });
@@ -26,7 +26,7 @@ public sealed class RecordScanTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void A_batch_that_claims_other_records_than_it_has_is_refused(CompressionCodec codec)
+    internal void A_batch_that_claims_other_records_than_it_has_is_refused(CompressionCodec codec)
     {
         var batch = Batch.Of(new RecordBatchOptions { Codec = codec }, "a", "b");
         foreach (var count in new[] { 1, 3, 1_000_000_000 })
@@ -35,7 +35,7 @@ public sealed class RecordScanTests
 
     [Theory]
     [MemberData(nameof(Codecs))]
-    public void A_compressed_stream_without_its_end_is_refused(CompressionCodec codec)
+    internal void A_compressed_stream_without_its_end_is_refused(CompressionCodec codec)
     {
         var batch = Batch.Of(new RecordBatchOptions { Codec = codec }, "a", "b");
         for (var length = RecordBatchHeader.SizeBytes; length < batch.Length; length++)
@@ -66,7 +66,7 @@ public sealed class RecordScanTests
     [InlineData(CompressionCodec.Gzip)]
     [InlineData(CompressionCodec.Lz4)]
     [InlineData(CompressionCodec.Zstd)]
-    public void The_memory_of_the_scan_does_not_grow_with_the_records(CompressionCodec codec)
+    internal void The_memory_of_the_scan_does_not_grow_with_the_records(CompressionCodec codec)
     {
         var batch = Batch.Of(new RecordBatchOptions { Codec = codec }, new string('0', 20 << 20));
         var sink = new LargestPiece();
