@@ -19,9 +19,9 @@ namespace ActorBroker.Client;
 /// program and an outage of all brokers.
 /// </summary>
 /// <remarks>
-/// The order of a topic's records is kept in each partition, and records with the same key go to the same partition. A record is stored once
-/// at the broker, even if the program is killed. Only after a power cut, or if the program starts again more than a day later, some records may
-/// be stored twice. A record that the broker refuses for good, for instance because it is too large, goes to the dead letters.
+/// The order of a topic's records is kept in each partition, and records with the same key go to the same partition. A record is stored
+/// once at the broker, even if the program is killed. Only after a power cut, or if the program starts again more than a day later, some
+/// records may be stored twice. A record that the broker refuses for good, for instance because it is too large, goes to the dead letters.
 /// </remarks>
 public sealed class LocalStore : IAsyncDisposable
 {
@@ -95,8 +95,8 @@ public sealed class LocalStore : IAsyncDisposable
 
     internal Interceptors Interceptors { get; }
 
-    /// <summary>The number of records that the brokers do not have yet. While a partition has no leader, this also counts later records of the topic's other
-    /// partitions.</summary>
+    /// <summary>The number of records that the brokers do not have yet. While a partition has no leader, this also counts later records of
+    /// the topic's other partitions.</summary>
     public long WaitingRecords
     {
         get
@@ -219,8 +219,8 @@ public sealed class LocalStore : IAsyncDisposable
         catch (TimeoutException)
         {
             throw new TimeoutException(
-                $"{_options.Directory} is full: it has store.max.bytes = {_options.MaxBytes}, and the brokers did not accept enough records "
-                + $"within max.block.ms = {_options.MaxBlock.TotalMilliseconds}");
+                $"{_options.Directory} is full: it has store.max.bytes = {_options.MaxBytes}, and the brokers did not accept "
+                + $"enough records within max.block.ms = {_options.MaxBlock.TotalMilliseconds}");
         }
     }
 
@@ -249,7 +249,8 @@ public sealed class LocalStore : IAsyncDisposable
         return queue;
     }
 
-    /// <summary>The only loop that changes the logs. Records that are added while it writes are written together in its next round.</summary>
+    /// <summary>The only loop that changes the logs. Records that are added while it writes are written together in its next
+    /// round.</summary>
     private async Task WriteAsync()
     {
         while (await _work.WaitAsync())

@@ -13,8 +13,8 @@ namespace ActorBroker.Client;
 /// <summary>The connections of a program to a cluster, and one producer for all its topics. A program needs one client.</summary>
 public sealed class ActorBrokerClient : IAsyncDisposable
 {
-    /// <summary>When a transaction of <see cref="TransformAsync"/> gets no further records, so that slow handlers neither delay the results nor exceed
-    /// <c>transaction.timeout.ms</c>.</summary>
+    /// <summary>When a transaction of <see cref="TransformAsync"/> gets no further records, so that slow handlers neither delay the results
+    /// nor exceed <c>transaction.timeout.ms</c>.</summary>
     private static readonly TimeSpan TransformInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly KafkaClient _client;
@@ -48,7 +48,8 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas.</param>
     /// <param name="settings">Other configs; null: their defaults.</param>
     /// <param name="logging">Gets the client's log; null: none.</param>
-    /// <exception cref="IOException">No broker answers, which does not matter if <c>store.dir</c> is set; or this folder can't be used.</exception>
+    /// <exception cref="IOException">No broker answers, which does not matter if <c>store.dir</c> is set; or this folder can't be
+    /// used.</exception>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
     public static async Task<ActorBrokerClient> ConnectAsync(
         string bootstrapServers, ClientSettings? settings = null, ILoggerFactory? logging = null, CancellationToken cancellation = default)
@@ -58,17 +59,19 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         return await client.ConnectedAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Connects to a broker in the same process, without a socket and without serialization. Dispose the client before the broker.</summary>
+    /// <summary>Connects to a broker in the same process, without a socket and without serialization. Dispose the client before the
+    /// broker.</summary>
     /// <param name="gateway"><c>EmbeddedBroker.Gateway</c>.</param>
     /// <param name="settings">Configs; null: their defaults.</param>
     /// <exception cref="IOException">The broker does not answer.</exception>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
     public static async Task<ActorBrokerClient> ConnectAsync(
         IActorRef gateway, ClientSettings? settings = null, CancellationToken cancellation = default) =>
-        await new ActorBrokerClient(InProcessConnector.OptionsFor(gateway, settings ?? new())).ConnectedAsync(cancellation).ConfigureAwait(false);
+        await new ActorBrokerClient(InProcessConnector.OptionsFor(gateway, settings ?? new())).ConnectedAsync(cancellation)
+            .ConfigureAwait(false);
 
-    /// <summary>The client of an actor system, which stops it at its own end. Its settings are the section <c>actorbroker.client</c> of the system's
-    /// configuration, and those of <c>WithActorBroker</c>.</summary>
+    /// <summary>The client of an actor system, which stops it at its own end. Its settings are the section <c>actorbroker.client</c> of the
+    /// system's configuration, and those of <c>WithActorBroker</c>.</summary>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
     public static ActorBrokerClient Get(ActorSystem system) => SystemClient.Get(system).Client;
 
@@ -76,8 +79,8 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     public Producer<T> CreateProducer<T>(IAsyncSerializer<T>? serializer = null) => new(_producer, serializer ?? Serializers.Default<T>());
 
     /// <summary>A producer for transactions. Dispose it before the client.</summary>
-    /// <param name="transactionalId">The same after each start of this instance, and another one for each other instance; null: that of the client's
-    /// settings.</param>
+    /// <param name="transactionalId">The same after each start of this instance, and another one for each other instance; null: that of the
+    /// client's settings.</param>
     /// <exception cref="ClientConfigException">There is no id, or the settings exclude transactions, as <c>acks=1</c> does.</exception>
     public TransactionalProducer CreateTransactionalProducer(string? transactionalId = null) =>
         new(_client, _producing with { TransactionalId = transactionalId ?? _client.Options.Settings["transactional.id"] });
@@ -113,13 +116,14 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         return new(new KafkaClient(_client.Options), options, topic, maxOpen, maxOpenTime ?? options.MaxPollInterval, maxAhead);
     }
 
-    /// <summary>Reads a topic as a member of a group, and commits what the handler sends together with the offsets of the records (KIP-447). So each
-    /// record has its results exactly once for consumers with <c>read_committed</c>, whatever fails.</summary>
-    /// <remarks>Runs until <paramref name="cancellation"/> or an exception. Call it again after an exception: it continues after the last transaction.
-    /// Other effects of the handler may be repeated.</remarks>
+    /// <summary>Reads a topic as a member of a group, and commits what the handler sends together with the offsets of the records
+    /// (KIP-447). So each record has its results exactly once for consumers with <c>read_committed</c>, whatever fails.</summary>
+    /// <remarks>Runs until <paramref name="cancellation"/> or an exception. Call it again after an exception: it continues after the last
+    /// transaction. Other effects of the handler may be repeated.</remarks>
     /// <param name="topic">It may be created later.</param>
     /// <param name="group">The members of a group share the topic's partitions.</param>
-    /// <param name="handler">Sends the results of a record by the transaction, which it does not end. Called for one record after the other.</param>
+    /// <param name="handler">Sends the results of a record by the transaction, which it does not end. Called for one record after the
+    /// other.</param>
     /// <param name="transactionalId">See <see cref="CreateTransactionalProducer"/>.</param>
     /// <param name="configure">Changes the client's settings for the consumer.</param>
     /// <param name="serializer">Of the topic that is read; null: <see cref="Serializers.Default"/>.</param>
@@ -137,7 +141,8 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         {
             var consumer = CreateConsumer(
                 group,
-                options => (configure?.Invoke(options) ?? options) with { AutoCommit = false, IsolationLevel = IsolationLevel.ReadCommitted },
+                options =>
+                    (configure?.Invoke(options) ?? options) with { AutoCommit = false, IsolationLevel = IsolationLevel.ReadCommitted },
                 serializer);
             await using var leaving = consumer.ConfigureAwait(false);
             consumer.Subscribe(topic);

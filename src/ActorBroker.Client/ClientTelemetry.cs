@@ -3,8 +3,8 @@ using System.Diagnostics.Metrics;
 
 namespace ActorBroker.Client;
 
-/// <summary>The client's metrics and traces, for OpenTelemetry and other listeners. Names are OpenTelemetry's conventions for messaging, otherwise
-/// those of Kafka's clients.</summary>
+/// <summary>The client's metrics and traces, for OpenTelemetry and other listeners. Names are OpenTelemetry's conventions for messaging,
+/// otherwise those of Kafka's clients.</summary>
 public static class ClientTelemetry
 {
     /// <summary>The name of the meter and of the source of activities.</summary>
@@ -17,7 +17,10 @@ public static class ClientTelemetry
     /// <summary>Duration of sending, receiving and so on; <c>messaging.operation.name</c> says which.</summary>
     internal static readonly Histogram<double> OperationDuration = Meter.CreateHistogram(
         "messaging.client.operation.duration", "s", "Duration of messaging operations of producers and consumers", tags: null,
-        new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10] });
+        new InstrumentAdvice<double>
+        {
+            HistogramBucketBoundaries = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.075, 0.1, 0.25, 0.5, 0.75, 1, 2.5, 5, 7.5, 10],
+        });
 
     /// <summary>A tag of all measurements and traces.</summary>
     internal static KeyValuePair<string, object?> System => new("messaging.system", "kafka");

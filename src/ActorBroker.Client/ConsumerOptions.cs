@@ -9,7 +9,8 @@ public enum OffsetReset
     Latest,
     Earliest,
 
-    /// <summary>The consumer throws a <see cref="KafkaException"/> with OFFSET_OUT_OF_RANGE, until the application sets a position.</summary>
+    /// <summary>The consumer throws a <see cref="KafkaException"/> with OFFSET_OUT_OF_RANGE, until the application sets a
+    /// position.</summary>
     None,
 }
 
@@ -22,8 +23,8 @@ public sealed record ConsumerOptions(ClientSettings Settings)
     {
     }
 
-    /// <summary>Each record is processed at most once: its offset is committed before the application gets it. A crash loses the records of one
-    /// response, up to <c>max.partition.fetch.bytes</c>, unless another process finds them, such as a nightly comparison.</summary>
+    /// <summary>Each record is processed at most once: its offset is committed before the application gets it. A crash loses the records of
+    /// one response, up to <c>max.partition.fetch.bytes</c>, unless another process finds them, such as a nightly comparison.</summary>
     /// <remarks>By default, records are committed after the application has processed them, so a crash repeats some.</remarks>
     public static ConsumerOptions AtMostOnce => new() { CommitsOnReceipt = true, AutoCommit = false };
 
@@ -51,8 +52,9 @@ public sealed record ConsumerOptions(ClientSettings Settings)
     /// <summary>See <see cref="AtMostOnce"/>.</summary>
     public bool CommitsOnReceipt { get; init; }
 
-    /// <summary>A member is alive as long as it sends heartbeats, also while the application processes a record. But if that takes longer than this
-    /// time, the consumer logs a warning, leaves the group, and joins it again when the application asks for the next record.</summary>
+    /// <summary>A member is alive as long as it sends heartbeats, also while the application processes a record. But if that takes longer
+    /// than this time, the consumer logs a warning, leaves the group, and joins it again when the application asks for the next
+    /// record.</summary>
     public TimeSpan MaxPollInterval { get; init; } = Settings.Milliseconds("max.poll.interval.ms", min: 1);
     public int FetchMinBytes { get; init; } = Settings.Number("fetch.min.bytes");
     public int FetchMaxBytes { get; init; } = Settings.Number("fetch.max.bytes");

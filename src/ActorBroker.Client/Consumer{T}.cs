@@ -10,13 +10,13 @@ namespace ActorBroker.Client;
 /// (<see cref="AssignAsync"/>).
 /// </summary>
 /// <remarks>
-/// <para>One loop at a time reads, by <see cref="ReadAsync"/>, <see cref="ReadBatchesAsync"/> or <see cref="ProcessAsync"/>. Any thread may call the
-/// other methods meanwhile.</para>
-/// <para>A record counts as finished when the loop asks for the next one. Automatic commits cover only finished records, so a crash repeats records
-/// but loses none, unless the application passes them to other threads. If a loop ends by <c>break</c> or an exception, its last record is not
-/// finished, until the application reads on or calls <see cref="CommitAsync(CancellationToken)"/>.</para>
-/// <para>Heartbeats run in the background, so a slow application keeps its partitions. See <see cref="ConsumerOptions.MaxPollInterval"/> for one that
-/// is stuck.</para>
+/// <para>One loop at a time reads, by <see cref="ReadAsync"/>, <see cref="ReadBatchesAsync"/> or <see cref="ProcessAsync"/>. Any thread may
+/// call the other methods meanwhile.</para>
+/// <para>A record counts as finished when the loop asks for the next one. Automatic commits cover only finished records, so a crash repeats
+/// records but loses none, unless the application passes them to other threads. If a loop ends by <c>break</c> or an exception, its last
+/// record is not finished, until the application reads on or calls <see cref="CommitAsync(CancellationToken)"/>.</para>
+/// <para>Heartbeats run in the background, so a slow application keeps its partitions. See <see cref="ConsumerOptions.MaxPollInterval"/>
+/// for one that is stuck.</para>
 /// </remarks>
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class Consumer<T> : IAsyncDisposable
@@ -46,19 +46,22 @@ public sealed class Consumer<T> : IAsyncDisposable
     /// <summary>The partitions that the consumer reads now.</summary>
     public IReadOnlyCollection<TopicPartition> Assigned => _consumer.Assigned;
 
-    /// <summary>Called when the group has assigned partitions to this member, before it reads them. The callback may set their positions.</summary>
-    /// <remarks>Callbacks are called one at a time by a thread of the consumer, while heartbeats go on. The reading loop gets their exceptions,
-    /// and a <see cref="TimeoutException"/> if one does not return within <c>max.poll.interval.ms</c>.</remarks>
+    /// <summary>Called when the group has assigned partitions to this member, before it reads them. The callback may set their
+    /// positions.</summary>
+    /// <remarks>Callbacks are called one at a time by a thread of the consumer, while heartbeats go on. The reading loop gets their
+    /// exceptions, and a <see cref="TimeoutException"/> if one does not return within <c>max.poll.interval.ms</c>.</remarks>
     public Func<IReadOnlyCollection<TopicPartition>, Task>? OnAssigned { get => _consumer.OnAssigned; set => _consumer.OnAssigned = value; }
 
     /// <inheritdoc cref="RecordConsumer.OnRevoking"/>
-    internal Func<IReadOnlyCollection<TopicPartition>, Task>? OnRevoking { get => _consumer.OnRevoking; set => _consumer.OnRevoking = value; }
+    internal Func<IReadOnlyCollection<TopicPartition>, Task>? OnRevoking { get => _consumer.OnRevoking; set =>
+        _consumer.OnRevoking = value; }
 
-    /// <summary>Called when partitions are about to go to another member. The application has finished their records; the callback may commit.</summary>
+    /// <summary>Called when partitions are about to go to another member. The application has finished their records; the callback may
+    /// commit.</summary>
     public Func<IReadOnlyCollection<TopicPartition>, Task>? OnRevoked { get => _consumer.OnRevoked; set => _consumer.OnRevoked = value; }
 
-    /// <summary>Called when the group has removed this member, for example because its heartbeats did not arrive. Other members may have the
-    /// partitions already, and read again what was not committed.</summary>
+    /// <summary>Called when the group has removed this member, for example because its heartbeats did not arrive. Other members may have
+    /// the partitions already, and read again what was not committed.</summary>
     public Func<IReadOnlyCollection<TopicPartition>, Task>? OnLost { get => _consumer.OnLost; set => _consumer.OnLost = value; }
 
     /// <summary>Reads the topics as a member of the group. They may be created later.</summary>
@@ -88,12 +91,14 @@ public sealed class Consumer<T> : IAsyncDisposable
         _consumer.Seek(partition, new(offset));
     }
 
-    /// <summary>Continues in all assigned partitions at the first record with this timestamp or a later one; at the end if there is none.</summary>
+    /// <summary>Continues in all assigned partitions at the first record with this timestamp or a later one; at the end if there is
+    /// none.</summary>
     public async Task SeekAsync(DateTimeOffset time, CancellationToken cancellation = default)
     {
         var partitions = Assigned;
         var found = await _consumer.FindAsync(partitions, Math.Max(0, time.ToUnixTimeMilliseconds()), cancellation);
-        if (found.Any(f => f.Value.IsNone)) await SeekAsync([.. partitions.Where(p => found[p].IsNone)], OffsetQueries.Latest, cancellation);
+        if (found.Any(f => f.Value.IsNone))
+            await SeekAsync([.. partitions.Where(p => found[p].IsNone)], OffsetQueries.Latest, cancellation);
         foreach (var (partition, offset) in found)
             if (!offset.IsNone) _consumer.Seek(partition, offset);
     }
@@ -132,8 +137,8 @@ public sealed class Consumer<T> : IAsyncDisposable
         IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation = default) =>
         (await _consumer.CommittedAsync(partitions, cancellation)).ToDictionary(p => p.Key, p => p.Value.Value);
 
-    /// <summary>Commits all records that the loop has received, with the present one. Inside of <see cref="ProcessAsync"/>: those before the first
-    /// unfinished one.</summary>
+    /// <summary>Commits all records that the loop has received, with the present one. Inside of <see cref="ProcessAsync"/>: those before
+    /// the first unfinished one.</summary>
     /// <exception cref="KafkaException">The broker refused it, for example because the group has removed this member.</exception>
     public Task CommitAsync(CancellationToken cancellation = default) => _consumer.CommitAsync(cancellation);
 
@@ -143,7 +148,8 @@ public sealed class Consumer<T> : IAsyncDisposable
     {
         var partition = PartitionOf(record);
         if (!Assigned.Contains(partition))
-            throw new KafkaException(ErrorCode.StaleMemberEpoch, $"{partition} no longer belongs to this consumer, so it can't commit its records");
+            throw new KafkaException(
+                ErrorCode.StaleMemberEpoch, $"{partition} no longer belongs to this consumer, so it can't commit its records");
         return _consumer.CommitAsync(p => p.Id == partition ? RecordConsumer.Newer(p, new(record.Offset + 1)) : Offset.None, cancellation);
     }
 
@@ -180,10 +186,11 @@ public sealed class Consumer<T> : IAsyncDisposable
         }
     }
 
-    /// <summary>Calls a handler for several records at the same time, until <paramref name="cancellation"/> or an exception of the handler.</summary>
-    /// <remarks>Records with the same key are processed one after the other, in their order; with <see cref="ProcessingOrder.Partition"/> all records of
-    /// a partition. The committed offset is that of the first unfinished record, so a crash repeats records but loses none. When this method ends,
-    /// unfinished records are received again by the next loop.</remarks>
+    /// <summary>Calls a handler for several records at the same time, until <paramref name="cancellation"/> or an exception of the
+    /// handler.</summary>
+    /// <remarks>Records with the same key are processed one after the other, in their order; with <see cref="ProcessingOrder.Partition"/>
+    /// all records of a partition. The committed offset is that of the first unfinished record, so a crash repeats records but loses none.
+    /// When this method ends, unfinished records are received again by the next loop.</remarks>
     /// <param name="handler">Its token is cancelled when the method is about to end.</param>
     /// <param name="concurrency">The number of records that are processed at the same time.</param>
     /// <param name="order">Which records wait for each other.</param>
@@ -204,7 +211,8 @@ public sealed class Consumer<T> : IAsyncDisposable
         }
     }
 
-    /// <summary>Commits finished records if <c>enable.auto.commit</c> is true, calls <see cref="OnRevoked"/>, and leaves the group.</summary>
+    /// <summary>Commits finished records if <c>enable.auto.commit</c> is true, calls <see cref="OnRevoked"/>, and leaves the
+    /// group.</summary>
     /// <remarks>It waits for callbacks no longer than <c>default.api.timeout.ms</c>.</remarks>
     public async ValueTask DisposeAsync()
     {
@@ -250,11 +258,14 @@ public sealed class Consumer<T> : IAsyncDisposable
 
     private async Task SeekAsync(IReadOnlyCollection<TopicPartition> partitions, long timestamp, CancellationToken cancellation)
     {
-        foreach (var (partition, offset) in await _consumer.FindAsync(partitions, timestamp, cancellation)) _consumer.Seek(partition, offset);
+        foreach (var (partition, offset) in await _consumer.FindAsync(partitions, timestamp, cancellation))
+            _consumer.Seek(partition, offset);
     }
 
     private Reading BeginReading() =>
-        Interlocked.Exchange(ref _isReading, 1) == 0 ? new(this) : throw new InvalidOperationException("Another loop reads this consumer's records");
+        Interlocked.Exchange(ref _isReading, 1) == 0
+            ? new(this)
+            : throw new InvalidOperationException("Another loop reads this consumer's records");
 
     private async ValueTask<List<Record<T>>> ReceiveAsync(FetchedRecords from, int maxRecords, CancellationToken cancellation)
     {

@@ -4,8 +4,8 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// Records of one partition are damaged, on the broker's disk or on the way. The consumer requests them again, and reads the other partitions
-/// meanwhile. To go past them, call <c>consumer.Seek(e.Partition, e.NextOffset)</c> and read on.
+/// Records of one partition are damaged, on the broker's disk or on the way. The consumer requests them again, and reads the other
+/// partitions meanwhile. To go past them, call <c>consumer.Seek(e.Partition, e.NextOffset)</c> and read on.
 /// </summary>
 /// <param name="partition">The partition.</param>
 /// <param name="offset">The first record that can't be read.</param>
@@ -15,7 +15,8 @@ namespace ActorBroker.Client;
 public sealed class CorruptRecordException(TopicPartition partition, long offset, long nextOffset, string problem, Exception? cause = null)
     : RecordFormatException(
         ErrorCode.CorruptMessage,
-        $"The records of {partition} from offset {offset} on are damaged: {problem.TrimEnd('.')}. To go past them, seek to offset {nextOffset}", cause)
+        $"The records of {partition} from offset {offset} on are damaged: {problem.TrimEnd('.')}. To go past them, "
+        + $"seek to offset {nextOffset}", cause)
 {
     public TopicPartition Partition { get; } = partition;
 

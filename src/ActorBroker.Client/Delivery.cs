@@ -18,8 +18,8 @@ public readonly struct Delivery
     internal Task<ProducedBatch> Batch => _batch!.Answer;
 
     /// <summary>Returns when the broker has the record.</summary>
-    /// <exception cref="KafkaException">The broker refused the record, or <c>delivery.timeout.ms</c> is over. In the second case the broker may have
-    /// it.</exception>
+    /// <exception cref="KafkaException">The broker refused the record, or <c>delivery.timeout.ms</c> is over. In the second case the broker
+    /// may have it.</exception>
     /// <exception cref="ObjectDisposedException">The client was closed before.</exception>
     public async Task<Stored> StoredAsync() =>
         new(Partition.Topic, Partition.Partition, _batch is null ? -1 : (await OffsetAsync().ConfigureAwait(false)).Value);

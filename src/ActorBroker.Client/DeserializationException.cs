@@ -12,7 +12,8 @@ namespace ActorBroker.Client;
 /// <param name="value">The record's value.</param>
 /// <param name="cause">What the deserializer has thrown.</param>
 public sealed class DeserializationException(TopicPartition partition, long offset, byte[]? key, byte[] value, Exception cause)
-    : Exception($"The record of {partition} at offset {offset} can't be deserialized: {cause.Message.TrimEnd('.')}. To go past it, seek to offset {offset + 1}", cause)
+    : Exception($"The record of {partition} at offset {offset} can't be deserialized: {cause.Message.TrimEnd('.')}. To go past it, "
+        + $"seek to offset {offset + 1}", cause)
 {
     public TopicPartition Partition { get; } = partition;
 

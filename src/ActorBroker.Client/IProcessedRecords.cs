@@ -1,11 +1,11 @@
 namespace ActorBroker.Client;
 
 /// <summary>
-/// The ids of records that a program has processed, so that it skips those that arrive again after a crash or a rebalance. The program keeps them where
-/// all its instances find them, for example in Redis.
+/// The ids of records that a program has processed, so that it skips those that arrive again after a crash or a rebalance. The program
+/// keeps them where all its instances find them, for example in Redis.
 /// </summary>
-/// <remarks>A crash between the work and <see cref="AddAsync"/> still repeats the work. Only a database that stores the effect and the id in one
-/// transaction prevents that.</remarks>
+/// <remarks>A crash between the work and <see cref="AddAsync"/> still repeats the work. Only a database that stores the effect and the id
+/// in one transaction prevents that.</remarks>
 public interface IProcessedRecords
 {
     /// <summary>Has <see cref="AddAsync"/> stored this id?</summary>
@@ -20,8 +20,8 @@ public static class ProcessedRecordsExtensions
 {
     /// <summary>Processes a record, unless it was processed before.</summary>
     /// <param name="records">The ids of earlier ones.</param>
-    /// <param name="id">What makes the record unique: best an id that its producer gave it, as of an order. Topic, partition and offset do not show
-    /// that a producer has sent the same order twice.</param>
+    /// <param name="id">What makes the record unique: best an id that its producer gave it, as of an order. Topic, partition and offset do
+    /// not show that a producer has sent the same order twice.</param>
     /// <param name="process">If it fails, the id is not stored.</param>
     /// <returns><c>false</c>: it was processed before.</returns>
     public static async Task<bool> ProcessOnceAsync(

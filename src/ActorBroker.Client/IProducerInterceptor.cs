@@ -2,8 +2,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>Sees all records of a producer before they are sent and after they are acknowledged: for filters, common headers, statistics. Called by
-/// several threads. If a method throws, the producer logs the exception and sends the record unchanged.</summary>
+/// <summary>Sees all records of a producer before they are sent and after they are acknowledged: for filters, common headers, statistics.
+/// Called by several threads. If a method throws, the producer logs the exception and sends the record unchanged.</summary>
 public interface IProducerInterceptor
 {
     /// <summary>Called before the serializer and the partitioner.</summary>

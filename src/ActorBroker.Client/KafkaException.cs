@@ -62,13 +62,15 @@ internal static class ErrorTexts
         ErrorCode.GroupIdNotFound => "There is no such group.",
         ErrorCode.GroupSubscribedToTopic => "Members of the group subscribe to the topic; stop them first.",
         ErrorCode.ProducerFenced or ErrorCode.InvalidProducerEpoch =>
-            "Another producer with the same transactional.id has taken over, or the transaction was open for longer than transaction.timeout.ms.",
+            "Another producer with the same transactional.id has taken over, or the transaction was open for longer than "
+            + "transaction.timeout.ms.",
         ErrorCode.InvalidTxnState => "The broker has aborted the transaction, because it was open for longer than transaction.timeout.ms.",
         ErrorCode.ConcurrentTransactions => "The last transaction of this transactional id is still ending.",
         ErrorCode.TransactionalIdNotFound => "There is no such transactional id.",
         ErrorCode.TransactionAbortable => "The transaction can't be committed and must be aborted.",
         ErrorCode.InvalidTransactionTimeout => "transaction.timeout.ms is longer than the broker's transaction.max.timeout.ms.",
-        ErrorCode.InvalidRecord => "The topic does not accept a record: a compacted topic needs keys, and one with delays needs valid times in the headers.",
+        ErrorCode.InvalidRecord =>
+            "The topic does not accept a record: a compacted topic needs keys, and one with delays needs valid times in the headers.",
         ErrorCode.TopicAuthorizationFailed => "No ACL allows this user the operation on the topic.",
         ErrorCode.GroupAuthorizationFailed => "No ACL allows this user the operation on the group.",
         ErrorCode.ClusterAuthorizationFailed => "No ACL allows this user the operation on the cluster.",

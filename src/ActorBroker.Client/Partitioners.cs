@@ -15,7 +15,8 @@ public interface IPartitioner
     int PartitionOf(string topic, OptionalBytes key, int partitions, ReadOnlySpan<int> available);
 }
 
-/// <summary>Records with a key by its hash, as Kafka's Java producer does; the others in turn to the partitions that have a leader.</summary>
+/// <summary>Records with a key by its hash, as Kafka's Java producer does; the others in turn to the partitions that have a
+/// leader.</summary>
 /// <remarks>Kafka's class of this name ignores the key, so there the records of a key are not in order.</remarks>
 public sealed class RoundRobinPartitioner : IPartitioner
 {

@@ -15,8 +15,8 @@ public sealed class Producer<T>
 
     /// <summary>Sends a record, and returns when the broker has it as <c>acks</c> demands.</summary>
     /// <param name="cancellation">Ends the wait. The record may be delivered nevertheless.</param>
-    /// <exception cref="KafkaException">The record is too large, the broker refused it, or <c>max.block.ms</c> or <c>delivery.timeout.ms</c> is
-    /// over.</exception>
+    /// <exception cref="KafkaException">The record is too large, the broker refused it, or <c>max.block.ms</c> or
+    /// <c>delivery.timeout.ms</c> is over.</exception>
     /// <exception cref="ObjectDisposedException">The client was closed.</exception>
     /// <remarks>An exception of the serializer or partitioner reaches the caller unchanged, and the record is not sent.</remarks>
     public async Task<Stored> SendAsync(Record<T> record, CancellationToken cancellation = default)
@@ -64,7 +64,8 @@ public sealed class Producer<T>
         }
     }
 
-    /// <summary>Serializes outside of the producer's lock, because a serializer may be slow or block. The producer copies the bytes.</summary>
+    /// <summary>Serializes outside of the producer's lock, because a serializer may be slow or block. The producer copies the
+    /// bytes.</summary>
     private static ValueTask<Delivery> SendAsync(
         RecordProducer producer, IAsyncSerializer<T> serializer, Record<T> record, Activity? activity, CancellationToken cancellation)
     {

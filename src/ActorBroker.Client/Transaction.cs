@@ -5,7 +5,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client;
 
-/// <summary>Records that consumers with <c>read_committed</c> get all or not at all. Without <see cref="CommitAsync"/>, its disposal aborts it.</summary>
+/// <summary>Records that consumers with <c>read_committed</c> get all or not at all. Without <see cref="CommitAsync"/>, its disposal aborts
+/// it.</summary>
 /// <remarks>Several threads may send. None of them may still do so at the commit.</remarks>
 public sealed class Transaction : IAsyncDisposable
 {
@@ -16,15 +17,16 @@ public sealed class Transaction : IAsyncDisposable
     /// <summary>The broker knows the transaction, or will before the commit. It refuses to commit an empty one.</summary>
     private volatile bool _isUsed;
 
-    /// <summary>A record may have been added. The caller need not have waited until then, so an abort must also stop <see cref="_records"/>.</summary>
+    /// <summary>A record may have been added. The caller need not have waited until then, so an abort must also stop
+    /// <see cref="_records"/>.</summary>
     private volatile bool _mayHaveRecords;
     private int _isEnded;
 
     internal Transaction(TransactionalProducer producer, RecordProducer records, ProducerIdentity identity) =>
         (_producer, _records, _identity) = (producer, records, identity);
 
-    /// <summary>Adds a record. It need not be stored when this method returns: <see cref="CommitAsync"/> waits for all records. Waits only while
-    /// <c>buffer.memory</c> is full.</summary>
+    /// <summary>Adds a record. It need not be stored when this method returns: <see cref="CommitAsync"/> waits for all records. Waits only
+    /// while <c>buffer.memory</c> is full.</summary>
     /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
     /// <exception cref="KafkaException">The record is too large, or an earlier one was not delivered, so that the transaction can't be
     /// committed.</exception>
@@ -34,16 +36,17 @@ public sealed class Transaction : IAsyncDisposable
         ObjectDisposedException.ThrowIf(_isEnded != 0, this);
         ThrowIfFailed();
         _mayHaveRecords = true;
-        var delivery = await Producer<T>.EnqueueAsync(_records, serializer ?? SharedSerializer<T>.Value, record, cancellation).ConfigureAwait(false);
+        var delivery = await Producer<T>.EnqueueAsync(_records, serializer ?? SharedSerializer<T>.Value, record, cancellation)
+            .ConfigureAwait(false);
         if (delivery.Partition.Partition >= 0) _isUsed = true; // Not |=, which could undo that of another thread.
     }
 
     /// <summary>Commits the transaction when all its records are stored.</summary>
     /// <param name="cancellation">Ends the wait for the records. When they are stored, the commit can't be cancelled.</param>
-    /// <exception cref="KafkaException">The transaction is not committed: a record was not delivered, or another producer with the same id has taken
-    /// over.</exception>
-    /// <exception cref="IOException">No broker has confirmed the commit within <c>default.api.timeout.ms</c>, so it is unknown whether the transaction is
-    /// committed.</exception>
+    /// <exception cref="KafkaException">The transaction is not committed: a record was not delivered, or another producer with the same id
+    /// has taken over.</exception>
+    /// <exception cref="IOException">No broker has confirmed the commit within <c>default.api.timeout.ms</c>, so it is unknown whether the
+    /// transaction is committed.</exception>
     /// <exception cref="ObjectDisposedException">The transaction has ended.</exception>
     public async Task CommitAsync(CancellationToken cancellation = default)
     {
@@ -87,7 +90,8 @@ public sealed class Transaction : IAsyncDisposable
         ObjectDisposedException.ThrowIf(_isEnded != 0, this);
         _isUsed = true;
         var topics = offsets.GroupBy(o => o.Key.Topic).Select(topic => new TxnOffsetCommitRequest.Topic(
-            topic.Key, [.. topic.Select(o => new TxnOffsetCommitRequest.Partition(o.Key.Partition, o.Value, epochBefore(o.Key, o.Value), ""))]));
+            topic.Key,
+            [.. topic.Select(o => new TxnOffsetCommitRequest.Partition(o.Key.Partition, o.Value, epochBefore(o.Key, o.Value), ""))]));
         await coordinator.SendAsync(
             new TxnOffsetCommitRequest(_producer.TransactionalId, coordinator.GroupId, _identity.Id, _identity.Epoch, [.. topics])
             {
@@ -95,7 +99,8 @@ public sealed class Transaction : IAsyncDisposable
                 MemberId = committer.MemberId,
                 GroupInstanceId = committer.InstanceId,
             },
-            static response => response.Topics.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).FirstOrDefault(e => e != ErrorCode.None),
+            static response =>
+                response.Topics.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).FirstOrDefault(e => e != ErrorCode.None),
             cancellation).ConfigureAwait(false);
     }
 
@@ -104,7 +109,9 @@ public sealed class Transaction : IAsyncDisposable
     private void ThrowIfFailed()
     {
         if (_records.Failure is not { } failure) return;
-        var code = failure is KafkaException { Code: ErrorCode.InvalidProducerEpoch } ? ErrorCode.ProducerFenced : ErrorCode.TransactionAbortable;
+        var code = failure is KafkaException { Code: ErrorCode.InvalidProducerEpoch }
+            ? ErrorCode.ProducerFenced
+            : ErrorCode.TransactionAbortable;
         throw new KafkaException(code, $"The transaction can't be committed: {failure.Message}", failure);
     }
 

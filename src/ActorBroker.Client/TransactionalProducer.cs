@@ -6,13 +6,14 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client;
 
-/// <summary>Sends records in transactions, one after the other (KIP-98). Consumers with <c>isolation.level=read_committed</c> get all records of a
-/// transaction or none, whatever fails.</summary>
-/// <remarks>A new producer with the same transactional id takes over: the broker aborts the open transaction of the last one, and refuses it from then
-/// on. So a program that is started again after a crash can continue at once.</remarks>
+/// <summary>Sends records in transactions, one after the other (KIP-98). Consumers with <c>isolation.level=read_committed</c> get all
+/// records of a transaction or none, whatever fails.</summary>
+/// <remarks>A new producer with the same transactional id takes over: the broker aborts the open transaction of the last one, and refuses
+/// it from then on. So a program that is started again after a crash can continue at once.</remarks>
 public sealed class TransactionalProducer : IAsyncDisposable
 {
-    /// <summary>From this version on, each transaction has its own epoch, and needs no requests that announce its partitions (KIP-890).</summary>
+    /// <summary>From this version on, each transaction has its own epoch, and needs no requests that announce its partitions
+    /// (KIP-890).</summary>
     private const short FirstEndTxnWithEpochs = 5;
 
     private readonly KafkaClient _client;
@@ -30,7 +31,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
     /// <exception cref="ClientConfigException">The id is missing, or the settings exclude transactions.</exception>
     internal TransactionalProducer(KafkaClient client, ProducerOptions options)
     {
-        if (string.IsNullOrEmpty(options.TransactionalId)) throw new ClientConfigException("A transactional producer needs a transactional.id");
+        if (string.IsNullOrEmpty(options.TransactionalId))
+            throw new ClientConfigException("A transactional producer needs a transactional.id");
         if (!options.Idempotent) throw new ClientConfigException("Transactions need enable.idempotence=true and acks=all");
         (_client, _options) = (client, options);
         _coordinator = new(client, CoordinatorType.Transaction, options.TransactionalId);
@@ -40,11 +42,13 @@ public sealed class TransactionalProducer : IAsyncDisposable
     internal string TransactionalId => _options.TransactionalId!;
 
     /// <summary>Begins a transaction. Waits for up to <c>max.block.ms</c> while another one of this producer is open.</summary>
-    /// <exception cref="KafkaException">Another producer with the same id has taken over, or the last transaction is still open.</exception>
+    /// <exception cref="KafkaException">Another producer with the same id has taken over, or the last transaction is still
+    /// open.</exception>
     public async Task<Transaction> BeginAsync(CancellationToken cancellation = default)
     {
         if (!await _one.WaitAsync(_options.MaxBlock, cancellation).ConfigureAwait(false))
-            throw new KafkaException(ErrorCode.ConcurrentTransactions, "The last transaction of this producer is still open. Commit or dispose it first.");
+            throw new KafkaException(
+                ErrorCode.ConcurrentTransactions, "The last transaction of this producer is still open. Commit or dispose it first.");
         try
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
@@ -80,7 +84,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
         {
             // The caller can't cancel this request: it would not know whether the transaction is committed.
             var next = await _coordinator.SendAsync(
-                new EndTxnRequest(TransactionalId, _identity.Id, _identity.Epoch, commits), response => response.ErrorCode, CancellationToken.None)
+                new EndTxnRequest(TransactionalId, _identity.Id, _identity.Epoch, commits), response => response.ErrorCode,
+                CancellationToken.None)
                 .ConfigureAwait(false);
             (_identity, _isIdentified) = (new(next.ProducerId, next.ProducerEpoch, IsTransactional: true), true);
         }
@@ -114,7 +119,8 @@ public sealed class TransactionalProducer : IAsyncDisposable
     {
         var connection = await Retry.RunAsync(_client.Options, _coordinator.ConnectAsync, cancellation).ConfigureAwait(false);
         if (connection.Versions.Pick(ApiKey.EndTxn) < FirstEndTxnWithEpochs)
-            throw new KafkaException(ErrorCode.UnsupportedVersion, "Transactions need a broker with transaction.version=2, as Kafka has since 4.0");
+            throw new KafkaException(
+                ErrorCode.UnsupportedVersion, "Transactions need a broker with transaction.version=2, as Kafka has since 4.0");
         var request = new InitProducerIdRequest(
             TransactionalId, (int)_options.TransactionTimeout.TotalMilliseconds, _identity.Id, _identity.Epoch);
         var response = await _coordinator.SendAsync(request, response => response.ErrorCode, cancellation).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 namespace ActorBroker.Core;
 
-/// <summary>Identifies a caller of a state machine. The actor maps tickets to callers, and gets exactly one answer for each ticket.</summary>
+/// <summary>Identifies a caller of a state machine. The actor maps tickets to callers, and gets exactly one answer for each
+/// ticket.</summary>
 internal readonly record struct Ticket(long Value)
 {
     /// <summary>No caller waits for an answer.</summary>

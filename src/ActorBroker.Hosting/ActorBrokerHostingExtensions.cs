@@ -9,9 +9,10 @@ namespace ActorBroker.Hosting;
 /// <summary>Adds a broker to a program's host.</summary>
 public static class ActorBrokerHostingExtensions
 {
-    /// <summary>Runs a broker in the host. The host has started when the broker serves clients, and stops the broker when it stops.</summary>
-    /// <remarks>Other services can have the <see cref="EmbeddedBroker"/> as a constructor parameter. The broker uses the host's logging. If the
-    /// broker stops by itself, the host stops too.</remarks>
+    /// <summary>Runs a broker in the host. The host has started when the broker serves clients, and stops the broker when it
+    /// stops.</summary>
+    /// <remarks>Other services can have the <see cref="EmbeddedBroker"/> as a constructor parameter. The broker uses the host's logging. If
+    /// the broker stops by itself, the host stops too.</remarks>
     /// <param name="services">The host's services.</param>
     /// <param name="configure">Sets options; may be null.</param>
     /// <returns>The same services.</returns>
@@ -38,8 +39,8 @@ public static class ActorBrokerHostingExtensions
         return services;
     }
 
-    /// <summary>Runs a broker in the program's own actor system, see <see cref="EmbeddedBrokerOptions.ActorSystem"/>. Actors that are added after
-    /// this call start when the broker serves clients, and get it by <see cref="EmbeddedBroker.Get"/>.</summary>
+    /// <summary>Runs a broker in the program's own actor system, see <see cref="EmbeddedBrokerOptions.ActorSystem"/>. Actors that are added
+    /// after this call start when the broker serves clients, and get it by <see cref="EmbeddedBroker.Get"/>.</summary>
     /// <param name="builder">The builder of the program's actor system.</param>
     /// <param name="configure">Sets options; may be null.</param>
     /// <returns>The same builder.</returns>

@@ -50,7 +50,8 @@ internal static partial class Log
     public static partial void MaintenanceFailed(ILogger logger, Exception cause, string directory, string doing);
 
     [LoggerMessage(1014, LogLevel.Error,
-        "{Directory}: the records from offset {From} up to {To} are lost, because a segment is missing. Stop the broker and restore its file")]
+        "{Directory}: the records from offset {From} up to {To} are lost, because a segment is missing. "
+        + "Stop the broker and restore its file")]
     public static partial void SegmentMissing(ILogger logger, string directory, long from, long to);
 
     [LoggerMessage(1015, LogLevel.Debug, "{File}: compacted {Segments} segments from {Before} to {After} bytes")]

@@ -217,7 +217,8 @@ internal static class LogReading
     /// <param name="end">The end of the segment: its position, and the offset of the next record.</param>
     /// <returns>False if the segment has no batch at or after the offset.</returns>
     private static bool TryFind(
-        LogSegment segment, Offset from, Offset? upTo, (long Position, Offset Offset) end, int maxBytes, bool minOneBatch, out LogRange? range)
+        LogSegment segment, Offset from, Offset? upTo, (long Position, Offset Offset) end, int maxBytes, bool minOneBatch,
+        out LogRange? range)
     {
         range = null;
         var file = segment.Acquire();

@@ -131,7 +131,8 @@ internal sealed partial class PartitionLog
             Volatile.Write(ref _cleanedUpTo, end.Value);
             _pendingRemovals = compacted.PendingRemovals;
         }
-        Log.Compacted(_logger, compacted.Segment.Path, sources.Length, sources.Sum(source => source.SizeBytes), compacted.Segment.SizeBytes);
+        Log.Compacted(
+            _logger, compacted.Segment.Path, sources.Length, sources.Sum(source => source.SizeBytes), compacted.Segment.SizeBytes);
         return true;
     }
 

@@ -24,19 +24,19 @@ public sealed class EmbeddedBrokerOptions
 
     /// <summary>The program's own actor system; null: the broker starts and stops one of its own.</summary>
     /// <remarks>
-    /// An actor system can have one broker at a time. The system runs on when the broker is disposed. When the system stops, its coordinated
-    /// shutdown stops the broker in the phase <c>cluster-shutdown</c>, after sharded entities and singletons. With many logs on a slow
-    /// disk, this phase may need a longer timeout than Akka's 10 seconds. The broker can't belong to a cluster of brokers, even if the
-    /// system is a node of an Akka cluster.
+    /// An actor system can have one broker at a time. The system runs on when the broker is disposed. When the system stops, its
+    /// coordinated shutdown stops the broker in the phase <c>cluster-shutdown</c>, after sharded entities and singletons. With many logs on
+    /// a slow disk, this phase may need a longer timeout than Akka's 10 seconds. The broker can't belong to a cluster of brokers, even if
+    /// the system is a node of an Akka cluster.
     /// </remarks>
     public ActorSystem? ActorSystem { get; set; }
 
     /// <summary>The broker's clock and timers; null: those of the machine.</summary>
     /// <remarks>
-    /// With a <c>FakeTimeProvider</c>, a test can advance the time by a week: the broker then deletes old segments and expires the sessions of
-    /// group members. Start it at the current time, because the broker refuses records whose timestamps are more than an hour after its clock.
-    /// Long polls and idle connections use the machine's clock, as the clients do. In an <see cref="ActorSystem"/> of the program, actors use the
-    /// timers of its scheduler.
+    /// With a <c>FakeTimeProvider</c>, a test can advance the time by a week: the broker then deletes old segments and expires the sessions
+    /// of group members. Start it at the current time, because the broker refuses records whose timestamps are more than an hour after its
+    /// clock. Long polls and idle connections use the machine's clock, as the clients do. In an <see cref="ActorSystem"/> of the program,
+    /// actors use the timers of its scheduler.
     /// </remarks>
     public TimeProvider? Time { get; set; }
 

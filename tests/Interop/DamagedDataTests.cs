@@ -15,7 +15,8 @@ public class DamagedDataTests
         using var folder = new TempFolder();
         (string File, int Lost)[] damages =
         [
-            (Log, 1), (Log + " bit", 1), ("00000000000000000000.index", 0), ("00000000000000000000.timeindex", 0), ("leader-epoch-checkpoint", 0),
+            (Log, 1), (Log + " bit", 1), ("00000000000000000000.index", 0), ("00000000000000000000.timeindex", 0),
+            ("leader-epoch-checkpoint", 0),
         ];
         var topics = damages.Select((_, i) => $"damaged{i}").ToArray();
         await using var broker = await FilledAsync(folder, topics, "log.index.interval.bytes=64");

@@ -56,7 +56,8 @@ public class DelayedRecordsTests
         var seen = new HashSet<string>();
         for (var i = 0; i < Count; i++)
         {
-            var message = consumer.Consume(_patience)?.Message ?? throw new TimeoutException($"{seen.Count} of {Count} records. {broker.AllLogs}");
+            var message = consumer.Consume(_patience)?.Message
+                ?? throw new TimeoutException($"{seen.Count} of {Count} records. {broker.AllLogs}");
             Assert.True(seen.Add(message.Key), $"{message.Key} is there twice.");
             Assert.True(message.Timestamp.UnixTimestampMs >= long.Parse(message.Value, CultureInfo.InvariantCulture));
         }

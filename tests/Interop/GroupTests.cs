@@ -59,7 +59,8 @@ public sealed class GroupTests(SharedBroker broker) : IClassFixture<SharedBroker
         async Task CommittedAsync(int records)
         {
             using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Bootstrap }).Build();
-            ConsumerGroupTopicPartitions[] all = [new(topic, [.. Enumerable.Range(0, Partitions).Select(n => new TopicPartition(topic, n))])];
+            ConsumerGroupTopicPartitions[] all =
+                [new(topic, [.. Enumerable.Range(0, Partitions).Select(n => new TopicPartition(topic, n))])];
             await UntilAsync(async () => Values(first, second, third).Distinct().Count() == records
                 && (await admin.ListConsumerGroupOffsetsAsync(all))[0].Partitions.Sum(each => each.Offset.Value) == records);
         }
@@ -123,7 +124,8 @@ public sealed class GroupTests(SharedBroker broker) : IClassFixture<SharedBroker
         await using var restarted = await BrokerProcess.StartAsync(folder["data"]);
         foreach (var program in programs)
         {
-            await program.ProduceAsync(restarted.Bootstrap, program.Name, Enumerable.Range(0, 10).Select(n => new SentRecord("k", $"{n}", 0)));
+            await program.ProduceAsync(
+                restarted.Bootstrap, program.Name, Enumerable.Range(0, 10).Select(n => new SentRecord("k", $"{n}", 0)));
             await program.ConsumeAsync(restarted.Bootstrap, program.Name, 10, program.Name);
         }
 
@@ -165,5 +167,7 @@ public sealed class GroupTests(SharedBroker broker) : IClassFixture<SharedBroker
     private Task SharedByAsync(params GroupMember[] members) => UntilAsync(
         () => members.SelectMany(member => member.Assigned).Order().SequenceEqual(Enumerable.Range(0, Partitions))
             && members.All(member => member.Assigned.Count >= Partitions / members.Length),
-        () => $"assigned: {string.Join(" | ", members.Select(member => string.Join(',', member.Assigned)))}\n{members[0].Errors}\n{broker.Log}");
+        () =>
+            $"assigned: {string.Join(" | ", members.Select(member => string.Join(',', member.Assigned)))}\n"
+            + $"{members[0].Errors}\n{broker.Log}");
 }

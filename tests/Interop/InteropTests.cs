@@ -47,11 +47,13 @@ public sealed class InteropTests(InteropTests.FilledBroker broker) : IClassFixtu
     private async Task ConsumesAllAsync(string consumer, string topic)
     {
         var sent = broker.Sent[topic];
-        var seen = await ExternalClient.Named(consumer).OrSkip().ConsumeAsync(broker.Bootstrap, topic, sent.Sum(each => each.Records.Length));
+        var seen = await ExternalClient.Named(consumer).OrSkip()
+            .ConsumeAsync(broker.Bootstrap, topic, sent.Sum(each => each.Records.Length));
         foreach (var (producer, records) in sent)
         {
             var read = seen.Where(record => record.Partition == records[0].Partition).ToList();
-            Assert.True(records.Select(record => (record.Key, record.Value)).SequenceEqual(read.Select(record => (record.Key, record.Value))),
+            Assert.True(
+                records.Select(record => (record.Key, record.Value)).SequenceEqual(read.Select(record => (record.Key, record.Value))),
                 $"{producer} sent other records: {string.Join(", ", read)}");
             Assert.All(read, record => Assert.Equal(records[0].Headers, record.Headers));
             Assert.Equal(Enumerable.Range(0, read.Count).Select(n => (long)n), read.Select(record => record.Offset));
@@ -103,6 +105,7 @@ public sealed class InteropTests(InteropTests.FilledBroker broker) : IClassFixtu
         }
 
         private static SentRecord[] Records(int partition) =>
-            [.. Enumerable.Range(0, 100).Select(n => new SentRecord($"key-{n % 5}", $"the same words again and again äöü {n}", partition, _headers))];
+            [.. Enumerable.Range(0, 100)
+                .Select(n => new SentRecord($"key-{n % 5}", $"the same words again and again äöü {n}", partition, _headers))];
     }
 }

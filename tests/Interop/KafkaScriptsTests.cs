@@ -53,7 +53,8 @@ public sealed class KafkaScriptsTests : IAsyncLifetime
             Assert.Equal("new", await first);
         }
         Assert.Equal(
-            "old", (await RunAsync($"kafka-console-consumer.sh --bootstrap-server {_broker} --from-beginning --topic test --max-messages 1"))[0]);
+            "old",
+            (await RunAsync($"kafka-console-consumer.sh --bootstrap-server {_broker} --from-beginning --topic test --max-messages 1"))[0]);
 
         await using var member = Start(
             $"kafka-console-consumer.sh --bootstrap-server {_broker} --consumer-property group.id=testGroup --from-beginning --topic test");
@@ -64,13 +65,15 @@ public sealed class KafkaScriptsTests : IAsyncLifetime
         Assert.Contains("127.0.0.1", group[1], StringComparison.Ordinal);
 
         Assert.StartsWith(
-            "TransactionalId Coordinator", (await RunAsync($"kafka-transactions.sh --bootstrap-server {_broker} list"))[0], StringComparison.Ordinal);
+            "TransactionalId Coordinator", (await RunAsync($"kafka-transactions.sh --bootstrap-server {_broker} list"))[0],
+            StringComparison.Ordinal);
 
         await RunAsync($"kafka-configs.sh --bootstrap-server {_broker} --alter --entity-type topics --entity-name test "
             + "--add-config retention.ms=70000,cleanup.policy=[compact,delete]");
         Assert.Equal(
             ["  cleanup.policy=compact,delete", "  retention.ms=70000"],
-            (await RunAsync($"kafka-configs.sh --bootstrap-server {_broker} --describe --topic test"))[1..].Select(l => l.Split(" sensitive")[0]));
+            (await RunAsync($"kafka-configs.sh --bootstrap-server {_broker} --describe --topic test"))[1..].Select(
+                l => l.Split(" sensitive")[0]));
     }
 
     private Dictionary<string, string> Environment => new()

@@ -37,11 +37,13 @@ public sealed class LocalClusterTests(LocalClusterTests.LocalCluster cluster) : 
         foreach (var topic in topics) await VerbAsync("exchanges", "bind", "x", topic);
 
         await using var producer = ChildProcess.Start(
-            Repository.Broker, ["produce", "x", "--acks", "all", "--producer-property", "enable.idempotence=true", "-b", cluster.Bootstrap]);
+            Repository.Broker,
+            ["produce", "x", "--acks", "all", "--producer-property", "enable.idempotence=true", "-b", cluster.Bootstrap]);
         var producing = WriteSlowlyAsync(producer, lines);
         foreach (var broker in (string[])["1", "2"]) // Each leads a partition.
         {
-            await VerbAsync("consume", "a", "--from-beginning", "--isolation-level", "read_committed", "--max-messages", $"{lines.Length / 10}");
+            await VerbAsync(
+                "consume", "a", "--from-beginning", "--isolation-level", "read_committed", "--max-messages", $"{lines.Length / 10}");
             await cluster.ScriptAsync("kill", broker);
             await cluster.ScriptAsync("restart", broker);
         }
@@ -49,7 +51,8 @@ public sealed class LocalClusterTests(LocalClusterTests.LocalCluster cluster) : 
         Assert.Equal(0, await producer.ExitAsync());
         foreach (var topic in topics)
         {
-            await VerbAsync("consume", topic, "--from-beginning", "--isolation-level", "read_committed", "--max-messages", $"{lines.Length}");
+            await VerbAsync(
+                "consume", topic, "--from-beginning", "--isolation-level", "read_committed", "--max-messages", $"{lines.Length}");
             var stored = await ChildProcess.RunAsync("kcat", ["-C", "-e", "-q", "-o", "beginning", "-b", cluster.Bootstrap, "-t", topic]);
             Assert.Equal(lines.Order(StringComparer.Ordinal), stored.Order(StringComparer.Ordinal)); // None is repeated.
         }

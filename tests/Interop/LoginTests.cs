@@ -31,7 +31,8 @@ public sealed class LoginTests(LoginTests.SecuredBroker broker) : IClassFixture<
         {
             var address = $"127.0.0.1:{Ports.Free()}";
             _broker = await BrokerProcess.StartAsync(
-                _folder["data"], address, "", [$"listeners=SASL_PLAINTEXT://{address}", "sasl.users.alice=secret", "group.initial.rebalance.delay.ms=0"]);
+                _folder["data"], address, "",
+                [$"listeners=SASL_PLAINTEXT://{address}", "sasl.users.alice=secret", "group.initial.rebalance.delay.ms=0"]);
         }
 
         public async Task DisposeAsync()

@@ -60,8 +60,8 @@ public sealed class MixedGroupTests(ITestOutputHelper output)
         for (var i = 1; i < MaxMembers; i++) Join(cluster, i);
         await SharedAsync($"{MaxMembers} members");
 
-        // The last version of @platformatic/kafka for Node.js 20 never looks for another coordinator. kafkajs may hang when it leaves a group
-        // while it notices that a broker is gone.
+        // The last version of @platformatic/kafka for Node.js 20 never looks for another coordinator. kafkajs may hang when it leaves a
+        // group while it notices that a broker is gone.
         await LeaveAsync(member => member.Name.Split(' ')[0] is Platformatic or KafkaJs);
         var coordinator = cluster[await cluster.LeaderAsync("__consumer_offsets")].Process;
         await coordinator.KillAsync();
@@ -86,7 +86,8 @@ public sealed class MixedGroupTests(ITestOutputHelper output)
             Consumed =
             [
                 .. _members.SelectMany(member => member.Events).Where(each => each.Record is not null).OrderBy(each => each.At)
-                    .Select(each => new ConsumedRecord(Group, new(Topic, each.Record!.Partition), new(each.Record.Offset), each.Record.Value)),
+                    .Select(
+                        each => new ConsumedRecord(Group, new(Topic, each.Record!.Partition), new(each.Record.Offset), each.Record.Value)),
             ],
             Logs = [.. RecordedHistory.Logs(Topic, end, cluster)],
             Complete = [new(Group, Topic)],
@@ -118,7 +119,9 @@ public sealed class MixedGroupTests(ITestOutputHelper output)
         var before = _members.Where(member => !member.HasEnded).Select(member => (Member: member, Count: member.RecordCount)).ToList();
         await UntilAsync(
             () => before.All(each => each.Member.RecordCount >= each.Count + count),
-            () => $"Records since then: {string.Join(", ", before.Select(each => $"{each.Member.Name} {each.Member.RecordCount - each.Count}"))}");
+            () =>
+                $"Records since then: "
+                + $"{string.Join(", ", before.Select(each => $"{each.Member.Name} {each.Member.RecordCount - each.Count}"))}");
         output.WriteLine($"{TimeProvider.System.GetLocalNow():HH:mm:ss.f} all have read {count} records");
     }
 

@@ -88,7 +88,8 @@ public sealed class ShareGroupTests : IAsyncLifetime
         });
         Produce(4);
         using var consumer = new ShareConsumer(_broker.Bootstrap, "workers", Topic, ("share.acknowledgement.mode", "explicit"));
-        using var letters = new ConsumerBuilder<string, string>(new ConsumerConfig { BootstrapServers = _broker.Bootstrap, GroupId = "dlq" }).Build();
+        using var letters = new ConsumerBuilder<string, string>(
+            new ConsumerConfig { BootstrapServers = _broker.Bootstrap, GroupId = "dlq" }).Build();
         letters.Assign(new TopicPartitionOffset("dlq.jobs", 0, Offset.Beginning));
         var found = new Dictionary<string, Message<string, string>>();
         using var patience = new CancellationTokenSource(Patience);
@@ -196,14 +197,16 @@ public sealed class ShareGroupTests : IAsyncLifetime
         var consumers = Enumerable.Range(0, 3).Select(seed => Task.Run(() =>
         {
             var random = new Random(seed);
-            var consumer = new ShareConsumer(_broker.Bootstrap, "workers", Topic, ("max.poll.records", "50"), ("reconnect.backoff.max.ms", "500"));
+            var consumer = new ShareConsumer(
+                _broker.Bootstrap, "workers", Topic, ("max.poll.records", "50"), ("reconnect.backoff.max.ms", "500"));
             while (received.Count < count)
             {
                 Assert.False(patience.IsCancellationRequested, $"{received.Count} of {count} records");
                 foreach (var record in consumer.Poll()) received.AddOrUpdate(record.Value, 1, (_, times) => times + 1);
                 if (random.Next(50) > 0) continue;
                 consumer.Abandon();
-                consumer = new ShareConsumer(_broker.Bootstrap, "workers", Topic, ("max.poll.records", "50"), ("reconnect.backoff.max.ms", "500"));
+                consumer = new ShareConsumer(
+                    _broker.Bootstrap, "workers", Topic, ("max.poll.records", "50"), ("reconnect.backoff.max.ms", "500"));
             }
             consumer.Commit();
             consumer.Dispose();
@@ -218,7 +221,8 @@ public sealed class ShareGroupTests : IAsyncLifetime
 
     private List<string> Produce(int count)
     {
-        using var producer = new ProducerBuilder<string, string>(new ProducerConfig { BootstrapServers = _broker.Bootstrap, LingerMs = 1, ReconnectBackoffMaxMs = 500 }).Build();
+        using var producer = new ProducerBuilder<string, string>(
+            new ProducerConfig { BootstrapServers = _broker.Bootstrap, LingerMs = 1, ReconnectBackoffMaxMs = 500 }).Build();
         List<string> values = [.. Enumerable.Range(0, count).Select(i => $"{i}")];
         foreach (var value in values) producer.Produce(Topic, new() { Key = value, Value = value });
         producer.Flush(Patience);

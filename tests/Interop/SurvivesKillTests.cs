@@ -8,7 +8,8 @@ public class SurvivesKillTests
 {
     private static readonly string[] _codecs = ["none", "gzip", "snappy", "lz4", "zstd"];
 
-    /// <summary>The text of the licence, and 10,000 lines made of its words. No line is empty, because kcat does not send empty ones.</summary>
+    /// <summary>The text of the licence, and 10,000 lines made of its words. No line is empty, because kcat does not send empty
+    /// ones.</summary>
     private static readonly string[] _text =
     [
         .. File.ReadLines(Repository.License).Select((line, number) => $"{number}: {line}"),
@@ -25,7 +26,8 @@ public class SurvivesKillTests
         var restarted = new TaskCompletionSource();
         var producers = _codecs.Select(codec => ProduceAsync(broker, codec, restarted.Task)).ToArray();
         await UntilAsync(
-            () => _codecs.All(codec => LogBytes(broker, codec) > 0) || producers.Any(producer => producer.IsFaulted), () => $"A log is empty: {broker.Log}");
+            () => _codecs.All(codec => LogBytes(broker, codec) > 0) || producers.Any(producer => producer.IsFaulted),
+            () => $"A log is empty: {broker.Log}");
         await broker.KillAsync();
         await broker.StartAgainAsync();
         restarted.SetResult();

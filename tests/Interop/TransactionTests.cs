@@ -4,8 +4,8 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Tests.Interop;
 
-/// <summary>Clients copy records from one topic to another in transactions, with the offsets. Whatever ends them, the copies are complete and without
-/// duplicates for consumers with <c>read_committed</c>.</summary>
+/// <summary>Clients copy records from one topic to another in transactions, with the offsets. Whatever ends them, the copies are complete
+/// and without duplicates for consumers with <c>read_committed</c>.</summary>
 public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFixture<TransactionTests.Broker>
 {
     private const string Numbers = "numbers";
@@ -90,7 +90,8 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
     /// <summary>A new producer that aborts a transaction, and stops after a step of the next one.</summary>
     private IProducer<Null, string> Begin(IConsumer<Ignore, string> source, string copies, string step)
     {
-        var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = broker.Bootstrap, TransactionalId = copies })
+        var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig { BootstrapServers = broker.Bootstrap, TransactionalId = copies })
             .SetLogHandler((_, _) => { }).Build();
         producer.InitTransactions(ChildProcess.Patience);
         producer.BeginTransaction();

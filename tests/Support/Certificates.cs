@@ -15,7 +15,8 @@ internal sealed class Certificates : IDisposable
     public Certificates()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        _issuer = RequestOfIssuer("CN=Test issuer", key).CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(4));
+        _issuer = RequestOfIssuer("CN=Test issuer", key)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(4));
         File.WriteAllText(Issuer, _issuer.ExportCertificatePem());
         using var intermediateKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var intermediate = RequestOfIssuer("CN=Test intermediate issuer", intermediateKey)
@@ -31,7 +32,8 @@ internal sealed class Certificates : IDisposable
     {
         get
         {
-            var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+            var policy =
+                new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
             policy.CustomTrustStore.Add(_issuer);
             return policy;
         }
@@ -42,10 +44,12 @@ internal sealed class Certificates : IDisposable
     /// <summary>Writes a certificate for localhost, with its private key.</summary>
     /// <param name="file">Ends with .pem or .p12.</param>
     /// <param name="subject">Such as <c>CN=alice</c>.</param>
-    /// <param name="hasIntermediate">The issuer signs an intermediate issuer, and that one signs the certificate. The file has both.</param>
+    /// <param name="hasIntermediate">The issuer signs an intermediate issuer, and that one signs the certificate. The file has
+    /// both.</param>
     /// <param name="purpose">The only extended key usage; null: all are allowed.</param>
     /// <returns>The path of the file.</returns>
-    public string Issue(string file, string subject = "CN=localhost", string? password = null, bool hasIntermediate = false, string? purpose = null)
+    public string Issue(
+        string file, string subject = "CN=localhost", string? password = null, bool hasIntermediate = false, string? purpose = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest(subject, key, HashAlgorithmName.SHA256);

@@ -25,7 +25,14 @@ internal sealed class IdentityProvider : IDisposable
         var key = _key.ExportParameters(false);
         File.WriteAllText(KeyFile, JsonSerializer.Serialize(new
         {
-            keys = new[] { new { kty = "RSA", kid = "k1", use = "sig", n = Base64Url.EncodeToString(key.Modulus), e = Base64Url.EncodeToString(key.Exponent) } },
+            keys = new[] { new
+            {
+                kty = "RSA",
+                kid = "k1",
+                use = "sig",
+                n = Base64Url.EncodeToString(key.Modulus),
+                e = Base64Url.EncodeToString(key.Exponent),
+            } },
         }));
         Endpoint = string.Create(CultureInfo.InvariantCulture, $"http://127.0.0.1:{Ports.Free()}/");
         _http.Prefixes.Add(Endpoint);
@@ -65,7 +72,8 @@ internal sealed class IdentityProvider : IDisposable
             iat = DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeSeconds(),
             exp = Math.Min(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + seconds, DateTimeOffset.MaxValue.ToUnixTimeSeconds()),
         })}";
-        return $"{signed}.{Base64Url.EncodeToString((key ?? _key).SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1))}";
+        var signature = (key ?? _key).SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        return $"{signed}.{Base64Url.EncodeToString(signature)}";
 
         static string Part(object value) => Base64Url.EncodeToString(JsonSerializer.SerializeToUtf8Bytes(value, WithoutNulls));
     }
@@ -85,7 +93,8 @@ internal sealed class IdentityProvider : IDisposable
             {
                 var context = await _http.GetContextAsync();
                 Interlocked.Increment(ref _requests);
-                var isKnown = context.Request.Headers["Authorization"] == $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Id}:{Secret}"))}";
+                var isKnown =
+                    context.Request.Headers["Authorization"] == $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Id}:{Secret}"))}";
                 context.Response.StatusCode = isKnown ? 200 : 401;
                 context.Response.Close(
                     JsonSerializer.SerializeToUtf8Bytes<object>(

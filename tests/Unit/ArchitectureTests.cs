@@ -7,6 +7,8 @@ namespace ActorBroker.Tests.Unit;
 /// <summary>Rules about the whole source. <see cref="ReferenceRuleTests"/> has those about references.</summary>
 public class ArchitectureTests
 {
+    private const int MaxLineLength = 140;
+
     private static readonly string[] OfBroker = ["ActorBroker.Protocol", "ActorBroker.Journal", "ActorBroker.Core", "ActorBroker.Broker"];
 
     /// <summary>Only the appender fills in a request's header, and a replica can append nothing without it. The
@@ -62,6 +64,21 @@ public class ArchitectureTests
         Assert.All(ids, id => Assert.True(id > 1000, $"{id} has no thousand: see the other files named Log.cs"));
         Assert.Empty(ids.GroupBy(id => id).Where(same => same.Count() > 1).Select(same => same.Key));
     }
+
+    [Fact]
+    public void No_line_is_longer_than_140_characters()
+    {
+        var tooLong =
+            from file in SourcesIn(Repository.PathOf("src")).Concat(SourcesIn(Repository.PathOf("tests")))
+            from line in File.ReadLines(file).Index()
+            where line.Item.Length > MaxLineLength
+            select $"{file}:{line.Index + 1}";
+        Assert.True(!tooLong.Any(), string.Join('\n', tooLong.Prepend("These lines are too long:")));
+    }
+
+    private static IEnumerable<string> SourcesIn(string folder) => Directory.GetFiles(folder, "*.cs").Concat(
+        Directory.GetDirectories(folder).Where(inner => Path.GetFileName(inner) is not ("bin" or "obj" or "node_modules"))
+            .SelectMany(SourcesIn));
 
     /// <summary>The broker's top-level types that call one of these methods, in alphabetical order.</summary>
     private static List<string> CallersOf(string type, params string[] methods)

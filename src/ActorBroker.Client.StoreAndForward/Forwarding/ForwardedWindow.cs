@@ -6,8 +6,8 @@ namespace ActorBroker.Client.Forwarding;
 /// <summary>Consecutive records of a queue that are forwarded together, and all that decides which batches they become.</summary>
 /// <remarks>
 /// It is saved before the first batch is sent. After a crash the same batches are sent again with the same producer, epoch and sequences,
-/// and the broker recognizes those that it has (KIP-98). Each window has a higher producer epoch than the one before, so its sequences start
-/// at 0.
+/// and the broker recognizes those that it has (KIP-98). Each window has a higher producer epoch than the one before, so its sequences
+/// start at 0.
 /// </remarks>
 /// <param name="From">The first record; all before it are acknowledged.</param>
 /// <param name="To">The offset after the last record. Equal to <paramref name="From"/>: nothing is being sent.</param>

@@ -41,7 +41,10 @@ internal sealed class Forwarder(
                         else await queue.Written.WaitAsync(client.Options.MaxRetryBackoff, client.Options.Time, stopping);
                         continue;
                     }
-                    queue.Save(queue.Progress with { Window = await NextWindowAsync(queue.Progress.Window.To, queue.StoredEnd, hasKeyless: true, stopping) });
+                    queue.Save(queue.Progress with
+                    {
+                        Window = await NextWindowAsync(queue.Progress.Window.To, queue.StoredEnd, hasKeyless: true, stopping),
+                    });
                 }
                 var (window, behind) = queue.Progress;
                 var left = await ForwardAsync(window, partition => !behind.ContainsKey(partition), stopping);
@@ -70,7 +73,8 @@ internal sealed class Forwarder(
         foreach (var partition in queue.Progress.Behind.Keys)
         {
             if (LeaderOf(topic, partition).IsNone && partition < topic.Partitions.Length) continue;
-            while (queue.Progress.Behind.TryGetValue(partition, out var window) && (await ForwardAsync(window, p => p == partition, stopping)).Count == 0)
+            while (queue.Progress.Behind.TryGetValue(partition, out var window)
+                && (await ForwardAsync(window, p => p == partition, stopping)).Count == 0)
             {
                 var (others, behind) = queue.Progress;
                 queue.Save(new(others, window.To == others.From
@@ -90,7 +94,8 @@ internal sealed class Forwarder(
         foreach (var batch in new RecordBatches(records.WrittenSpan))
         {
             to = batch.Header.NextOffset;
-            if (!RecordBatchHeader.IsWholeBatch(batch.Bytes)) Log.Damaged(logger, queue.Journal.Directory, batch.Header.BaseOffset.Value, to.Value);
+            if (!RecordBatchHeader.IsWholeBatch(batch.Bytes))
+                Log.Damaged(logger, queue.Journal.Directory, batch.Header.BaseOffset.Value, to.Value);
         }
         if (to == from) throw new InvalidDataException($"{queue.Journal} is damaged at offset {to}");
 
@@ -108,8 +113,8 @@ internal sealed class Forwarder(
         return new(from, to, count, keyless, _identity.Id, _identity.Epoch);
     }
 
-    /// <summary>Returns when each record of the window is acknowledged or refused, or only partitions without a leader are left while others have
-    /// one.</summary>
+    /// <summary>Returns when each record of the window is acknowledged or refused, or only partitions without a leader are left while
+    /// others have one.</summary>
     /// <param name="isIncluded">The other partitions are not forwarded.</param>
     /// <returns>The partitions that are left.</returns>
     private async Task<List<int>> ForwardAsync(ForwardedWindow window, Predicate<int> isIncluded, CancellationToken stopping)
@@ -188,7 +193,8 @@ internal sealed class Forwarder(
                 TimeoutMs = (int)client.Options.RequestTimeout.TotalMilliseconds,
                 TopicData =
                 [
-                    new(_topic, TopicId.None, [.. partitions.Zip(batches, (p, b) => new ProduceRequest.Partition(p.Partition, b.WrittenMemory))]),
+                    new(_topic, TopicId.None,
+                        [.. partitions.Zip(batches, (p, b) => new ProduceRequest.Partition(p.Partition, b.WrittenMemory))]),
                 ],
             };
             var response = await connection.SendAsync(request, stopping, ProduceCall.MaxVersion);

@@ -8,8 +8,8 @@ namespace ActorBroker.Client.Forwarding;
 
 /// <summary>How far the records of a queue are forwarded.</summary>
 /// <remarks>
-/// A partition that has no leader falls behind the others: it keeps the window in which it was left, and they go on. When it has a leader again, it gets
-/// windows of its own until it has reached the others.
+/// A partition that has no leader falls behind the others: it keeps the window in which it was left, and they go on. When it has a leader
+/// again, it gets windows of its own until it has reached the others.
 /// </remarks>
 /// <param name="Window">Of all partitions that are not behind.</param>
 /// <param name="Behind">The windows of the others, which end at or before the start of that window.</param>
@@ -20,7 +20,8 @@ internal sealed record ForwardingProgress(ForwardedWindow Window, ImmutableSorte
     /// <summary>The brokers have all records below it.</summary>
     public Offset Forwarded => Behind.Values.Aggregate(Window.From, static (first, window) => Offset.Min(first, window.From));
 
-    public static ForwardingProgress StartingAt(Offset offset) => new(new(offset, offset), ImmutableSortedDictionary<int, ForwardedWindow>.Empty);
+    public static ForwardingProgress StartingAt(Offset offset) =>
+        new(new(offset, offset), ImmutableSortedDictionary<int, ForwardedWindow>.Empty);
 
     /// <summary>The window is forwarded, except for these partitions.</summary>
     public ForwardingProgress Next(IEnumerable<int> left) =>
@@ -54,7 +55,8 @@ internal sealed record ForwardingProgress(ForwardedWindow Window, ImmutableSorte
 
         void Add(ForwardedWindow window) => fields.Append(
             CultureInfo.InvariantCulture,
-            $"{window.From.Value} {window.To.Value} {window.Partitions} {window.KeylessPartition} {window.ProducerId} {window.ProducerEpoch}");
+            $"{window.From.Value} {window.To.Value} {window.Partitions} {window.KeylessPartition} "
+            + $"{window.ProducerId} {window.ProducerEpoch}");
     }
 
     /// <returns>Null: the file is new or damaged.</returns>

@@ -112,7 +112,8 @@ internal sealed class LocalQueue : IDisposable
     public void Read(Offset from, Offset upTo, PooledBuffer output)
     {
         if (!Journal.TryRead(from, upTo, WindowBytes, minOneBatch: true, out var range))
-            throw new InvalidOperationException($"{Journal}: offset {from} is not between {Journal.LogStartOffset} and {Journal.LogEndOffset}");
+            throw new InvalidOperationException(
+                $"{Journal}: offset {from} is not between {Journal.LogStartOffset} and {Journal.LogEndOffset}");
         using (range) output.Advance(range.Read(output.GetSpan(range.LengthBytes)[..range.LengthBytes]));
     }
 
@@ -126,8 +127,8 @@ internal sealed class LocalQueue : IDisposable
 
     public void Dispose() => _windowFile.Dispose();
 
-    /// <summary>After a failed flush it is unknown what the disk has of the last records, and their callers got an exception. They are removed, so that the
-    /// next flush covers all that is written then.</summary>
+    /// <summary>After a failed flush it is unknown what the disk has of the last records, and their callers got an exception. They are
+    /// removed, so that the next flush covers all that is written then.</summary>
     private void Reopen(long nowMs)
     {
         Journal.Dispose();

@@ -19,7 +19,8 @@ internal sealed record LocalStoreOptions(ClientSettings Settings)
     public string Directory { get; init; } = Settings.Text("store.dir");
     public long MaxBytes { get; init; } = Settings.Long("store.max.bytes", min: MinStoreBytes);
     public bool Flush { get; init; } = Settings.Flag("store.flush");
-    public string? DeadLetterTopic { get; init; } = Settings["store.dead.letter.topic"] is { } topic && TopicNames.Problem(topic) is { } problem
+    public string? DeadLetterTopic { get; init; } = Settings["store.dead.letter.topic"] is { } topic
+        && TopicNames.Problem(topic) is { } problem
         ? throw Settings.Problem("store.dead.letter.topic", problem)
         : Settings["store.dead.letter.topic"];
     public TimeSpan MaxBlock { get; init; } = Settings.Milliseconds("max.block.ms");

@@ -5,8 +5,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Admin;
 
-/// <summary>Describes and changes configs of any resource. A broker describes only its own configs, so they are requested from that broker, and so are
-/// the levels of its loggers.</summary>
+/// <summary>Describes and changes configs of any resource. A broker describes only its own configs, so they are requested from that broker,
+/// and so are the levels of its loggers.</summary>
 internal sealed class ConfigAdmin(KafkaClient client)
 {
     /// <summary>All configs of the resource, with defaults and sources.</summary>

@@ -58,7 +58,8 @@ internal sealed class GroupAdmin(KafkaClient client)
 
     /// <summary>The last rebalances of the group, oldest first. Only ActorBroker has them.</summary>
     public async Task<DescribeGroupHistoryResponse.Rebalance[]> HistoryAsync(string group, CancellationToken cancellation) =>
-        (await new GroupCoordinator(client, group).SendAsync(new DescribeGroupHistoryRequest(group), r => r.ErrorCode, cancellation)).Rebalances;
+        (await new GroupCoordinator(client, group)
+            .SendAsync(new DescribeGroupHistoryRequest(group), r => r.ErrorCode, cancellation)).Rebalances;
 
     public Task<Dictionary<TopicPartition, Offset>> OffsetsAsync(string group, CancellationToken cancellation) =>
         GroupOffsets.FetchAsync(new(client, group), null, cancellation);
@@ -110,7 +111,8 @@ internal sealed class GroupAdmin(KafkaClient client)
             ProtocolData = group.AssignorName,
             Members =
             [
-                .. group.Members.Select(m => new DescribeGroupsResponse.Member { MemberId = m.MemberId, ClientId = m.ClientId, ClientHost = m.ClientHost }),
+                .. group.Members.Select(
+                    m => new DescribeGroupsResponse.Member { MemberId = m.MemberId, ClientId = m.ClientId, ClientHost = m.ClientHost }),
             ],
         },
         coordinator, group.Members.ToDictionary(m => m.MemberId, m => PartitionsOf(m.Assignment)));

@@ -5,8 +5,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Admin;
 
-/// <summary>Reads and changes the offsets of a group for an administrator. A share group (KIP-932) has the offset of the first record that it has
-/// not finished; other groups have committed offsets.</summary>
+/// <summary>Reads and changes the offsets of a group for an administrator. A share group (KIP-932) has the offset of the first record that
+/// it has not finished; other groups have committed offsets.</summary>
 internal static class ShareGroupOffsets
 {
     /// <summary>The type of share groups in ListGroups.</summary>
@@ -16,7 +16,8 @@ internal static class ShareGroupOffsets
     public static async Task<Dictionary<TopicPartition, Offset>> FetchAsync(
         GroupCoordinator coordinator, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken cancellation)
     {
-        if (await DescribeAsync(coordinator, cancellation) is null) return await GroupOffsets.FetchAsync(coordinator, partitions, cancellation);
+        if (await DescribeAsync(coordinator, cancellation) is null)
+            return await GroupOffsets.FetchAsync(coordinator, partitions, cancellation);
         var topics = partitions?.GroupBy(p => p.Topic)
             .Select(t => new DescribeShareGroupOffsetsRequest.Topic(t.Key, [.. t.Select(p => p.Partition)])).ToArray();
         var response = await coordinator.SendAsync(
@@ -31,7 +32,8 @@ internal static class ShareGroupOffsets
         BrokerConnection coordinator, IEnumerable<string> groups, CancellationToken cancellation)
     {
         var response = await coordinator.SendAsync(
-            new DescribeShareGroupOffsetsRequest([.. groups.Select(id => new DescribeShareGroupOffsetsRequest.Group(id, null))]), cancellation);
+            new DescribeShareGroupOffsetsRequest([.. groups.Select(id => new DescribeShareGroupOffsetsRequest.Group(id, null))]),
+            cancellation);
         return response.Groups.Where(group => group.ErrorCode == ErrorCode.None).ToDictionary(group => group.GroupId, OffsetsOf);
     }
 
@@ -48,7 +50,8 @@ internal static class ShareGroupOffsets
                 .. offsets.GroupBy(o => o.Key.Topic).Select(topic => new AlterShareGroupOffsetsRequest.Topic(
                     topic.Key, [.. topic.Select(o => new AlterShareGroupOffsetsRequest.Partition(o.Key.Partition, o.Value))])),
             ]),
-            r => r.Responses.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).Prepend(r.ErrorCode).FirstOrDefault(e => e != ErrorCode.None),
+            r => r.Responses.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).Prepend(r.ErrorCode)
+                .FirstOrDefault(e => e != ErrorCode.None),
             cancellation);
     }
 
@@ -57,17 +60,20 @@ internal static class ShareGroupOffsets
     public static async Task<Dictionary<TopicPartition, ErrorCode>> DeleteAsync(
         GroupCoordinator coordinator, IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
     {
-        if (await DescribeAsync(coordinator, cancellation) is null) return await GroupOffsets.DeleteAsync(coordinator, partitions, cancellation);
+        if (await DescribeAsync(coordinator, cancellation) is null)
+            return await GroupOffsets.DeleteAsync(coordinator, partitions, cancellation);
         var response = await coordinator.SendAsync(
             new DeleteShareGroupOffsetsRequest(
-                coordinator.GroupId, [.. partitions.Select(p => p.Topic).Distinct().Select(t => new DeleteShareGroupOffsetsRequest.Topic(t))]),
+                coordinator.GroupId,
+                [.. partitions.Select(p => p.Topic).Distinct().Select(t => new DeleteShareGroupOffsetsRequest.Topic(t))]),
             r => r.ErrorCode, cancellation);
         var results = response.Responses.ToDictionary(t => t.TopicName, t => t.ErrorCode);
         return partitions.ToDictionary(p => p, p => results[p.Topic]);
     }
 
     /// <returns>Null if this is no share group.</returns>
-    public static async Task<DescribedGroup<ShareGroupDescribeResponse.Member>?> DescribeAsync(GroupCoordinator coordinator, CancellationToken cancellation)
+    public static async Task<DescribedGroup<ShareGroupDescribeResponse.Member>?> DescribeAsync(
+        GroupCoordinator coordinator, CancellationToken cancellation)
     {
         var connection = await Retry.RunAsync(coordinator.Client.Options, coordinator.ConnectAsync, cancellation);
         if (!connection.Versions.Supports(ApiKey.ShareGroupDescribe)) return null;
@@ -78,6 +84,7 @@ internal static class ShareGroupOffsets
     }
 
     private static Dictionary<TopicPartition, Offset> OffsetsOf(DescribeShareGroupOffsetsResponse.Group group) =>
-        group.Topics.SelectMany(t => t.Partitions, (t, p) => KeyValuePair.Create(new TopicPartition(t.TopicName, p.PartitionIndex), p.StartOffset))
+        group.Topics.SelectMany(
+            t => t.Partitions, (t, p) => KeyValuePair.Create(new TopicPartition(t.TopicName, p.PartitionIndex), p.StartOffset))
             .Where(each => !each.Value.IsNone).ToDictionary();
 }

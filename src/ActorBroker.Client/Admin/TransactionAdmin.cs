@@ -59,7 +59,8 @@ internal sealed class TransactionAdmin(KafkaClient client)
         if (open.Count == 0) return open;
 
         var known = new HashSet<(long ProducerId, TopicPartition Partition)>();
-        foreach (var (_, transaction) in await ListAsync(new([], [.. open.Select(each => each.Producer.ProducerId).Distinct()]), cancellation))
+        foreach (var (_, transaction) in await ListAsync(
+            new([], [.. open.Select(each => each.Producer.ProducerId).Distinct()]), cancellation))
         {
             var (_, described) = await DescribeAsync(transaction.TransactionalId, cancellation);
             foreach (var topic in described.Topics)

@@ -18,7 +18,8 @@ internal sealed class UserAdmin(KafkaClient client)
     public Task<List<DescribeUserScramCredentialsResponse.Result>> ListAsync(IEnumerable<string> users, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, async token =>
         {
-            var request = new DescribeUserScramCredentialsRequest([.. users.Select(user => new DescribeUserScramCredentialsRequest.UserName(user))]);
+            var request = new DescribeUserScramCredentialsRequest(
+                [.. users.Select(user => new DescribeUserScramCredentialsRequest.UserName(user))]);
             var response = await (await client.ControllerAsync(token)).SendAsync(request, token);
             KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
             foreach (var result in response.Results) KafkaException.ThrowIfError(result.ErrorCode, result.ErrorMessage);

@@ -2,13 +2,16 @@ using System.Globalization;
 
 namespace ActorBroker.Client;
 
-/// <summary>The configs of a client by their Kafka names, such as <c>linger.ms</c>. hocon/client.conf explains each key and has its default.</summary>
-/// <remarks>Configs of Kafka's clients that have no counterpart here, such as <c>key.serializer</c>, are accepted and have no effect.</remarks>
+/// <summary>The configs of a client by their Kafka names, such as <c>linger.ms</c>. hocon/client.conf explains each key and has its
+/// default.</summary>
+/// <remarks>Configs of Kafka's clients that have no counterpart here, such as <c>key.serializer</c>, are accepted and have no
+/// effect.</remarks>
 public sealed class ClientSettings
 {
     private readonly Dictionary<string, string?> _given = new(StringComparer.Ordinal);
 
-    /// <summary>A record is sent only after the one before it was stored or has failed. (Also by default, records of a partition keep their order.)</summary>
+    /// <summary>A record is sent only after the one before it was stored or has failed. (Also by default, records of a partition keep their
+    /// order.)</summary>
     public static ClientSettings StrictOrder => new() { ["max.in.flight.requests.per.connection"] = "1" };
 
     /// <summary>A record is sent once and never repeated, and the broker does not answer. Records may be lost without an error.</summary>

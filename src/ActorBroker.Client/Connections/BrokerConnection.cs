@@ -137,8 +137,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends a request whose response goes to <paramref name="handler"/>: no task, timer or thread for it. Requests arrive at the broker
-    /// in the order of the calls.</summary>
+    /// <summary>Sends a request whose response goes to <paramref name="handler"/>: no task, timer or thread for it. Requests arrive at the
+    /// broker in the order of the calls.</summary>
     /// <param name="hasResponse">False: Produce with acks=0.</param>
     /// <returns>A task that ends when the request is written or has failed. It never fails itself.</returns>
     public ValueTask SendAsync<TRequest, TResponse>(
@@ -253,7 +253,8 @@ internal sealed class BrokerConnection : IAsyncDisposable
     }
 
     private async ValueTask WriteAsync(
-        ApiKey key, short version, Action<WireWriter, short> body, IResponseHandler handler, bool hasResponse, CancellationToken cancellation)
+        ApiKey key, short version, Action<WireWriter, short> body, IResponseHandler handler, bool hasResponse,
+        CancellationToken cancellation)
     {
         await _sending.WaitAsync(cancellation).ConfigureAwait(false);
         try
@@ -403,12 +404,13 @@ internal sealed class BrokerConnection : IAsyncDisposable
     }
 }
 
-/// <summary>Gets the response to one request. The connection calls one of the methods, once, and waits meanwhile: a handler must neither block
-/// nor run a user's code.</summary>
+/// <summary>Gets the response to one request. The connection calls one of the methods, once, and waits meanwhile: a handler must neither
+/// block nor run a user's code.</summary>
 internal interface IResponseHandler
 {
     /// <param name="frame">The response with its header; valid only during the call. Empty: the request has no response.</param>
-    /// <exception cref="WireException">The bytes are no response to the request. Ends the connection, and <see cref="Failed"/> is called too.</exception>
+    /// <exception cref="WireException">The bytes are no response to the request. Ends the connection, and <see cref="Failed"/> is called
+    /// too.</exception>
     void Received(ReadOnlyMemory<byte> frame);
 
     /// <summary>There will be no response. The broker may have processed the request.</summary>

@@ -11,7 +11,8 @@ internal static class ClientLogin
     /// <exception cref="ClientConfigException">User or password are missing.</exception>
     public static Func<CancellationToken, Task<SaslUser>>? From(ClientSettings settings)
     {
-        if (!settings.OneOf("security.protocol", ("PLAINTEXT", false), ("SSL", false), ("SASL_PLAINTEXT", true), ("SASL_SSL", true))) return null;
+        if (!settings.OneOf("security.protocol", ("PLAINTEXT", false), ("SSL", false), ("SASL_PLAINTEXT", true), ("SASL_SSL", true)))
+            return null;
         var mechanism = settings.OneOf(
             "sasl.mechanism", ("PLAIN", "PLAIN"), ("SCRAM-SHA-256", "SCRAM-SHA-256"), ("SCRAM-SHA-512", "SCRAM-SHA-512"),
             (OAuthBearerClient.Mechanism, OAuthBearerClient.Mechanism));
@@ -33,7 +34,8 @@ internal static class ClientLogin
     {
         try
         {
-            return await user.LogInAsync(request => connection.SendAsync(request, cancellation), request => connection.SendAsync(request, cancellation));
+            return await user.LogInAsync(
+                request => connection.SendAsync(request, cancellation), request => connection.SendAsync(request, cancellation));
         }
         catch (SaslException e)
         {
@@ -50,7 +52,8 @@ internal static class ClientLogin
         {
             return await provider(either.Token).WaitAsync(either.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is not KafkaException && !cancellation.IsCancellationRequested) // It is the program's code, so any exception is possible.
+        // It is the program's code, so any exception is possible.
+        catch (Exception e) when (e is not KafkaException && !cancellation.IsCancellationRequested)
         {
             throw new TokenException(limit.IsCancellationRequested ? "no answer" : e.Message, e);
         }

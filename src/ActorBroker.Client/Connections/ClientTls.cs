@@ -21,12 +21,14 @@ internal sealed class ClientTls
     /// <exception cref="ClientConfigException">A certificate can't be read.</exception>
     public static ClientTls? From(ClientSettings settings)
     {
-        if (!settings.OneOf("security.protocol", ("PLAINTEXT", false), ("SSL", true), ("SASL_PLAINTEXT", false), ("SASL_SSL", true))) return null;
+        if (!settings.OneOf("security.protocol", ("PLAINTEXT", false), ("SSL", true), ("SASL_PLAINTEXT", false), ("SASL_SSL", true)))
+            return null;
         try
         {
             return new(TlsSettings.From(key => settings[key]), settings.Text("ssl.endpoint.identification.algorithm").Length > 0);
         }
-        catch (Exception e) when (e is FormatException or CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception e)
+            when (e is FormatException or CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new ClientConfigException($"The certificates of the ssl. keys can't be used: {e.Message}");
         }
@@ -47,7 +49,8 @@ internal sealed class ClientTls
         {
             await encrypted.DisposeAsync().ConfigureAwait(false);
             if (e is AuthenticationException) throw new IOException((e.InnerException ?? e).Message);
-            if (e is IOException) throw new IOException("the other side has ended the TLS handshake. Does this listener use TLS (security.protocol)?");
+            if (e is IOException)
+                throw new IOException("the other side has ended the TLS handshake. Does this listener use TLS (security.protocol)?");
             throw;
         }
     }

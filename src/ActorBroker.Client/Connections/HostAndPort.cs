@@ -14,7 +14,8 @@ internal readonly record struct HostAndPort(string Host, int Port)
         address = default;
         text = text?.Trim();
         if (string.IsNullOrEmpty(text)) return false;
-        var schemeEnd = text.IndexOf("://", StringComparison.Ordinal); // As in advertised.listeners, and in the line that a broker prints when it is ready.
+        // As in advertised.listeners, and in the line that a broker prints when it is ready.
+        var schemeEnd = text.IndexOf("://", StringComparison.Ordinal);
         if (schemeEnd >= 0) text = text[(schemeEnd + 3)..];
         if (text.All(char.IsAsciiDigit)) text = $"127.0.0.1:{text}";
         var bracket = text.LastIndexOf(']');

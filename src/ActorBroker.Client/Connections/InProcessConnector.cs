@@ -39,10 +39,12 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
         if (!old.IsNobody()) Successors.AddOrUpdate(old, gateway);
     }
 
-    public static ClientOptions OptionsFor(IActorRef gateway, ClientSettings settings) => OptionsFor(gateway, settings, TlsTransport.ConnectorOf(settings));
+    public static ClientOptions OptionsFor(IActorRef gateway, ClientSettings settings) =>
+        OptionsFor(gateway, settings, TlsTransport.ConnectorOf(settings));
 
     /// <inheritdoc cref="InProcessConnector(IActorRef, Connect, string, string)"/>
-    public static ClientOptions OptionsFor(IActorRef gateway, ClientSettings settings, Connect toOthers, string? user = null, string? address = null) =>
+    public static ClientOptions OptionsFor(
+        IActorRef gateway, ClientSettings settings, Connect toOthers, string? user = null, string? address = null) =>
         new(settings) { BootstrapServers = [Address], Connect = new InProcessConnector(gateway, toOthers, user, address).ConnectAsync };
 
     /// <inheritdoc cref="Connect"/>

@@ -48,7 +48,8 @@ internal sealed class TlsTransport(Socket socket, Stream stream) : DuplexStream
         try
         {
             await socket.ConnectAsync(address.Host, address.Port, cancellation);
-            return new TlsTransport(socket, await tls.EncryptAsync(new NetworkStream(socket, ownsSocket: false), address.Host, cancellation));
+            return new TlsTransport(
+                socket, await tls.EncryptAsync(new NetworkStream(socket, ownsSocket: false), address.Host, cancellation));
         }
         catch (Exception e) // Also after a cancellation, no other code can close the socket.
         {

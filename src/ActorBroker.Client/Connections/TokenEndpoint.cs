@@ -28,8 +28,8 @@ internal sealed class TokenEndpoint(Uri url, string id, string secret, string? s
         var secret = settings["sasl.oauthbearer.client.credentials.client.secret"] ?? jaas?.Options.GetValueOrDefault("clientSecret");
         if (text is null || id is null || secret is null)
             throw new ClientConfigException(
-                "OAUTHBEARER needs a TokenProvider, or sasl.oauthbearer.token.endpoint.url with sasl.oauthbearer.client.credentials.client.id and "
-                + "sasl.oauthbearer.client.credentials.client.secret.");
+                "OAUTHBEARER needs a TokenProvider, or sasl.oauthbearer.token.endpoint.url with "
+                + "sasl.oauthbearer.client.credentials.client.id and sasl.oauthbearer.client.credentials.client.secret.");
         return Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"
             ? new(url, id, secret, settings["sasl.oauthbearer.scope"] ?? jaas?.Options.GetValueOrDefault("scope"), TimeProvider.System)
             : throw settings.Problem("sasl.oauthbearer.token.endpoint.url", "an address that starts with https://");
@@ -59,7 +59,8 @@ internal sealed class TokenEndpoint(Uri url, string id, string secret, string? s
     private async Task<(string Token, TimeSpan Lifetime)> RequestAsync(CancellationToken cancellation)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, url);
-        request.Headers.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{id}:{secret}")));
+        request.Headers.Authorization = new AuthenticationHeaderValue(
+            "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{id}:{secret}")));
         var form = new Dictionary<string, string> { ["grant_type"] = "client_credentials" };
         if (scope is not null) form["scope"] = scope;
         request.Content = new FormUrlEncodedContent(form);
@@ -71,7 +72,9 @@ internal sealed class TokenEndpoint(Uri url, string id, string secret, string? s
         using var answer = JsonDocument.Parse(text);
         var token = answer.RootElement.TryGetProperty("access_token", out var value) ? value.GetString() : null;
         var lifetime = answer.RootElement.TryGetProperty("expires_in", out var expires) // A number, but some providers send text.
-            && double.TryParse(expires.ToString(), CultureInfo.InvariantCulture, out var seconds) ? TimeSpan.FromSeconds(seconds) : TimeSpan.Zero;
+            && double.TryParse(expires.ToString(), CultureInfo.InvariantCulture, out var seconds)
+                ? TimeSpan.FromSeconds(seconds)
+                : TimeSpan.Zero;
         return (token ?? throw new JsonException($"{url} returned no access_token."), lifetime);
     }
 }

@@ -5,8 +5,8 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>
-/// A partition of a consumer, with its fetched records and three offsets: the next one to fetch, the next one for the application, and the end of
-/// the records that the application has finished.
+/// A partition of a consumer, with its fetched records and three offsets: the next one to fetch, the next one for the application, and the
+/// end of the records that the application has finished.
 /// </summary>
 /// <remarks>Committable ≤ Position ≤ Next. Guarded by the lock of <see cref="ConsumerPartitions"/>.</remarks>
 internal sealed class AssignedPartition(TopicPartition id)
@@ -31,7 +31,8 @@ internal sealed class AssignedPartition(TopicPartition id)
     /// <summary>The offset of the next fetch. None: it must be looked up, see <see cref="WasOutOfRange"/>.</summary>
     public Offset Next { get; private set; } = Offset.None;
 
-    /// <summary>The leader epoch of the last fetched record, by which the leader finds out whether the log was truncated since (KIP-320).</summary>
+    /// <summary>The leader epoch of the last fetched record, by which the leader finds out whether the log was truncated since
+    /// (KIP-320).</summary>
     public Epoch LastEpoch => _epochs.Count == 0 ? Epoch.None : _epochs[^1].Epoch;
 
     /// <summary>The last position was outside of the log, so the committed offset does not help either.</summary>
@@ -58,7 +59,8 @@ internal sealed class AssignedPartition(TopicPartition id)
     /// offset.</summary>
     public Offset End { get; private set; } = Offset.None;
 
-    /// <summary>The last commit of this consumer, or the offset at which it started. None: there was no commit since the position was set.</summary>
+    /// <summary>The last commit of this consumer, or the offset at which it started. None: there was no commit since the position was
+    /// set.</summary>
     public Offset Committed { get; set; } = Offset.None;
 
     /// <summary>Set while the application finishes records in any order.</summary>
@@ -189,7 +191,8 @@ internal sealed class AssignedPartition(TopicPartition id)
         switch (head.ErrorCode)
         {
             case ErrorCode.None when head.DivergingEpoch is { } end:
-                if (options.OffsetReset == OffsetReset.None) return Fail(ErrorCode.OffsetOutOfRange, $"the log was truncated to offset {end.EndOffset}");
+                if (options.OffsetReset == OffsetReset.None)
+                    return Fail(ErrorCode.OffsetOutOfRange, $"the log was truncated to offset {end.EndOffset}");
                 Seek(Offset.Min(Position, end.EndOffset));
                 return FetchResult.Truncated;
             case ErrorCode.None:
@@ -258,6 +261,7 @@ internal enum FetchResult
     /// <summary>The log no longer has, or does not have yet, the offset.</summary>
     OutOfRange,
 
-    /// <summary>A leader without the last records was elected, so these are lost. The consumer continues at the end of what both logs have.</summary>
+    /// <summary>A leader without the last records was elected, so these are lost. The consumer continues at the end of what both logs
+    /// have.</summary>
     Truncated,
 }

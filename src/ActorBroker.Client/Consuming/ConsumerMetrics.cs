@@ -20,7 +20,8 @@ internal static class ConsumerMetrics
         "kafka.consumer.dead-letters", "{message}", "Records that workers could not process, and that are in the dead-letter topic");
 
     private static readonly Counter<long> StuckMembers = ClientTelemetry.Meter.CreateCounter<long>(
-        "kafka.consumer.stuck", "{member}", "Members that left their group because the application did not go on within max.poll.interval.ms");
+        "kafka.consumer.stuck", "{member}",
+        "Members that left their group because the application did not go on within max.poll.interval.ms");
 
     static ConsumerMetrics() => ClientTelemetry.Meter.CreateObservableGauge(
         "kafka.consumer.records-lag", Lags, "{record}", "Records of a partition that the consumer has not read yet");
@@ -42,7 +43,8 @@ internal static class ConsumerMetrics
 
     public static void DeadLetter(TopicPartition partition, string? group) => DeadLetters.Add(1, Tags(partition, group));
 
-    public static void Stuck(string group) => StuckMembers.Add(1, new KeyValuePair<string, object?>("messaging.consumer.group.name", group));
+    public static void Stuck(string group) =>
+        StuckMembers.Add(1, new KeyValuePair<string, object?>("messaging.consumer.group.name", group));
 
     private static IEnumerable<Measurement<long>> Lags()
     {

@@ -29,8 +29,8 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
     /// <summary>When the application last asked for records, or there were none.</summary>
     private long _askedAt;
 
-    /// <summary>The application must first finish or drop the record for which the member has left the group. Otherwise it would get the same record
-    /// again.</summary>
+    /// <summary>The application must first finish or drop the record for which the member has left the group. Otherwise it would get the
+    /// same record again.</summary>
     public bool IsStuck
     {
         get
@@ -120,8 +120,8 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         lock (_lock) return _partitions.TryGetValue(partition, out var found) ? found.EpochBefore(offset) : Epoch.None;
     }
 
-    /// <summary>The offsets were committed. If the application has set a position back since, they do not count, as it wants to read and commit
-    /// these records again.</summary>
+    /// <summary>The offsets were committed. If the application has set a position back since, they do not count, as it wants to read and
+    /// commit these records again.</summary>
     public void Committed(IReadOnlyDictionary<TopicPartition, Offset> offsets)
     {
         lock (_lock)
@@ -242,8 +242,8 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
             return partitions.Any(p => _partitions.TryGetValue(p, out var found) && HasUnfinished(found));
     }
 
-    /// <summary>Looks for an application that makes no progress for longer than <see cref="ConsumerOptions.MaxPollInterval"/>. Called with each
-    /// heartbeat.</summary>
+    /// <summary>Looks for an application that makes no progress for longer than <see cref="ConsumerOptions.MaxPollInterval"/>. Called with
+    /// each heartbeat.</summary>
     /// <returns>What it does not do; null: it works.</returns>
     public string? FindStuck(TimeProvider time)
     {
@@ -305,7 +305,8 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
             long room = options.MaxBufferedBytes;
             foreach (var partition in _sorted)
                 if (!partition.IsPaused) room -= partition.WaitingBytes; // The others must not wait for the end of a pause.
-            var share = (int)Math.Clamp(room / Math.Max(1, metadata.Brokers.Count), 0, options.FetchMaxBytes); // All leaders may answer at once.
+            // All leaders may answer at once.
+            var share = (int)Math.Clamp(room / Math.Max(1, metadata.Brokers.Count), 0, options.FetchMaxBytes);
             foreach (var partition in _sorted)
             {
                 var leader = metadata.LeaderOf(partition.Id);

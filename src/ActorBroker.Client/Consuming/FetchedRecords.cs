@@ -7,8 +7,8 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>
 /// Records of one partition from a Fetch response, which one reader decodes one by one. They stay in the buffer of the response.
 /// </summary>
-/// <remarks>The reader calls <see cref="MoveNext"/>, <see cref="Accept"/> and <see cref="Finish"/>. Other threads may read the offsets, and stop the
-/// reader.</remarks>
+/// <remarks>The reader calls <see cref="MoveNext"/>, <see cref="Accept"/> and <see cref="Finish"/>. Other threads may read the offsets, and
+/// stop the reader.</remarks>
 /// <param name="from">The offset of the request. The first batch may start before it.</param>
 /// <param name="end">The offset after the last batch.</param>
 /// <param name="aborted">With read_committed: the transactions whose records are skipped. Null: return all records.</param>
@@ -29,7 +29,8 @@ internal sealed class FetchedRecords(
 
     public TopicPartition Partition { get; } = partition;
 
-    /// <summary>The assignment for which they were fetched. If the consumer loses the partition and gets it again, that is another one.</summary>
+    /// <summary>The assignment for which they were fetched. If the consumer loses the partition and gets it again, that is another
+    /// one.</summary>
     public AssignedPartition? Owner { get; init; }
 
     public Offset End { get; } = end;
@@ -117,7 +118,8 @@ internal sealed class FetchedRecords(
         while (Next() is { IsEmpty: false } bytes)
         {
             RecordBatchHeader.TryRead(bytes.Span, out _header);
-            if (_header.Crc != RecordBatchHeader.ComputeCrc(bytes.Span)) throw new RecordFormatException(ErrorCode.CorruptMessage, "the CRC of a batch is wrong");
+            if (_header.Crc != RecordBatchHeader.ComputeCrc(bytes.Span))
+                throw new RecordFormatException(ErrorCode.CorruptMessage, "the CRC of a batch is wrong");
             var batch = new RecordCursor(bytes, maxDecompressedBytes);
             _batch?.Dispose();
             _batch = batch;

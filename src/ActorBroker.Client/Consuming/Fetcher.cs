@@ -15,7 +15,8 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
     /// <summary>From version 13 on, requests have topic ids instead of names.</summary>
     public const short MaxVersion = 12;
 
-    /// <summary>The pause after an empty response while other partitions are full, because then the broker answers without waiting for records.</summary>
+    /// <summary>The pause after an empty response while other partitions are full, because then the broker answers without waiting for
+    /// records.</summary>
     private static readonly TimeSpan EmptyPause = TimeSpan.FromMilliseconds(50);
 
     private readonly ILogger _log = client.Options.Logging.CreateLogger<Fetcher>();
@@ -32,7 +33,8 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
 
     public async Task RunAsync(CancellationToken stop)
     {
-        using var timer = _time.CreateTimer(_ => partitions.FetchIsDue.Set(), null, client.Options.MaxMetadataAge, client.Options.MaxMetadataAge);
+        using var timer = _time.CreateTimer(
+            _ => partitions.FetchIsDue.Set(), null, client.Options.MaxMetadataAge, client.Options.MaxMetadataAge);
         client.MetadataChanged += OnMetadataChanged;
         try
         {

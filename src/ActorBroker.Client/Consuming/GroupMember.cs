@@ -9,10 +9,11 @@ namespace ActorBroker.Client.Consuming;
 internal sealed record Subscription(IReadOnlyCollection<string> Topics, string? Pattern);
 
 /// <summary>
-/// A member of a group by the consumer protocol (KIP-848): the broker assigns partitions, and the member reaches its assignment in steps that the
-/// heartbeats report. First it releases partitions, then it gets those that other members have released.
+/// A member of a group by the consumer protocol (KIP-848): the broker assigns partitions, and the member reaches its assignment in steps
+/// that the heartbeats report. First it releases partitions, then it gets those that other members have released.
 /// </summary>
-/// <remarks>No clock and no sending here. The member reads only <see cref="Owned"/> partitions. It joins in epoch 0, and owns nothing then.</remarks>
+/// <remarks>No clock and no sending here. The member reads only <see cref="Owned"/> partitions. It joins in epoch 0, and owns nothing
+/// then.</remarks>
 /// <param name="id">Chosen by the member, for its whole life (KIP-1082).</param>
 internal sealed class GroupMember(string groupId, string id, ConsumerOptions options, Subscription subscription)
 {
@@ -98,8 +99,8 @@ internal sealed class GroupMember(string groupId, string id, ConsumerOptions opt
         (Epoch, _sendsAll, MayBeInGroup) = (0, true, false);
     }
 
-    /// <summary>The last request of the member. The partitions of a static member stay reserved until its session ends, so that its process can be
-    /// restarted without a rebalance.</summary>
+    /// <summary>The last request of the member. The partitions of a static member stay reserved until its session ends, so that its process
+    /// can be restarted without a rebalance.</summary>
     public ConsumerGroupHeartbeatRequest Leave() => new()
     {
         GroupId = groupId,

@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>What a consumer does when the group changes its partitions. One call at a time; the member sends heartbeats meanwhile.</summary>
+/// <summary>What a consumer does when the group changes its partitions. One call at a time; the member sends heartbeats
+/// meanwhile.</summary>
 internal interface IAssignmentListener
 {
     /// <param name="topicIds">Null: the group assigns topics by their names.</param>

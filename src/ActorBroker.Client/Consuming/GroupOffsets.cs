@@ -3,7 +3,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>The member that commits, and its generation. The coordinator accepts <see cref="NoMember"/> only while the group has no members.</summary>
+/// <summary>The member that commits, and its generation. The coordinator accepts <see cref="NoMember"/> only while the group has no
+/// members.</summary>
 internal readonly record struct Committer(int Generation, string MemberId, string? InstanceId)
 {
     public static readonly Committer NoMember = new(-1, "", null);
@@ -16,10 +17,12 @@ internal static class GroupOffsets
     private const short LastVersionWithTopicNames = 9;
 
     /// <param name="partitions">Null: all partitions.</param>
-    /// <param name="requireStable">Wait for the end of transactions that commit offsets, as a consumer must before it continues there.</param>
+    /// <param name="requireStable">Wait for the end of transactions that commit offsets, as a consumer must before it continues
+    /// there.</param>
     /// <returns>The committed offsets, without partitions that have none.</returns>
     public static async Task<Dictionary<TopicPartition, Offset>> FetchAsync(
-        GroupCoordinator coordinator, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken cancellation, bool requireStable = false)
+        GroupCoordinator coordinator, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken cancellation,
+        bool requireStable = false)
     {
         var topics = partitions?.GroupBy(p => p.Topic)
             .Select(t => new OffsetFetchRequest.Topic(t.Key, [.. t.Select(p => p.Partition)])).ToArray();
@@ -33,8 +36,8 @@ internal static class GroupOffsets
         return offsets;
     }
 
-    /// <param name="epochBefore">The leader epoch of the last record before an offset, by which the next owner of the partition finds out whether the log
-    /// was truncated (KIP-320). Null: unknown.</param>
+    /// <param name="epochBefore">The leader epoch of the last record before an offset, by which the next owner of the partition finds out
+    /// whether the log was truncated (KIP-320). Null: unknown.</param>
     /// <param name="topicIds">If it has all topics, an offset of a deleted topic can't become that of a new one with its name.</param>
     /// <exception cref="KafkaException">The commit failed for some partitions. Has the first error.</exception>
     public static async Task CommitAsync(

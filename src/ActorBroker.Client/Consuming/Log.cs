@@ -8,7 +8,8 @@ internal static partial class Log
     [LoggerMessage(9001, LogLevel.Debug, "A fetch from broker {Leader} failed and is repeated: {Reason}")]
     public static partial void FetchFailed(ILogger logger, BrokerId leader, string reason);
 
-    [LoggerMessage(9002, LogLevel.Warning, "The offsets where the consumer starts are not available yet, and are requested again: {Reason}")]
+    [LoggerMessage(
+        9002, LogLevel.Warning, "The offsets where the consumer starts are not available yet, and are requested again: {Reason}")]
     public static partial void LookupFailed(ILogger logger, string reason);
 
     [LoggerMessage(9003, LogLevel.Debug, "The request for metadata failed and is repeated: {Reason}")]
@@ -18,7 +19,8 @@ internal static partial class Log
     public static partial void OutOfRange(ILogger logger, TopicPartition partition, OffsetReset reset);
 
     [LoggerMessage(9005, LogLevel.Warning,
-        "{Partition} has lost records that this consumer has read: a leader without them was elected. The consumer continues where the logs diverge")]
+        "{Partition} has lost records that this consumer has read: a leader without them was elected. "
+        + "The consumer continues where the logs diverge")]
     public static partial void Truncated(ILogger logger, TopicPartition partition);
 
     [LoggerMessage(9006, LogLevel.Information, "{Group}: assigned {Partitions}")]
@@ -37,11 +39,12 @@ internal static partial class Log
     public static partial void HeartbeatFailed(ILogger logger, string group, string reason);
 
     [LoggerMessage(9011, LogLevel.Warning,
-        "{Group}: this member leaves the group, because the application did not {Stuck} within max.poll.interval.ms = {Limit}. It joins again when "
-        + "the application does so")]
+        "{Group}: this member leaves the group, because the application did not {Stuck} within max.poll.interval.ms = {Limit}. "
+        + "It joins again when the application does so")]
     public static partial void Stuck(ILogger logger, string group, string stuck, TimeSpan limit);
 
-    [LoggerMessage(9012, LogLevel.Warning, "{Group}: the member could not leave the group, which waits for the end of its session: {Reason}")]
+    [LoggerMessage(
+        9012, LogLevel.Warning, "{Group}: the member could not leave the group, which waits for the end of its session: {Reason}")]
     public static partial void LeaveFailed(ILogger logger, string group, string reason);
 
     [LoggerMessage(9015, LogLevel.Warning, "{Group}: the member releases records that it can't read: {Reason}")]

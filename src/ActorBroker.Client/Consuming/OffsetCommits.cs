@@ -9,7 +9,8 @@ internal sealed class OffsetCommits(GroupCoordinator coordinator, ConsumerPartit
     private readonly SemaphoreSlim _one = new(1, 1);
 
     /// <param name="choose">Returns the offset to commit of a partition; none: do not commit it.</param>
-    /// <exception cref="KafkaException">The coordinator refused the commit, for example because the group has removed the member.</exception>
+    /// <exception cref="KafkaException">The coordinator refused the commit, for example because the group has removed the
+    /// member.</exception>
     public async Task CommitAsync(Func<AssignedPartition, Offset> choose, CancellationToken cancellation)
     {
         await _one.WaitAsync(cancellation);
@@ -35,7 +36,8 @@ internal sealed class OffsetCommits(GroupCoordinator coordinator, ConsumerPartit
     }
 
     /// <summary>Commits offsets with a transaction, which has the results of their records.</summary>
-    /// <exception cref="KafkaException"><see cref="ErrorCode.StaleMemberEpoch"/>: another member may have processed these records too.</exception>
+    /// <exception cref="KafkaException"><see cref="ErrorCode.StaleMemberEpoch"/>: another member may have processed these records
+    /// too.</exception>
     public async Task CommitAsync(
         Transaction transaction, IReadOnlyDictionary<AssignedPartition, Offset> ends, CancellationToken cancellation)
     {

@@ -11,8 +11,8 @@ namespace ActorBroker.Client.Consuming;
 /// <param name="start">The offset of the first record.</param>
 internal sealed class OffsetTracker(Offset start)
 {
-    /// <summary>A ring of offsets in ascending order, from the lowest unfinished one on. Finished ones are stored as their complement, which is
-    /// negative.</summary>
+    /// <summary>A ring of offsets in ascending order, from the lowest unfinished one on. Finished ones are stored as their complement,
+    /// which is negative.</summary>
     private long[] _ring = new long[16];
     private int _first;
     private int _count;
@@ -35,7 +35,8 @@ internal sealed class OffsetTracker(Offset start)
         Unfinished++;
     }
 
-    /// <summary>The log has no further records for the application before this offset, for example because a transaction ends there.</summary>
+    /// <summary>The log has no further records for the application before this offset, for example because a transaction ends
+    /// there.</summary>
     public void SkipTo(Offset offset) => _end = Offset.Max(_end, offset);
 
     /// <summary>The application has finished a record.</summary>

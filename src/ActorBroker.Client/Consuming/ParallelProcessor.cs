@@ -11,7 +11,8 @@ internal sealed class ParallelProcessor<T>(
     private const int MaxWaiting = 100;
 
     private readonly Channel<Record<T>>[] _lanes =
-        [.. Enumerable.Range(0, concurrency).Select(_ => Channel.CreateBounded<Record<T>>(new BoundedChannelOptions(MaxWaiting) { SingleReader = true }))];
+        [.. Enumerable.Range(0, concurrency)
+            .Select(_ => Channel.CreateBounded<Record<T>>(new BoundedChannelOptions(MaxWaiting) { SingleReader = true }))];
     private uint _next;
 
     public async Task RunAsync(CancellationToken cancellation)

@@ -14,7 +14,8 @@ internal sealed class PositionLookup(
     {
         if (wanted.Count == 0) return;
         var committed = coordinator is null ? []
-            : await GroupOffsets.FetchAsync(coordinator, [.. wanted.Where(p => !p.WasOutOfRange).Select(p => p.Id)], cancellation, requireStable: true);
+            : await GroupOffsets.FetchAsync(
+                coordinator, [.. wanted.Where(p => !p.WasOutOfRange).Select(p => p.Id)], cancellation, requireStable: true);
         var reset = new List<AssignedPartition>();
         foreach (var partition in wanted)
             if (committed.TryGetValue(partition.Id, out var offset)) partitions.Found(partition, offset, isCommitted: true);
@@ -27,7 +28,8 @@ internal sealed class PositionLookup(
     private async Task ResetAsync(List<AssignedPartition> reset, CancellationToken cancellation)
     {
         var timestamp = options.OffsetReset == OffsetReset.Earliest ? OffsetQueries.Earliest : OffsetQueries.Latest;
-        var offsets = await OffsetQueries.ListAsync(client, reset.ToDictionary(p => p.Id, _ => timestamp), cancellation, options.IsolationLevel);
+        var offsets = await OffsetQueries.ListAsync(
+            client, reset.ToDictionary(p => p.Id, _ => timestamp), cancellation, options.IsolationLevel);
         foreach (var partition in reset) partitions.Found(partition, offsets[partition.Id], isCommitted: false);
     }
 

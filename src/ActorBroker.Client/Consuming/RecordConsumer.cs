@@ -85,13 +85,14 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
     /// <exception cref="KafkaException">The group has refused this member.</exception>
     public Task JoinedAsync(CancellationToken cancellation) => _membership?.Joined.WaitAsync(cancellation) ?? Task.CompletedTask;
 
-    /// <summary>Reads these partitions without becoming a member of the group. Offsets can still be committed if it has no members. Returns when
-    /// the positions are known.</summary>
+    /// <summary>Reads these partitions without becoming a member of the group. Offsets can still be committed if it has no members. Returns
+    /// when the positions are known.</summary>
     /// <param name="positions">The first offset to read; <see cref="Offset.None"/>: the committed offset, or as
     /// <see cref="ConsumerOptions.OffsetReset"/> says.</param>
     public async Task AssignAsync(IReadOnlyDictionary<TopicPartition, Offset> positions, CancellationToken cancellation)
     {
-        if (_membership is not null) throw new InvalidOperationException("The consumer is a member of a group, which assigns its partitions");
+        if (_membership is not null)
+            throw new InvalidOperationException("The consumer is a member of a group, which assigns its partitions");
         await Retry.RunAsync(
             _client.Options, token => _client.RefreshAsync([.. positions.Keys.Select(p => p.Topic).Distinct()], token), cancellation);
         Partitions.Remove(Assigned.Where(p => !positions.ContainsKey(p)));
@@ -110,7 +111,8 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
     {
         FetchedRecords? records;
         while (!TryNext(out records)) await Partitions.IsReadable.WaitAsync(cancellation);
-        if (_options.CommitsOnReceipt) await CommitAsync(p => p.Id == records.Partition ? Newer(p, records.End) : Offset.None, cancellation);
+        if (_options.CommitsOnReceipt)
+            await CommitAsync(p => p.Id == records.Partition ? Newer(p, records.End) : Offset.None, cancellation);
         return records;
     }
 
@@ -168,8 +170,10 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         return copies;
     }
 
-    /// <summary>Commits the offsets after the records that the application has received, or has finished if it does so in any order.</summary>
-    /// <exception cref="KafkaException">The coordinator refused the commit, for example because the group has removed the member.</exception>
+    /// <summary>Commits the offsets after the records that the application has received, or has finished if it does so in any
+    /// order.</summary>
+    /// <exception cref="KafkaException">The coordinator refused the commit, for example because the group has removed the
+    /// member.</exception>
     public Task CommitAsync(CancellationToken cancellation) =>
         CommitAsync(p => Newer(p, p.Tracker is null ? p.Position : p.Committable), cancellation);
 
@@ -182,10 +186,11 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         _commits!.CommitAsync(transaction, ends, cancellation);
 
     /// <summary>Offsets that the group has committed, without partitions that have none.</summary>
-    public Task<Dictionary<TopicPartition, Offset>> CommittedAsync(IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation) =>
+    public Task<Dictionary<TopicPartition, Offset>> CommittedAsync(
+        IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation) =>
         GroupOffsets.FetchAsync(
-            _coordinator ?? throw new InvalidOperationException("Only a consumer with a group has committed offsets"), partitions, cancellation,
-            requireStable: true);
+            _coordinator ?? throw new InvalidOperationException("Only a consumer with a group has committed offsets"),
+            partitions, cancellation, requireStable: true);
 
     /// <summary>The offsets of records by their time, see <see cref="OffsetQueries"/>.</summary>
     public Task<Dictionary<TopicPartition, Offset>> FindAsync(
@@ -202,7 +207,8 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         if (_stop.IsCancellationRequested) return;
         ConsumerMetrics.Remove(this);
         _closeLimit.CancelAfter(_client.Options.RetryTimeout);
-        if (BeforeLeaving is { } transactions) await transactions().WaitAsync(_closeLimit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (BeforeLeaving is { } transactions)
+            await transactions().WaitAsync(_closeLimit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         EndReading();
         using (var limit = new CancellationTokenSource(_client.Options.ConnectTimeout, _client.Options.Time))
             if (_options.AutoCommit) await TryCommitAsync(limit.Token);
@@ -271,7 +277,8 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
             await _callbacks.WaitAsync(_closeLimit.Token);
             try
             {
-                await Task.Run(() => TryCallAsync(callback, partitions)).WaitAsync(_options.MaxPollInterval, _client.Options.Time, _closeLimit.Token);
+                await Task.Run(() => TryCallAsync(callback, partitions))
+                    .WaitAsync(_options.MaxPollInterval, _client.Options.Time, _closeLimit.Token);
             }
             finally
             {
@@ -284,7 +291,8 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         }
     }
 
-    private async Task TryCallAsync(Func<IReadOnlyCollection<TopicPartition>, Task> callback, IReadOnlyCollection<TopicPartition> partitions)
+    private async Task TryCallAsync(
+        Func<IReadOnlyCollection<TopicPartition>, Task> callback, IReadOnlyCollection<TopicPartition> partitions)
     {
         try
         {
@@ -318,8 +326,8 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         }
     }
 
-    /// <summary>Commits what the application has finished. After an error the next commit covers these records too, or the next owner of the
-    /// partition reads them again.</summary>
+    /// <summary>Commits what the application has finished. After an error the next commit covers these records too, or the next owner of
+    /// the partition reads them again.</summary>
     private async Task TryCommitAsync(CancellationToken cancellation)
     {
         if (_commits is null) return;

@@ -58,8 +58,8 @@ internal static class RecordTimes
             }
         }, cancellation);
 
-    /// <summary>The batch with this offset, and further ones up to <paramref name="maxBytes"/>; null if the log does not have the offset. Uses the
-    /// client's metadata.</summary>
+    /// <summary>The batch with this offset, and further ones up to <paramref name="maxBytes"/>; null if the log does not have the offset.
+    /// Uses the client's metadata.</summary>
     public static async Task<FetchedRecords?> FetchAsync(
         KafkaClient client, TopicPartition partition, Offset offset, int maxBytes, CancellationToken cancellation,
         IsolationLevel isolation = IsolationLevel.ReadUncommitted)

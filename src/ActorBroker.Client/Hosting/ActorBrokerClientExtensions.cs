@@ -11,10 +11,10 @@ namespace ActorBroker.Client;
 /// <summary>Adds the client to a program's host.</summary>
 public static class ActorBrokerClientExtensions
 {
-    /// <summary>Connects the program's actor system to brokers. The program also starts when none of them runs yet: records that it sends wait for up to
-    /// <c>max.block.ms</c>.</summary>
-    /// <remarks>Actors that are added after this call can use the client at once. When the host stops, the client delivers what they have sent, before
-    /// the actor system stops.</remarks>
+    /// <summary>Connects the program's actor system to brokers. The program also starts when none of them runs yet: records that it sends
+    /// wait for up to <c>max.block.ms</c>.</summary>
+    /// <remarks>Actors that are added after this call can use the client at once. When the host stops, the client delivers what they have
+    /// sent, before the actor system stops.</remarks>
     /// <param name="builder">The builder of the program's actor system.</param>
     /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas. Any broker knows the others.</param>
     /// <param name="settings">Other configs, which override the section <c>actorbroker.client</c> of the Akka configuration.</param>
@@ -35,15 +35,16 @@ public static class ActorBrokerClientExtensions
         this AkkaConfigurationBuilder builder, Func<ActorSystem, IActorRef> gateway, ClientSettings? settings = null) =>
         builder.With(new ClientSetup(settings ?? new(), gateway));
 
-    /// <summary>Adds an <see cref="ActorBrokerClient"/> that other services can have as a constructor parameter: that of the program's actor
-    /// system.</summary>
+    /// <summary>Adds an <see cref="ActorBrokerClient"/> that other services can have as a constructor parameter: that of the program's
+    /// actor system.</summary>
     /// <returns>The same services.</returns>
     public static IServiceCollection AddActorBrokerClient(this IServiceCollection services) =>
         services.AddSingleton(provider => ActorBrokerClient.Get(provider.GetRequiredService<ActorSystem>()));
 
-    /// <summary>Adds an <see cref="ActorBrokerClient"/> to a program without actors. Other services can have it as a constructor parameter.</summary>
-    /// <remarks>The program also starts when no broker runs yet. The client stops after all hosted services, when their records are delivered or the
-    /// host's <c>ShutdownTimeout</c> is over.</remarks>
+    /// <summary>Adds an <see cref="ActorBrokerClient"/> to a program without actors. Other services can have it as a constructor
+    /// parameter.</summary>
+    /// <remarks>The program also starts when no broker runs yet. The client stops after all hosted services, when their records are
+    /// delivered or the host's <c>ShutdownTimeout</c> is over.</remarks>
     /// <param name="services">The host's services.</param>
     /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas. Any broker knows the others.</param>
     /// <param name="settings">Other configs; null: their defaults.</param>

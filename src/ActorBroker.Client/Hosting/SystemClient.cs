@@ -11,13 +11,14 @@ namespace ActorBroker.Client.Hosting;
 
 /// <summary>The client of an actor system. It starts when a class first asks for it, and stops before the system does.</summary>
 /// <remarks>
-/// What the program has sent is delivered in two phases of the coordinated shutdown. <c>service-requests-done</c> comes before a broker in the same
-/// system stops. <c>before-actor-system-terminate</c> is the last one with running actors; after it, records are refused. Each waits no longer than
-/// the phase's timeout. Before them, in <c>service-unbind</c>, the sources of streams commit and leave their groups.
+/// What the program has sent is delivered in two phases of the coordinated shutdown. <c>service-requests-done</c> comes before a broker in
+/// the same system stops. <c>before-actor-system-terminate</c> is the last one with running actors; after it, records are refused. Each
+/// waits no longer than the phase's timeout. Before them, in <c>service-unbind</c>, the sources of streams commit and leave their groups.
 /// </remarks>
 internal sealed class SystemClient : IExtension
 {
-    /// <summary>The client gives up so long before the end of a phase's timeout, so that Akka does not report the phase as failed.</summary>
+    /// <summary>The client gives up so long before the end of a phase's timeout, so that Akka does not report the phase as
+    /// failed.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(500);
 
     private SystemClient(ExtendedActorSystem system)

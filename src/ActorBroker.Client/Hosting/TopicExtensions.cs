@@ -6,8 +6,8 @@ namespace ActorBroker.Client;
 /// <summary>Adds topics to a program's actor system, after <c>WithActorBroker</c>.</summary>
 public static class TopicExtensions
 {
-    /// <summary>Adds an actor that stores values in a topic. Classes have it as a constructor parameter: <c>IRequiredActor&lt;Topic&lt;T&gt;&gt;</c>.
-    /// See <see cref="Topic{T}"/> for its messages.</summary>
+    /// <summary>Adds an actor that stores values in a topic. Classes have it as a constructor parameter:
+    /// <c>IRequiredActor&lt;Topic&lt;T&gt;&gt;</c>. See <see cref="Topic{T}"/> for its messages.</summary>
     /// <param name="builder">The builder of the program's actor system.</param>
     /// <param name="topic">A type of values has one topic.</param>
     /// <param name="key">Values with the same key keep their order. Null: no keys.</param>

@@ -14,17 +14,18 @@ public static class TopicWorkerExtensions
 
     /// <summary>Processes the records of a topic by actors, one for each key.</summary>
     /// <remarks>
-    /// <para>The worker of a key gets one record at a time as <see cref="Akka.Delivery.ConsumerController.Delivery{T}"/>, whose producer id is the
-    /// partition (<c>orders-3</c>) and whose number is the offset. It answers <see cref="Akka.Delivery.ConsumerController.Confirmed"/> to
-    /// <c>ConfirmTo</c>, or <see cref="Status.Failure"/>. If it fails or throws, a new worker gets the record again after a time, see
-    /// <see cref="WorkerOptions"/>. With <see cref="DeliveryOptions.DeliversRecords"/> the worker also sees key, headers and
-    /// timestamp.</para>
+    /// <para>The worker of a key gets one record at a time as <see cref="Akka.Delivery.ConsumerController.Delivery{T}"/>, whose producer id
+    /// is the partition (<c>orders-3</c>) and whose number is the offset. It answers
+    /// <see cref="Akka.Delivery.ConsumerController.Confirmed"/> to <c>ConfirmTo</c>, or <see cref="Status.Failure"/>. If it fails or
+    /// throws, a new worker gets the record again after a time, see <see cref="WorkerOptions"/>. With
+    /// <see cref="DeliveryOptions.DeliversRecords"/> the worker also sees key, headers and timestamp.</para>
     /// <para>Keys are processed in parallel, also those of one partition. Records without a key are processed one after the other in each
     /// partition, by workers with an empty key. A key that is not UTF-8 has its own worker, which gets the key as in
     /// <c>0x000000C8</c>.</para>
-    /// <para>The committed offset of a partition is that of its first unconfirmed record. After a crash, records from there on are processed again.
-    /// When the host stops, or a partition goes to another program, the workers first finish the records before the last one that was begun, so
-    /// that no record is processed twice. That ends after half of the timeout of the phase <c>service-unbind</c>, or after 10 seconds.</para>
+    /// <para>The committed offset of a partition is that of its first unconfirmed record. After a crash, records from there on are
+    /// processed again. When the host stops, or a partition goes to another program, the workers first finish the records before the last
+    /// one that was begun, so that no record is processed twice. That ends after half of the timeout of the phase <c>service-unbind</c>, or
+    /// after 10 seconds.</para>
     /// </remarks>
     /// <param name="builder">The builder of the program's actor system.</param>
     /// <param name="topic">It may be created later.</param>

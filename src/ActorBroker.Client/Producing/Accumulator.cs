@@ -5,14 +5,15 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Client.Producing;
 
 /// <summary>
-/// All records of a producer that are not delivered, and the rules of sending: which batches go into the next request to a broker, and when. No clock,
-/// tasks or locks here; time is time since some start.
+/// All records of a producer that are not delivered, and the rules of sending: which batches go into the next request to a broker, and
+/// when. No clock, tasks or locks here; time is time since some start.
 /// </summary>
 /// <remarks>
-/// A batch is sent when it is full. One that is not full is sent after <c>linger.ms</c>, but only if the broker has answered all requests or gets another
-/// one anyway: so a single record is sent at once, and with many records each request has all that arrived during the last one.
-/// <para>After each call the owner acts on <see cref="ToSend"/>, <see cref="Expired"/>, <see cref="NextTick"/>, <see cref="NeedsMetadata"/> and
-/// <see cref="NeedsIdentity"/>.</para>
+/// A batch is sent when it is full. One that is not full is sent after <c>linger.ms</c>, but only if the broker has answered all requests
+/// or gets another one anyway: so a single record is sent at once, and with many records each request has all that arrived during the last
+/// one.
+/// <para>After each call the owner acts on <see cref="ToSend"/>, <see cref="Expired"/>, <see cref="NextTick"/>, <see cref="NeedsMetadata"/>
+/// and <see cref="NeedsIdentity"/>.</para>
 /// </remarks>
 internal sealed class Accumulator(ProducerOptions options, Random random)
 {
@@ -152,7 +153,8 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
         return broker.IsSending;
     }
 
-    /// <summary>A request was answered or has failed. Call <see cref="Stored"/> or <see cref="Refused"/> for each of its batches before.</summary>
+    /// <summary>A request was answered or has failed. Call <see cref="Stored"/> or <see cref="Refused"/> for each of its batches
+    /// before.</summary>
     public void Answered(BrokerQueue broker)
     {
         broker.InFlight--;
@@ -169,7 +171,8 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
     /// <param name="error">Null: there was no answer.</param>
     public Verdict Refused(ProducerBatch batch, ErrorCode? error, bool isRetriable, TimeSpan now)
     {
-        var mayRetry = (isRetriable || (PartitionQueue.IsOfSequence(error) && !Identity.IsTransactional)) && batch.Attempts <= options.Retries && !IsExpired(batch, now);
+        var mayRetry = (isRetriable || (PartitionQueue.IsOfSequence(error) && !Identity.IsTransactional))
+            && batch.Attempts <= options.Retries && !IsExpired(batch, now);
         var verdict = batch.Queue.Refused(batch, error, mayRetry);
         if (verdict == Verdict.Repeat) batch.RetryAt = now + Backoff(batch.Attempts);
         else BufferedBytes -= batch.UncompressedBytes;
@@ -220,7 +223,8 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
     private bool Fits(in ProducerRecord record, long recordBytes, ProducerBatch batch) =>
-        batch.Records == 0 || (batch.UncompressedBytes + recordBytes <= options.BatchBytes && batch.Codec == (record.Codec ?? options.Codec));
+        batch.Records == 0
+            || (batch.UncompressedBytes + recordBytes <= options.BatchBytes && batch.Codec == (record.Codec ?? options.Codec));
 
     private bool IsExpired(ProducerBatch batch, TimeSpan now) => now - batch.Started >= options.DeliveryTimeout;
 

@@ -28,13 +28,14 @@ internal sealed class Interceptors(IReadOnlyList<IProducerInterceptor> intercept
         return record;
     }
 
-    /// <summary>Calls them on another thread, because the caller receives the responses of a broker. It is only one, so that an interceptor that blocks
-    /// does not take the threads of the program.</summary>
+    /// <summary>Calls them on another thread, because the caller receives the responses of a broker. It is only one, so that an interceptor
+    /// that blocks does not take the threads of the program.</summary>
     public void OnAcknowledged(ProducerBatch batch, Offset first, Exception? error)
     {
         if (interceptors.Count == 0) return;
         _results.Enqueue((batch, first, error));
-        if (Interlocked.Increment(ref _waiting) == 1) ThreadPool.QueueUserWorkItem(static self => self.AcknowledgeAll(), this, preferLocal: false);
+        if (Interlocked.Increment(ref _waiting) == 1)
+            ThreadPool.QueueUserWorkItem(static self => self.AcknowledgeAll(), this, preferLocal: false);
     }
 
     private void AcknowledgeAll()

@@ -11,7 +11,8 @@ internal static partial class Log
     [LoggerMessage(11002, LogLevel.Warning, "{Partition}: {Records} records were not delivered: {Why}")]
     public static partial void NotDelivered(ILogger log, TopicPartition partition, int records, string why);
 
-    [LoggerMessage(11003, LogLevel.Information, "{Partition}: a batch of {Records} records was too large for the broker and is sent in two parts")]
+    [LoggerMessage(
+        11003, LogLevel.Information, "{Partition}: a batch of {Records} records was too large for the broker and is sent in two parts")]
     public static partial void Split(ILogger log, TopicPartition partition, int records);
 
     [LoggerMessage(11004, LogLevel.Warning, "The interceptor {Interceptor} failed and was skipped")]
@@ -23,11 +24,12 @@ internal static partial class Log
     [LoggerMessage(11007, LogLevel.Information, "The producer has metadata and its id again")]
     public static partial void Ready(ILogger log);
 
-    [LoggerMessage(11008, LogLevel.Warning, "The transaction of {TransactionalId} could not be aborted now, so the broker will do it: {Why}")]
+    [LoggerMessage(
+        11008, LogLevel.Warning, "The transaction of {TransactionalId} could not be aborted now, so the broker will do it: {Why}")]
     public static partial void NotAborted(ILogger log, string transactionalId, string why);
 
     [LoggerMessage(11006, LogLevel.Warning,
-        "{Partition}: of {Replicas} replicas only the leader is in sync. Records are lost if it fails now, although acks is all. Partitions of the "
-        + "topic in this state: {Count}")]
+        "{Partition}: of {Replicas} replicas only the leader is in sync. Records are lost if it fails now, although acks is all. "
+        + "Partitions of the topic in this state: {Count}")]
     public static partial void OnlyLeaderInSync(ILogger log, TopicPartition partition, int replicas, int count);
 }

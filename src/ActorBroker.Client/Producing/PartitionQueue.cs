@@ -3,19 +3,19 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client.Producing;
 
 /// <summary>
-/// The batches of one partition in order: those that were sent, the closed ones, and the open one. Decides which one may be sent next, and what
-/// happens to it after an answer. No clock, tasks or locks here; time is time since some start.
+/// The batches of one partition in order: those that were sent, the closed ones, and the open one. Decides which one may be sent next, and
+/// what happens to it after an answer. No clock, tasks or locks here; time is time since some start.
 /// </summary>
 /// <remarks>
-/// An idempotent producer has up to five batches in flight. The broker accepts a batch only after the one before it, so after an error all later
-/// ones are refused as well, and are sent again in order.
+/// An idempotent producer has up to five batches in flight. The broker accepts a batch only after the one before it, so after an error all
+/// later ones are refused as well, and are sent again in order.
 /// <list type="bullet">
 /// <item>One batch at a time until the first is stored: a leader that does not know the producer accepts any sequence.</item>
-/// <item>One batch at a time after an error or an answer out of order, until all sent batches are stored. The leader recognizes only its last five
-/// batches as duplicates, and new batches would displace one whose answer was lost.</item>
+/// <item>One batch at a time after an error or an answer out of order, until all sent batches are stored. The leader recognizes only its
+/// last five batches as duplicates, and new batches would displace one whose answer was lost.</item>
 /// <item>Only the oldest batch can fail. An error of a later one may follow from the one before it, so that batch is sent again.</item>
-/// <item>After a failed batch the broker waits for its sequence forever, so the next batches get a new producer epoch and start with 0 (KIP-360). But
-/// a batch that the leader may have keeps its number, otherwise it could be stored twice.</item>
+/// <item>After a failed batch the broker waits for its sequence forever, so the next batches get a new producer epoch and start with 0
+/// (KIP-360). But a batch that the leader may have keeps its number, otherwise it could be stored twice.</item>
 /// </list>
 /// </remarks>
 /// <param name="maxInFlight">1 for a producer without sequence numbers.</param>
@@ -60,7 +60,8 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
     public IEnumerable<ProducerBatch> Batches => Open is null ? _sent.Concat(_closed) : _sent.Concat(_closed).Append(Open);
 
     /// <summary>Has a batch that can be sent now, even if it is the open one.</summary>
-    public bool MaySend(TimeSpan now) => HasRoom && (NextToRepeat is { } batch ? batch.RetryAt <= now : _closed.Count > 0 || Open is not null);
+    public bool MaySend(TimeSpan now) =>
+        HasRoom && (NextToRepeat is { } batch ? batch.RetryAt <= now : _closed.Count > 0 || Open is not null);
 
     /// <summary>Has a batch that can be sent now and will get no more records.</summary>
     public bool HasWhole(TimeSpan now) => MaySend(now) && (_sent.Count > _inFlight || _closed.Count > 0);
@@ -95,7 +96,8 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
         Open = null;
     }
 
-    /// <summary>Takes the next batch to send, if <see cref="MaySend"/>. It gets its sequence now and keeps it when it is sent again.</summary>
+    /// <summary>Takes the next batch to send, if <see cref="MaySend"/>. It gets its sequence now and keeps it when it is sent
+    /// again.</summary>
     /// <param name="newest">The producer's identity, which replaces that of the partition when its epochs are used up.</param>
     /// <returns>Null: a new identity is needed.</returns>
     public ProducerBatch? Take(ProducerIdentity newest)
@@ -139,7 +141,8 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
         IsLeaderLost = error is null or ErrorCode.NetworkException or ErrorCode.BrokerNotAvailable or ErrorCode.NotLeaderOrFollower
             or ErrorCode.LeaderNotAvailable or ErrorCode.UnknownTopicOrPartition or ErrorCode.FencedLeaderEpoch;
         // A broker also returns these errors if it stops leading after the append.
-        batch.MayBeStored |= error is null or ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend or ErrorCode.NotLeaderOrFollower
+        batch.MayBeStored |= error is null or ErrorCode.RequestTimedOut or ErrorCode.NotEnoughReplicasAfterAppend
+            or ErrorCode.NotLeaderOrFollower
             or ErrorCode.KafkaStorageError or ErrorCode.NotEnoughReplicas;
         if (_sent[0] != batch) return Verdict.Repeat;
         if (IsOfSequence(error) && mayRetry)
@@ -179,7 +182,8 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
         ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId or ErrorCode.InvalidProducerEpoch;
 
     private bool HasRoom =>
-        _inFlight == 0 || (_isConfirmed && _inFlight < maxInFlight && _inFlightTo == Leader); // A new leader waits for the answers of the old one.
+        // A new leader waits for the answers of the old one.
+        _inFlight == 0 || (_isConfirmed && _inFlight < maxInFlight && _inFlightTo == Leader);
 
     private ProducerBatch? NextToRepeat => _sent.Count == _inFlight ? null : _sent.Find(static batch => !batch.IsInFlight);
 

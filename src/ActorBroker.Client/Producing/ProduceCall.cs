@@ -79,5 +79,6 @@ internal sealed class ProduceCall(RecordProducer producer, BrokerQueue broker) :
     }
 
     private static ProduceRequest.Topic Topic(List<ProducerBatch> batches) => new(
-        batches[0].Partition.Topic, TopicId.None, batches.ConvertAll(b => new ProduceRequest.Partition(b.Partition.Partition, b.Encode())).ToArray());
+        batches[0].Partition.Topic, TopicId.None,
+        batches.ConvertAll(b => new ProduceRequest.Partition(b.Partition.Partition, b.Encode())).ToArray());
 }

@@ -6,7 +6,8 @@ using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Records of one partition that are sent as one batch. <see cref="PartitionQueue"/> owns its state, the sender its bytes.</summary>
+/// <summary>Records of one partition that are sent as one batch. <see cref="PartitionQueue"/> owns its state, the sender its
+/// bytes.</summary>
 internal sealed class ProducerBatch(PartitionQueue queue, CompressionCodec codec, int initialBytes, TimeSpan started)
 {
     private readonly RecordBatchBuilder _records = new(codec == CompressionCodec.None ? null : new() { Codec = codec }, initialBytes);

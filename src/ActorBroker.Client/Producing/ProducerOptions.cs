@@ -30,7 +30,8 @@ internal sealed record ProducerOptions(ClientSettings Settings)
 
     /// <summary>Requests to a broker without an answer.</summary>
     public int MaxInFlight { get; init; } = Settings.Number("max.in.flight.requests.per.connection", min: 1);
-    public TimeSpan DeliveryTimeout { get; init; } = Settings.Milliseconds("delivery.timeout.ms", min: Settings.Number("linger.ms", max: int.MaxValue - 1) + 1);
+    public TimeSpan DeliveryTimeout { get; init; } = Settings.Milliseconds(
+        "delivery.timeout.ms", min: Settings.Number("linger.ms", max: int.MaxValue - 1) + 1);
 
     /// <summary>After this time an Ask gets the reason why no broker answers.</summary>
     public TimeSpan AskTimeout { get; init; } = Settings.Milliseconds("ask.timeout.ms", min: 1);
@@ -41,7 +42,8 @@ internal sealed record ProducerOptions(ClientSettings Settings)
     public TimeSpan MaxRetryBackoff { get; init; } = Settings.Milliseconds("retry.backoff.max.ms", min: 1);
 
     /// <summary>The broker stores a repeated batch only once (KIP-98). Only with acks=all.</summary>
-    public bool Idempotent { get => field && Acks == -1 && Retries > 0 && MaxInFlight <= MaxIdempotentInFlight; init; } = IsIdempotent(Settings);
+    public bool Idempotent { get => field && Acks == -1 && Retries > 0 && MaxInFlight <= MaxIdempotentInFlight; init; } =
+        IsIdempotent(Settings);
 
     /// <summary>Null: the records belong to no transaction.</summary>
     public string? TransactionalId { get; init; }
@@ -49,7 +51,8 @@ internal sealed record ProducerOptions(ClientSettings Settings)
     /// <summary>The broker aborts a transaction that is open for longer.</summary>
     public TimeSpan TransactionTimeout { get; init; } = Settings.Milliseconds("transaction.timeout.ms", min: 1);
 
-    /// <summary>Null: by the key's hash; records without a key go to one partition until its batch is closed, then to another (KIP-480).</summary>
+    /// <summary>Null: by the key's hash; records without a key go to one partition until its batch is closed, then to another
+    /// (KIP-480).</summary>
     public IPartitioner? Partitioner { get; init; } = Settings.Partitioner ?? Settings.OneOf<IPartitioner?>(
         "partitioner.class",
         ("sticky", null),

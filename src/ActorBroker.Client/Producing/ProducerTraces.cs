@@ -43,7 +43,8 @@ internal static class ProducerTraces
         try
         {
             var stored = await delivery.StoredAsync().ConfigureAwait(false);
-            activity.SetTag("messaging.destination.partition.id", $"{stored.Partition}").SetTag("messaging.kafka.offset", stored.Offset).Stop();
+            activity.SetTag("messaging.destination.partition.id", $"{stored.Partition}")
+                .SetTag("messaging.kafka.offset", stored.Offset).Stop();
         }
         catch (Exception e)
         {

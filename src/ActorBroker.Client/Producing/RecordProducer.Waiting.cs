@@ -28,7 +28,9 @@ internal sealed partial class RecordProducer
             throw new KafkaException(
                 ErrorCode.RequestTimedOut,
                 $"A record for {record.Record.Topic} waited for {_options.MaxBlock.TotalSeconds:0.#} s (max.block.ms), because "
-                + (_accumulator.IsFull ? $"{_options.BufferBytes} bytes are not delivered yet (buffer.memory)" : "the topic has no metadata yet"),
+                + (_accumulator.IsFull
+                    ? $"{_options.BufferBytes} bytes are not delivered yet (buffer.memory)"
+                    : "the topic has no metadata yet"),
                 e);
         }
     }
@@ -85,7 +87,8 @@ internal sealed partial class RecordProducer
             lock (_lock)
             {
                 Leave(waiting, queue);
-                if (!waiting.IsAbandoned && !_isDisposed) waiting.TrySetResult(Append(_accumulator.Topic(record.Topic)!, record, record.MaxBytes));
+                if (!waiting.IsAbandoned && !_isDisposed)
+                    waiting.TrySetResult(Append(_accumulator.Topic(record.Topic)!, record, record.MaxBytes));
             }
         }
         catch (Exception e)

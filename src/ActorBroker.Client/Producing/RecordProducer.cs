@@ -6,12 +6,12 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Client.Producing;
 
 /// <summary>
-/// Sends records to the leaders of their partitions. <see cref="Accumulator"/> has the rules; this class has the lock, the threads, the timer and the
-/// connections.
+/// Sends records to the leaders of their partitions. <see cref="Accumulator"/> has the rules; this class has the lock, the threads, the
+/// timer and the connections.
 /// </summary>
 /// <remarks>
-/// A record needs no thread of its own: the caller adds it to a batch, and if the broker is idle, the caller also sends the batch. Otherwise the thread that
-/// receives the broker's responses sends the next one.
+/// A record needs no thread of its own: the caller adds it to a batch, and if the broker is idle, the caller also sends the batch.
+/// Otherwise the thread that receives the broker's responses sends the next one.
 /// </remarks>
 internal sealed partial class RecordProducer : IAsyncDisposable
 {
@@ -50,7 +50,8 @@ internal sealed partial class RecordProducer : IAsyncDisposable
         Prepared = new(client, this, _options.MaxBlock);
         client.MetadataChanged += OnMetadataChanged;
         using (ExecutionContext.SuppressFlow())
-            _timer = _time.CreateTimer(static producer => ((RecordProducer)producer!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _timer = _time.CreateTimer(
+                static producer => ((RecordProducer)producer!).OnTimer(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     public Interceptors Interceptors { get; }
@@ -77,17 +78,20 @@ internal sealed partial class RecordProducer : IAsyncDisposable
         lock (_lock) _accumulator.BeginTransaction(identity);
     }
 
-    /// <summary>Adds a record to a batch. Waits only while the buffer is full or the topic's metadata are unknown; records of one topic keep their order
-    /// even then.</summary>
-    /// <exception cref="KafkaException">The topic or the partition does not exist, the record is too large, or <c>max.block.ms</c> is over.</exception>
+    /// <summary>Adds a record to a batch. Waits only while the buffer is full or the topic's metadata are unknown; records of one topic
+    /// keep their order even then.</summary>
+    /// <exception cref="KafkaException">The topic or the partition does not exist, the record is too large, or <c>max.block.ms</c> is
+    /// over.</exception>
     /// <exception cref="ObjectDisposedException">The producer was disposed.</exception>
     public ValueTask<Delivery> SendAsync(in ProducerRecord record, CancellationToken cancellation)
     {
         var bytes = record.MaxBytes;
         if (bytes > _options.MaxRequestBytes)
             throw new KafkaException(
-                ErrorCode.MessageTooLarge, $"A record for {record.Topic} has up to {bytes} bytes, and max.request.size is {_options.MaxRequestBytes}");
-        if (_options.Partitioner is not null && record.Partition is null && TryPlace(record, out var placed)) return SendAsync(placed, cancellation);
+                ErrorCode.MessageTooLarge,
+                $"A record for {record.Topic} has up to {bytes} bytes, and max.request.size is {_options.MaxRequestBytes}");
+        if (_options.Partitioner is not null && record.Partition is null && TryPlace(record, out var placed))
+            return SendAsync(placed, cancellation);
 
         Delivery delivery;
         bool mustAct;
@@ -134,7 +138,8 @@ internal sealed partial class RecordProducer : IAsyncDisposable
             await result.WaitAsync(_options.AskTimeout, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (result.IsCompleted) return null;
             if (_client.Outage is { } outage)
-                return new KafkaException(ErrorCode.RequestTimedOut, $"The record waits, because no broker answers: {outage.Message}", outage);
+                return new KafkaException(
+                    ErrorCode.RequestTimedOut, $"The record waits, because no broker answers: {outage.Message}", outage);
         }
     }
 
@@ -182,7 +187,8 @@ internal sealed partial class RecordProducer : IAsyncDisposable
                     _accumulator.Stored(batch, now);
                     continue;
                 }
-                batch.LastError = new KafkaException(answer.ErrorCode, answer.ErrorMessage is { } message ? $"{batch.Partition}: {message}" : null);
+                batch.LastError = new KafkaException(
+                    answer.ErrorCode, answer.ErrorMessage is { } message ? $"{batch.Partition}: {message}" : null);
                 verdicts[i] = _accumulator.Refused(batch, answer.ErrorCode, ErrorTexts.IsRetriable(answer.ErrorCode), now);
                 if (verdicts[i] == Verdict.Failed) _failing.Add(batch);
             }
@@ -217,7 +223,8 @@ internal sealed partial class RecordProducer : IAsyncDisposable
         Act(isCaller: false);
     }
 
-    private static ObjectDisposedException Disposed() => new(nameof(ActorBrokerClient), "The client was closed before the record was delivered");
+    private static ObjectDisposedException Disposed() =>
+        new(nameof(ActorBrokerClient), "The client was closed before the record was delivered");
 
     private Delivery Append(TopicQueues topic, in ProducerRecord record, long bytes)
     {

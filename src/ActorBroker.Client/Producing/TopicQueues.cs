@@ -17,7 +17,8 @@ internal sealed class TopicQueues(string name)
     /// <summary>The number of partitions.</summary>
     public int Count => _count;
 
-    /// <summary>Also those that no longer exist, because the topic was created again with fewer partitions. Their batches fail in time.</summary>
+    /// <summary>Also those that no longer exist, because the topic was created again with fewer partitions. Their batches fail in
+    /// time.</summary>
     public IReadOnlyList<PartitionQueue> Partitions => _partitions;
 
     /// <summary>The partitions that have a leader.</summary>
@@ -39,7 +40,8 @@ internal sealed class TopicQueues(string name)
     {
         _count = topic.Partitions.Length; // Sorted, and without gaps.
         if (_count > _partitions.Length)
-            _partitions = [.. _partitions, .. Enumerable.Range(_partitions.Length, _count - _partitions.Length).Select(p => create(new(Name, p)))];
+            _partitions =
+                [.. _partitions, .. Enumerable.Range(_partitions.Length, _count - _partitions.Length).Select(p => create(new(Name, p)))];
         foreach (var partition in topic.Partitions)
             if ((uint)partition.Index < (uint)_count) _partitions[partition.Index].MoveTo(leaderOf(partition.LeaderId));
         foreach (var missing in _partitions.AsSpan(_count)) missing.MoveTo(null);

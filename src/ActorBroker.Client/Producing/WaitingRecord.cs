@@ -1,7 +1,8 @@
 namespace ActorBroker.Client.Producing;
 
 /// <summary>A record that waits for its topic's metadata, or for room in the buffer. Guarded by the producer's lock.</summary>
-internal sealed class WaitingRecord(ProducerRecord record) : TaskCompletionSource<Delivery>(TaskCreationOptions.RunContinuationsAsynchronously)
+internal sealed class WaitingRecord(ProducerRecord record)
+    : TaskCompletionSource<Delivery>(TaskCreationOptions.RunContinuationsAsynchronously)
 {
     public ProducerRecord Record { get; } = record;
 

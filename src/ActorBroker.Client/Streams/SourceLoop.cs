@@ -7,7 +7,8 @@ using Akka.Util;
 namespace ActorBroker.Client.Streams;
 
 /// <summary>A loop that reads the next record when the stream asks for one.</summary>
-/// <remarks><c>Source.From</c> can't be used: a stream with it never ends if its actor system stops while the loop waits for a record (Akka 1.5.75).
+/// <remarks><c>Source.From</c> can't be used: a stream with it never ends if its actor system stops while the loop waits for a record (Akka
+/// 1.5.75).
 /// </remarks>
 internal sealed class SourceLoop<T> : IAsyncDisposable
 {

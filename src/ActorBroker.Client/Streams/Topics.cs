@@ -68,8 +68,8 @@ public static class Topics
             serializer ?? Serializers.Default<T>(), SystemClient.Get(system).Sources, closing));
     }
 
-    /// <summary>Sends records, each to its topic and in the order of the stream. The task ends with the stream when all are acknowledged, or fails with
-    /// the first record that is not.</summary>
+    /// <summary>Sends records, each to its topic and in the order of the stream. The task ends with the stream when all are acknowledged,
+    /// or fails with the first record that is not.</summary>
     /// <param name="system">The program's actor system.</param>
     /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
     public static Sink<Record<T>, Task<Done>> Sink<T>(ActorSystem system, IAsyncSerializer<T>? serializer = null)
@@ -101,8 +101,8 @@ public static class Topics
         });
     }
 
-    /// <summary>As <see cref="CommittableSink"/>, but exactly once: the records, and the offsets from which they were made, are committed in
-    /// transactions (KIP-447).</summary>
+    /// <summary>As <see cref="CommittableSink"/>, but exactly once: the records, and the offsets from which they were made, are committed
+    /// in transactions (KIP-447).</summary>
     /// <remarks>A transaction has all results of a record or none. If the stream fails, a <c>RestartSource</c> around source and sink
     /// continues after the last transaction.</remarks>
     /// <param name="system">The program's actor system.</param>

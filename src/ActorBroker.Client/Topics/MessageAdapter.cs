@@ -2,8 +2,9 @@ using Akka.Actor;
 
 namespace ActorBroker.Client;
 
-/// <summary>Another address of an actor. The actor gets each message to this address together with the object to which it belongs, because messages such
-/// as <c>Confirmed</c> have neither an id nor a sender. An address costs one object, and can be used only in this process.</summary>
+/// <summary>Another address of an actor. The actor gets each message to this address together with the object to which it belongs, because
+/// messages such as <c>Confirmed</c> have neither an id nor a sender. An address costs one object, and can be used only in this
+/// process.</summary>
 /// <param name="owner">Receives each message as <see cref="Adapted"/>.</param>
 /// <param name="about">To what the messages belong.</param>
 internal sealed class MessageAdapter(IActorRef owner, object about) : MinimalActorRef

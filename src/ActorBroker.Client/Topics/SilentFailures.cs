@@ -2,7 +2,8 @@ using ActorBroker.Client.Producing;
 
 namespace ActorBroker.Client;
 
-/// <summary>Reports the failures of records whose senders get no answer. An exception that concerns many records is reported once.</summary>
+/// <summary>Reports the failures of records whose senders get no answer. An exception that concerns many records is reported
+/// once.</summary>
 /// <param name="report">Called on any thread.</param>
 internal sealed class SilentFailures(Action<Exception> report)
 {

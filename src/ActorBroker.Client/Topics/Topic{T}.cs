@@ -7,17 +7,18 @@ using Akka.Event;
 namespace ActorBroker.Client;
 
 /// <summary>
-/// A topic as an actor, which other classes get as <c>IRequiredActor&lt;Topic&lt;T&gt;&gt;</c>. It stores each value that it receives, and each
-/// <see cref="Record{T}"/> in the topic that the record names.
+/// A topic as an actor, which other classes get as <c>IRequiredActor&lt;Topic&lt;T&gt;&gt;</c>. It stores each value that it receives, and
+/// each <see cref="Record{T}"/> in the topic that the record names.
 /// </summary>
 /// <remarks>
-/// <para><c>Ask&lt;Stored&gt;(value)</c> returns when the broker has the record as <c>acks</c> demands, or throws the reason of the failure,
-/// usually a <see cref="KafkaException"/>. An actor that tells a value gets the same answers: <see cref="Stored"/> or <see cref="Status.Failure"/>.
-/// Without a sender, failures are only logged. If no broker answers, an Ask fails after <c>ask.timeout.ms</c>, and the value still waits.</para>
-/// <para>While <c>buffer.memory</c> is full, up to 10,000 values wait, and further ones fail. An actor that could send faster than the broker
-/// stores sends <see cref="ProducerController.Start{T}"/>, as to a producer controller of Akka.Delivery. For each
-/// <see cref="ProducerController.RequestNext{T}"/> it may send one value. The next request follows when that value has room in the buffer. Failures are
-/// sent to it as <see cref="Status.Failure"/>, one for each batch.</para>
+/// <para><c>Ask&lt;Stored&gt;(value)</c> returns when the broker has the record as <c>acks</c> demands, or throws the reason of the
+/// failure, usually a <see cref="KafkaException"/>. An actor that tells a value gets the same answers: <see cref="Stored"/> or
+/// <see cref="Status.Failure"/>. Without a sender, failures are only logged. If no broker answers, an Ask fails after
+/// <c>ask.timeout.ms</c>, and the value still waits.</para>
+/// <para>While <c>buffer.memory</c> is full, up to 10,000 values wait, and further ones fail. An actor that could send faster than the
+/// broker stores sends <see cref="ProducerController.Start{T}"/>, as to a producer controller of Akka.Delivery. For each
+/// <see cref="ProducerController.RequestNext{T}"/> it may send one value. The next request follows when that value has room in the buffer.
+/// Failures are sent to it as <see cref="Status.Failure"/>, one for each batch.</para>
 /// </remarks>
 /// <typeparam name="T">The type of the values.</typeparam>
 public sealed class Topic<T> : UntypedActor
@@ -88,7 +89,8 @@ public sealed class Topic<T> : UntypedActor
         if (value is not (T or Record<T>)) Unhandled(message);
         else if (from.TryReceive()) Buffer(new(value, asked?.ReplyTo, from));
         else Refuse(
-            new(value, asked?.ReplyTo ?? Sender, null), new InvalidOperationException("A producer may send one value for each RequestNext"));
+            new(value, asked?.ReplyTo ?? Sender, null),
+            new InvalidOperationException("A producer may send one value for each RequestNext"));
     }
 
     private void Buffer(Sent sent)
@@ -105,7 +107,8 @@ public sealed class Topic<T> : UntypedActor
             _waiting++;
             var waiting = buffering.AsTask();
             Explain(waiting, sent.ReplyTo);
-            waiting.PipeTo(Self, success: delivery => new Buffered(sent, delivery, null), failure: error => new Buffered(sent, default, error));
+            waiting.PipeTo(
+                Self, success: delivery => new Buffered(sent, delivery, null), failure: error => new Buffered(sent, default, error));
         }
         catch (Exception e)
         {

@@ -20,7 +20,8 @@ public static class DeadLetterHeaders
     public const string ExceptionMessage = DeadLetterNames.Message;
 
     /// <summary>The record for the dead-letter topic: the same key, value and headers, and the reason.</summary>
-    internal static Record<byte[]> Add(Record<byte[]> record, string topic, int attempts, Exception error) => new(topic, record.Key, record.Value)
+    internal static Record<byte[]> Add(Record<byte[]> record, string topic, int attempts, Exception error) => new(topic,
+        record.Key, record.Value)
     {
         Headers =
         [

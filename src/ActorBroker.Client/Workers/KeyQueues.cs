@@ -3,14 +3,14 @@ using System.Runtime.InteropServices;
 namespace ActorBroker.Client.Workers;
 
 /// <summary>
-/// Decides which worker gets which record of a topic, and when. The records of one key are processed one after the other, also if one of them
-/// fails. Different keys do not wait for each other, except if there are more of them than workers.
+/// Decides which worker gets which record of a topic, and when. The records of one key are processed one after the other, also if one of
+/// them fails. Different keys do not wait for each other, except if there are more of them than workers.
 /// </summary>
 /// <remarks>
-/// <para>No clock, actor or sending here: the owner calls <see cref="Tick"/> once a second, and carries out the steps of <see cref="TryTake"/>
-/// after each call.</para>
-/// <para>A worker is stopped after each failure, when its key has been idle, and after some records if other keys wait for a worker. Until it has
-/// stopped, its key waits, and it counts for <see cref="WorkerOptions.MaxKeysAtOnce"/>.</para>
+/// <para>No clock, actor or sending here: the owner calls <see cref="Tick"/> once a second, and carries out the steps of
+/// <see cref="TryTake"/> after each call.</para>
+/// <para>A worker is stopped after each failure, when its key has been idle, and after some records if other keys wait for a worker. Until
+/// it has stopped, its key waits, and it counts for <see cref="WorkerOptions.MaxKeysAtOnce"/>.</para>
 /// </remarks>
 internal sealed class KeyQueues(WorkerOptions options)
 {
@@ -38,7 +38,8 @@ internal sealed class KeyQueues(WorkerOptions options)
 
     public bool TryTake(out KeyStep step) => _steps.TryDequeue(out step);
 
-    /// <summary>Receives the next record of a partition. Records without a key are processed one after the other in each partition.</summary>
+    /// <summary>Receives the next record of a partition. Records without a key are processed one after the other in each
+    /// partition.</summary>
     public void Receive(Record<byte[]> record)
     {
         var partition = record.Partition!.Value;
@@ -110,8 +111,8 @@ internal sealed class KeyQueues(WorkerOptions options)
 
     /// <summary>Drops records that are not in progress.</summary>
     /// <param name="partition">Null: all partitions.</param>
-    /// <param name="areGapsKept">Keeps records before the last one that a worker has got, so that an offset can be committed after which no record
-    /// was processed. Those that have failed are dropped nevertheless, because they could take long.</param>
+    /// <param name="areGapsKept">Keeps records before the last one that a worker has got, so that an offset can be committed after which no
+    /// record was processed. Those that have failed are dropped nevertheless, because they could take long.</param>
     /// <param name="dropped">Called for each record.</param>
     public void Drop(int? partition, bool areGapsKept, Action<Record<byte[]>> dropped)
     {
@@ -122,7 +123,8 @@ internal sealed class KeyQueues(WorkerOptions options)
             for (var i = 0; i < count; i++)
             {
                 var record = queue.Records.Dequeue();
-                var isGap = areGapsKept && queue.State != QueueState.BackingOff && record.Offset < _loads[record.Partition!.Value].LastBegun;
+                var isGap = areGapsKept && queue.State != QueueState.BackingOff
+                    && record.Offset < _loads[record.Partition!.Value].LastBegun;
                 if (isGap || (partition is not null && record.Partition != partition) || (i == 0 && queue.State == QueueState.Busy))
                 {
                     queue.Records.Enqueue(record);

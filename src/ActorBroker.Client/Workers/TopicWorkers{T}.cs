@@ -6,8 +6,8 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Workers;
 
-/// <summary>Runs <see cref="KeyQueues"/>: reads a topic as a member of a group, and sends its records to workers, which are the children of this
-/// actor.</summary>
+/// <summary>Runs <see cref="KeyQueues"/>: reads a topic as a member of a group, and sends its records to workers, which are the children of
+/// this actor.</summary>
 internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
 {
     /// <summary>Records that may be in the mailbox.</summary>
@@ -37,7 +37,8 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     private bool _isStopping;
     private bool _isClosed;
 
-    /// <param name="connect">Creates the source, which is disposed with the actor. It reports by the function what happens to its partitions.</param>
+    /// <param name="connect">Creates the source, which is disposed with the actor. It reports by the function what happens to its
+    /// partitions.</param>
     /// <param name="serializer">Of the values.</param>
     /// <param name="worker">Creates the worker of a key.</param>
     /// <param name="options">How the workers are used.</param>
@@ -264,7 +265,8 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
         _source.Finish(record, attempt.StartedAt, isDeadLetter);
         if (isDeadLetter)
             _log.Error(
-                "{0} at offset {1} is in the topic {2} now, because no attempt succeeded", NameOf(record), record.Offset, _options.DeadLetterTopic);
+                "{0} at offset {1} is in the topic {2} now, because no attempt succeeded", NameOf(record), record.Offset,
+                _options.DeadLetterTopic);
     }
 
     /// <summary>Sends records to this actor, not more than it can handle.</summary>

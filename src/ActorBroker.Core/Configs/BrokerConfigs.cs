@@ -311,7 +311,8 @@ internal static class BrokerConfigs
     }
 
     private static bool IsOfListener(string key) =>
-        key.StartsWith("sasl.", StringComparison.Ordinal) || key.StartsWith("ssl.", StringComparison.Ordinal) || key is "connections.max.reauth.ms";
+        key.StartsWith("sasl.", StringComparison.Ordinal) || key.StartsWith("ssl.", StringComparison.Ordinal)
+            || key is "connections.max.reauth.ms";
 
     /// <summary>A config of Kafka that has no effect here. It is stored and listed, because Kafka's tools expect that.</summary>
     public static ConfigKey Unused(string name) => (IsSecret(name) ? Secret(name) : OptionalText(name)) with { IsDynamic = true };

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace ActorBroker.Core.Configs;
 
 /// <summary>
-/// The configs with which a broker started: those of its configuration file, and the defaults of reference.conf. All values are checked. Keys
-/// whose value is null are in neither dictionary.
+/// The configs with which a broker started: those of its configuration file, and the defaults of reference.conf. All values are checked.
+/// Keys whose value is null are in neither dictionary.
 /// </summary>
 /// <param name="Doc">Returns the documentation of a key.</param>
 internal sealed record BrokerSettings(

@@ -8,8 +8,8 @@ namespace ActorBroker.Core.Configs;
 /// <param name="AssignsPartitions"><c>group.assignment</c>: the coordinator assigns partitions if it knows the classic protocol that
 /// the members chose. Otherwise always a client does.</param>
 /// <param name="SessionTimeout">Of members with the consumer protocol (KIP-848), like <paramref name="HeartbeatInterval"/>.</param>
-/// <param name="AssignmentInterval">The least time between two assignments of such a group (KIP-1263). Members that start together then need
-/// few of them.</param>
+/// <param name="AssignmentInterval">The least time between two assignments of such a group (KIP-1263). Members that start together then
+/// need few of them.</param>
 internal sealed record GroupConfigValues(
     bool AssignsPartitions, TimeSpan SessionTimeout, TimeSpan HeartbeatInterval, TimeSpan AssignmentInterval)
 {

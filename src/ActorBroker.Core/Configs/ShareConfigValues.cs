@@ -21,8 +21,9 @@ internal sealed record ShareConfigValues(
     public static ShareConfigValues Of(string group, MetadataImage image, BrokerSettings settings) =>
         With(image.ConfigsOf(ConfigResource.Group(group)), settings);
 
-    /// <summary>The values of one group in a topic. If the broker deletes the topic's consumed records, a new group gets those that are left: a
-    /// group that started at the end would have consumed all of them. Only a <c>share.auto.offset.reset</c> of the group itself changes this.</summary>
+    /// <summary>The values of one group in a topic. If the broker deletes the topic's consumed records, a new group gets those that are
+    /// left: a group that started at the end would have consumed all of them. Only a <c>share.auto.offset.reset</c> of the group itself
+    /// changes this.</summary>
     public static ShareConfigValues Of(string group, string topic, MetadataImage image, BrokerSettings settings)
     {
         var values = Of(group, image, settings);

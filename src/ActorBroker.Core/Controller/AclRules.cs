@@ -20,7 +20,8 @@ internal static class AclRules
     /// <summary>An ACL that exists already is no error.</summary>
     internal static Decision Create(MetadataImage image, ControllerCommand.CreateAcls command)
     {
-        var verdicts = command.Acls.Select(acl => ProblemWith(acl) is { } problem ? new Verdict(ErrorCode.InvalidRequest, problem) : Verdict.Ok)
+        var verdicts = command.Acls.Select(
+            acl => ProblemWith(acl) is { } problem ? new Verdict(ErrorCode.InvalidRequest, problem) : Verdict.Ok)
             .ToImmutableArray();
         var added = command.Acls.Where((acl, i) => verdicts[i].IsOk && !image.Acls.All.Contains(acl)).Distinct();
         return new Decision(

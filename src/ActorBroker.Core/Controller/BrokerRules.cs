@@ -65,11 +65,11 @@ internal static class BrokerRules
             + $"remove-voter {id}, if it is a voter, and actorbroker cluster decommission {id}");
 
     /// <summary>
-    /// A broker that registers again gets a new leader epoch for the partitions that it led. It may have lost records that it had not flushed,
-    /// and readers of these records must be able to tell them from the new ones at the same offsets.
+    /// A broker that registers again gets a new leader epoch for the partitions that it led. It may have lost records that it had not
+    /// flushed, and readers of these records must be able to tell them from the new ones at the same offsets.
     /// </summary>
-    /// <remarks>If it may have lost records, it is neither in sync nor eligible, unless no other replica is; then it copies the records of the
-    /// others. Failed storage may work again; if not, the broker reports it.</remarks>
+    /// <remarks>If it may have lost records, it is neither in sync nor eligible, unless no other replica is; then it copies the records of
+    /// the others. Failed storage may work again; if not, the broker reports it.</remarks>
     private static PartitionEdit Returned(PartitionImage p, BrokerId id, bool isClean, bool isFenced)
     {
         var edit = PartitionEdit.Of(p) with { NewLeaderEpoch = p.Leader == id, Offline = p.Offline.Remove(id) };

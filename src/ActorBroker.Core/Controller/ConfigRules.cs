@@ -153,7 +153,9 @@ internal static class ConfigRules
         {
             var known = QuotaConfigs.Of(QuotaEntity.Of(resource)!.Value);
             key = known.FirstOrDefault(k => k.Name == name);
-            return key is null ? new Verdict(ErrorCode.InvalidRequest, UnknownKey("quota", name, known.Select(k => k.Name)).Message) : Verdict.Ok;
+            return key is null
+                ? new Verdict(ErrorCode.InvalidRequest, UnknownKey("quota", name, known.Select(k => k.Name)).Message)
+                : Verdict.Ok;
         }
         key = BrokerConfigs.Find(name);
         if (key is null)

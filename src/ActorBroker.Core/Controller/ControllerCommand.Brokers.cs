@@ -51,7 +51,8 @@ internal abstract partial record ControllerCommand
         public sealed record Answer(Verdict Verdict, int Moving) : ControllerAnswer;
     }
 
-    /// <summary>Removes a broker that is fenced and has no replicas. The controller does so when a decommissioned broker has stopped.</summary>
+    /// <summary>Removes a broker that is fenced and has no replicas. The controller does so when a decommissioned broker has
+    /// stopped.</summary>
     [Message("unregister-broker")]
     public sealed record UnregisterBroker(BrokerId Broker) : ControllerCommand
     {
@@ -71,6 +72,7 @@ internal enum BrokerChange : byte
     /// <summary>It is about to stop (controlled shutdown), until it registers again.</summary>
     Stop,
 
-    /// <summary>Its decommission is cancelled, and so are the reassignments away from it. Replicas that have moved stay on their new brokers.</summary>
+    /// <summary>Its decommission is cancelled, and so are the reassignments away from it. Replicas that have moved stay on their new
+    /// brokers.</summary>
     Undrain,
 }

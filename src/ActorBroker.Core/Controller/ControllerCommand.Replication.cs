@@ -73,7 +73,8 @@ internal sealed record IsrChange(
     TopicId Topic, int Partition, Epoch LeaderEpoch, int PartitionEpoch, ImmutableArray<InSyncReplica> Isr);
 
 /// <param name="Now">The partition after the command; null if there is none.</param>
-internal sealed record IsrResult(TopicId Topic, int Partition, ErrorCode Error, [Codec(typeof(IsrResult.PartitionList))] PartitionImage? Now)
+internal sealed record IsrResult(
+    TopicId Topic, int Partition, ErrorCode Error, [Codec(typeof(IsrResult.PartitionList))] PartitionImage? Now)
 {
     /// <summary>On the wire the partition is a list of at most one item.</summary>
     internal static class PartitionList

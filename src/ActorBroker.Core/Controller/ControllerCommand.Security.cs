@@ -9,7 +9,8 @@ namespace ActorBroker.Core.Controller;
 internal abstract partial record ControllerCommand
 {
     /// <summary>Changes passwords. If a change of a user is refused, none of this user is made.</summary>
-    /// <param name="Secret">A random credential. The controller stores that of the first command as <see cref="DecoyCredentials.SecretKey"/>.</param>
+    /// <param name="Secret">A random credential. The controller stores that of the first command as
+    /// <see cref="DecoyCredentials.SecretKey"/>.</param>
     [Message("alter-credentials")]
     public sealed record AlterCredentials(
         ImmutableArray<MetadataEvent.CredentialChanged> Changes, [Codec(typeof(SecurityCodecs))] ScramCredential Secret)

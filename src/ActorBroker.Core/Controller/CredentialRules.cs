@@ -40,7 +40,8 @@ internal static class CredentialRules
         var exists = image.Credentials.ContainsKey((change.User, change.Mechanism));
         return change switch
         {
-            { User.Length: 0 or > MaxNameLength } => new(ErrorCode.UnacceptableCredential, $"The name of a user has 1 to {MaxNameLength} characters."),
+            { User.Length: 0 or > MaxNameLength } =>
+                new(ErrorCode.UnacceptableCredential, $"The name of a user has 1 to {MaxNameLength} characters."),
             { Mechanism: not (ScramMechanism.Sha256 or ScramMechanism.Sha512) } =>
                 new(ErrorCode.UnsupportedSaslMechanism, "The mechanisms are SCRAM-SHA-256 and SCRAM-SHA-512."),
             { Credential: null } when !exists => new(ErrorCode.ResourceNotFound, $"{change.User} has no credential for this mechanism."),
@@ -48,7 +49,8 @@ internal static class CredentialRules
             { Credential.Iterations: < ScramHash.MinIterations or > ScramHash.MaxIterations } => new(
                 ErrorCode.UnacceptableCredential,
                 $"The number of iterations must be between {ScramHash.MinIterations} and {ScramHash.MaxIterations}."),
-            { Credential.Salt.Length: 0 or > MaxSaltBytes } => new(ErrorCode.UnacceptableCredential, $"A salt has 1 to {MaxSaltBytes} bytes."),
+            { Credential.Salt.Length: 0 or > MaxSaltBytes } =>
+                new(ErrorCode.UnacceptableCredential, $"A salt has 1 to {MaxSaltBytes} bytes."),
             _ when !exists && image.Credentials.Count >= MaxCredentials =>
                 new(ErrorCode.PolicyViolation, $"There are {MaxCredentials} credentials. Delete some that are no longer needed."),
             _ => Verdict.Ok,

@@ -35,7 +35,8 @@ internal static class ElectionRules
             var wanted = topic.Select(p => p.Partition).ToHashSet();
             if (!before.IsEmpty)
                 sweep.Topic(sweep.Image.Topic(topic.Key)!, p => wanted.Contains(p.Index) && IsNeeded(p, command.Type)
-                    ? PartitionEdit.Of(p) with { Preferred = command.Type == ElectionType.Preferred, Unclean = command.Type == ElectionType.Unclean }
+                    ? PartitionEdit.Of(
+                        p) with { Preferred = command.Type == ElectionType.Preferred, Unclean = command.Type == ElectionType.Unclean }
                     : null);
             var after = sweep.Image.Topic(topic.Key)?.Partitions ?? [];
             foreach (var partition in topic)
@@ -72,8 +73,8 @@ internal static class ElectionRules
     /// Adds the changes that follow from new configs. With a smaller <c>min.insync.replicas</c>, a leader commits without the eligible
     /// leader replicas, so these are no longer eligible. Where unclean elections are allowed now, partitions without a leader get one.
     /// </summary>
-    /// <remarks>The configs come last. All events may need several entries of the journal: if the controller fails in between, no leader has the
-    /// smaller <c>min.insync.replicas</c> while replicas without its new records are still eligible.</remarks>
+    /// <remarks>The configs come last. All events may need several entries of the journal: if the controller fails in between, no leader
+    /// has the smaller <c>min.insync.replicas</c> while replicas without its new records are still eligible.</remarks>
     internal static Decision AfterConfigs(MetadataImage image, Decision decision, ControllerPolicy policy)
     {
         var concerns = decision.Events.OfType<MetadataEvent.ConfigChanged>().Any(

@@ -17,15 +17,18 @@ internal static class ExchangeRules
     public static Verdict Check(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes)
     {
         if (Delays(changes) && image.Configs.Any(configs => Of(configs.Value)?.Targets.Contains(topic) is true))
-            return Refuse($"{topic} gets records from an exchange, so it can't delay them. Set {TopicConfigs.DeliveryDelay} for the exchange.");
+            return Refuse(
+                $"{topic} gets records from an exchange, so it can't delay them. Set {TopicConfigs.DeliveryDelay} for the exchange.");
         if (!changes.Keys.Any(Exchange.IsConfig)) return Verdict.Ok;
         var configs = changes.Aggregate(
-            image.ConfigsOf(ConfigResource.Topic(topic)), (c, change) => change.Value is { } value ? c.SetItem(change.Key, value) : c.Remove(change.Key));
+            image.ConfigsOf(ConfigResource.Topic(topic)),
+            (c, change) => change.Value is { } value ? c.SetItem(change.Key, value) : c.Remove(change.Key));
         if (Exchange.Read(configs, out var exchange) is { } problem) return Refuse(problem);
         if (exchange is null) return Verdict.Ok;
         if (TopicImage.IsInternalName(topic)) return Refuse($"{topic} is internal, so it can't be an exchange.");
         if (configs.TryGetValue(Exchange.BindingsKey, out var bindings) && bindings.Length > MaxBindingsLength)
-            return Refuse($"{Exchange.BindingsKey} has at most {MaxBindingsLength} characters. Bind the exchange to other exchanges, which have the bindings.");
+            return Refuse($"{Exchange.BindingsKey} has at most {MaxBindingsLength} characters. Bind the exchange to other exchanges, "
+                + "which have the bindings.");
         foreach (var target in exchange.Targets)
         {
             if (Exchange.IsActor(target) && !Exchange.IsLocalActor(target))
@@ -33,7 +36,9 @@ internal static class ExchangeRules
             if (!Exchange.IsActor(target) && target != topic && image.Topic(target) is not { IsInternal: false })
                 return Refuse($"{topic} can't be bound to '{target}', because there is no such topic.");
             if (Delays(image.ConfigsOf(ConfigResource.Topic(target))))
-                return Refuse($"'{target}' delays records, so it can't get them from an exchange. Set {TopicConfigs.DeliveryDelay} for {topic} instead.");
+                return Refuse(
+                    $"'{target}' delays records, so it can't get them from an exchange. "
+                    + $"Set {TopicConfigs.DeliveryDelay} for {topic} instead.");
         }
         return CircleOf(image, topic, exchange) is { } circle
             ? Refuse($"Records of {topic} would come back to it: {string.Join(" to ", circle)}.")
@@ -48,7 +53,8 @@ internal static class ExchangeRules
             if (Of(configs) is not { } exchange || !exchange.Targets.Contains(deleted)) continue;
             var changes = ImmutableSortedDictionary<string, string?>.Empty;
             var left = exchange.Bindings.Where(b => b.Target != deleted).Select(b => b.ToText(exchange.Type)).ToList();
-            if (left.Count < exchange.Bindings.Length) changes = changes.Add(Exchange.BindingsKey, left.Count == 0 ? null : string.Join(',', left));
+            if (left.Count < exchange.Bindings.Length)
+                changes = changes.Add(Exchange.BindingsKey, left.Count == 0 ? null : string.Join(',', left));
             if (exchange.Alternate == deleted) changes = changes.Add(Exchange.AlternateKey, null);
             yield return new MetadataEvent.ConfigChanged(resource, changes);
         }

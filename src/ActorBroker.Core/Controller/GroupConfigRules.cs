@@ -28,7 +28,8 @@ internal static class GroupConfigRules
         if (changes.GetValueOrDefault(BrokerConfigs.GroupErrorsDeadLetterQueueTopicName.Name) is { Length: > 0 } topic
             && DeadLetterTopic.ProblemWith(topic, image) is { } problem)
             return new Verdict(
-                ErrorCode.InvalidConfig, $"'{topic}' can't get dead letters: {problem}. First create a topic with {TopicConfigs.AcceptsDeadLetters}=true.");
+                ErrorCode.InvalidConfig,
+                $"'{topic}' can't get dead letters: {problem}. First create a topic with {TopicConfigs.AcceptsDeadLetters}=true.");
         var after = changes.Aggregate(
             configs, (c, change) => change.Value is { } value ? c.SetItem(change.Key, value) : c.Remove(change.Key));
         var outside = GroupConfigValues.From(after, settings).ProblemWith(settings) ?? ShareConfigValues.ProblemWith(after, settings);
@@ -39,6 +40,7 @@ internal static class GroupConfigRules
     public static Verdict CheckCount(MetadataImage image, ConfigResource resource) =>
         image.ConfigsOf(resource).IsEmpty && image.ConfiguredGroups >= MaxGroups
             ? new Verdict(
-                ErrorCode.PolicyViolation, $"{MaxGroups} groups and clients have configs of their own. Delete some that are no longer needed.")
+                ErrorCode.PolicyViolation,
+                $"{MaxGroups} groups and clients have configs of their own. Delete some that are no longer needed.")
             : Verdict.Ok;
 }

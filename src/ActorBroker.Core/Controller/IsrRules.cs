@@ -14,7 +14,8 @@ internal static class IsrRules
 
         var sweep = new PartitionSweep(image, policy);
         var results = ImmutableArray.CreateBuilder<IsrResult>(command.Partitions.Length);
-        foreach (var changes in command.Partitions.GroupBy(change => change.Topic)) AlterTopic(sweep, [.. changes], command.Broker, results);
+        foreach (var changes in command.Partitions.GroupBy(change => change.Topic))
+            AlterTopic(sweep, [.. changes], command.Broker, results);
         return new Decision(sweep.Events, new ControllerCommand.AlterPartition.Answer(ErrorCode.None, results.DrainToImmutable()));
     }
 

@@ -6,8 +6,8 @@ namespace ActorBroker.Core.Controller;
 /// <summary>Changes partitions when the storage of single replicas fails, and when it works again, while their broker runs.</summary>
 internal static class OfflineRules
 {
-    /// <summary>An offline replica leaves the ISR, and another one leads. A replica that is online again may lead a partition without a leader.
-    /// Partitions that the broker no longer has are ignored.</summary>
+    /// <summary>An offline replica leaves the ISR, and another one leads. A replica that is online again may lead a partition without a
+    /// leader. Partitions that the broker no longer has are ignored.</summary>
     public static Decision Report(MetadataImage image, ControllerCommand.ReportReplicas command, ControllerPolicy policy)
     {
         if (!image.Brokers.TryGetValue(command.Broker, out var broker) || broker.Epoch != command.BrokerEpoch)

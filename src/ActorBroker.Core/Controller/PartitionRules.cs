@@ -80,8 +80,8 @@ internal static class PartitionRules
         return Verdict.Ok;
     }
 
-    /// <summary>Checks the replicas of new partitions in a request: registered brokers, each once in a partition, equally many in each, and at
-    /// least one of them active.</summary>
+    /// <summary>Checks the replicas of new partitions in a request: registered brokers, each once in a partition, equally many in each, and
+    /// at least one of them active.</summary>
     public static Verdict CheckAssignment(
         MetadataImage image, ImmutableArray<ImmutableArray<BrokerId>> assignment, int replicationFactor)
     {

@@ -22,8 +22,8 @@ internal sealed class PartitionSweep(MetadataImage image, ControllerPolicy polic
         Image = Image.Apply(change);
     }
 
-    /// <summary>Adds the event that causes the changes of partitions, and stores it after them. They may need several entries of the journal:
-    /// if the controller fails in between, the next one does not find the cause, and repeats all changes.</summary>
+    /// <summary>Adds the event that causes the changes of partitions, and stores it after them. They may need several entries of the
+    /// journal: if the controller fails in between, the next one does not find the cause, and repeats all changes.</summary>
     public void Because(MetadataEvent change)
     {
         Invariant.Holds(_last is null);

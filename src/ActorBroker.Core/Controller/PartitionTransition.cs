@@ -13,9 +13,9 @@ namespace ActorBroker.Core.Controller;
 /// <listheader><term>state of the partition</term><description>transitions</description></listheader>
 /// <item><term>has a leader</term><description>the leader leaves the ISR, or its broker stops or is fenced → the first other active
 /// replica of the ISR leads, else <b>no leader</b></description></item>
-/// <item><term>no leader</term><description>becomes active: a replica of the ISR; an eligible leader replica; the last leader, if the ISR and
-/// the eligible replicas are empty, as no other replica can have more records; any replica, if an unclean election is allowed → <b>has a
-/// leader</b></description></item>
+/// <item><term>no leader</term><description>becomes active: a replica of the ISR; an eligible leader replica; the last leader, if the ISR
+/// and the eligible replicas are empty, as no other replica can have more records; any replica, if an unclean election is allowed → <b>has
+/// a leader</b></description></item>
 /// <item><term>moving</term><description>all added replicas are in sync → the removed replicas go, and the move is done. Cancelled → the
 /// added replicas go</description></item>
 /// </list>

@@ -95,8 +95,8 @@ internal static class ScheduledTopicRules
         if (changes.Count > 0) yield return new MetadataEvent.ConfigChanged(resource, changes);
     }
 
-    /// <summary>On the brokers of the topic's partition, so that most records need no way between brokers. If none of them is active, the first
-    /// one leads as soon as it is.</summary>
+    /// <summary>On the brokers of the topic's partition, so that most records need no way between brokers. If none of them is active, the
+    /// first one leads as soon as it is.</summary>
     private static PartitionImage New(MetadataImage image, int index, ImmutableArray<BrokerId> replicas, Epoch epoch) =>
         replicas.Any(image.IsActive)
             ? Placement.New(image, index, replicas, epoch)

@@ -36,8 +36,8 @@ internal static class ThrottleRules
             string.Join(',', topic.SelectMany(brokers, (move, broker) => ThrottledReplicas.Pair(move.Partition.Partition, broker))));
     }
 
-    /// <summary>If a decision ends moves, removes their replicas from the lists of throttled replicas. After the last move, removes the rates
-    /// from the brokers too.</summary>
+    /// <summary>If a decision ends moves, removes their replicas from the lists of throttled replicas. After the last move, removes the
+    /// rates from the brokers too.</summary>
     internal static Decision AfterMoves(MetadataImage image, Decision decision)
     {
         var ended = decision.Events.OfType<MetadataEvent.PartitionsChanged>()

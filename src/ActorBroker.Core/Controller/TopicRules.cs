@@ -9,8 +9,8 @@ namespace ActorBroker.Core.Controller;
 /// <summary>Creates and deletes topics.</summary>
 internal static class TopicRules
 {
-    /// <summary>Kafka's limit (MAX_RECORDS_PER_USER_OP): more partitions in one request are most likely a mistake, and would make an entry of
-    /// the journal that is too large for a message.</summary>
+    /// <summary>Kafka's limit (MAX_RECORDS_PER_USER_OP): more partitions in one request are most likely a mistake, and would make an entry
+    /// of the journal that is too large for a message.</summary>
     public const int MaxPartitionsPerRequest = 10_000;
 
     public static readonly Verdict TooManyPartitions = new(
@@ -101,7 +101,8 @@ internal static class TopicRules
         if (TopicNames.Problem(topic.Name) is { } problem) return new Verdict(ErrorCode.InvalidTopicException, problem);
         if (ScheduledTopic.Is(topic.Name))
             return new Verdict(
-                ErrorCode.InvalidTopicException, $"'{topic.Name}' is a name of an internal topic, which the controller creates for {TopicConfigs.DeliveryDelay}.");
+                ErrorCode.InvalidTopicException,
+                $"'{topic.Name}' is a name of an internal topic, which the controller creates for {TopicConfigs.DeliveryDelay}.");
         if (image.Topic(topic.Name) is { } existing)
         {
             // The last controller has created it, but failed before it answered. The sender has repeated the command.

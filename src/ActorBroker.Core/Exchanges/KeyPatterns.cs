@@ -2,10 +2,10 @@ namespace ActorBroker.Core.Exchanges;
 
 /// <summary>Finds the patterns that match a routing key, for exchanges of the type topic.</summary>
 /// <remarks>
-/// <para>The words of a key are separated by dots; the empty key has none. In a pattern, <c>*</c> stands for one word, and <c>#</c> for any number of
-/// words, also none.</para>
-/// <para>The patterns form a tree, by their words. For each word of the key, the search has a set of nodes, so its time is limited by the number of
-/// words and nodes, whatever the patterns are. Not thread-safe.</para>
+/// <para>The words of a key are separated by dots; the empty key has none. In a pattern, <c>*</c> stands for one word, and <c>#</c> for any
+/// number of words, also none.</para>
+/// <para>The patterns form a tree, by their words. For each word of the key, the search has a set of nodes, so its time is limited by the
+/// number of words and nodes, whatever the patterns are. Not thread-safe.</para>
 /// </remarks>
 internal sealed class KeyPatterns
 {

@@ -11,8 +11,8 @@ namespace ActorBroker.Core.Groups;
 
 /// <summary>
 /// The state machine of one group: its members, by the classic protocol (<see cref="ClassicMembership"/>), by KIP-848
-/// (<see cref="ConsumerMembership"/>), or as a share group (<see cref="ShareMembership"/>), and the offsets that they committed (<see cref="GroupOffsets"/>). It has no clock and no log, and sends
-/// nothing: <see cref="Step"/> takes an input and returns effects.
+/// (<see cref="ConsumerMembership"/>), or as a share group (<see cref="ShareMembership"/>), and the offsets that they committed
+/// (<see cref="GroupOffsets"/>). It has no clock and no log, and sends nothing: <see cref="Step"/> takes an input and returns effects.
 /// </summary>
 /// <remarks>
 /// Each <see cref="Ticket"/> is answered exactly once. The group answers a caller only when the log has the assignment or
@@ -106,7 +106,9 @@ internal sealed class Group
     /// <summary>May the caller read offsets as a member? Members by KIP-848 say in which epoch they are.</summary>
     /// <param name="memberId">Null, or an epoch below 0, if the caller is no such member.</param>
     public ErrorCode CheckFetch(string? memberId, int epoch) =>
-        memberId is not null && epoch >= 0 && _membership is ConsumerMembership consumers ? consumers.CheckFetch(memberId, epoch) : ErrorCode.None;
+        memberId is not null && epoch >= 0 && _membership is ConsumerMembership consumers
+            ? consumers.CheckFetch(memberId, epoch)
+            : ErrorCode.None;
 
     public GroupDescription Describe() => _membership.Describe();
 
@@ -145,7 +147,8 @@ internal sealed class Group
             default: _membership.Step(input); break;
         }
         RemoveIfUnused();
-        if (_membership is ConsumerMembership consumers && _migration.CanDowngrade(consumers)) _membership = _migration.Downgrade(consumers);
+        if (_membership is ConsumerMembership consumers && _migration.CanDowngrade(consumers))
+            _membership = _migration.Downgrade(consumers);
         return _context.TakeEffects();
     }
 

@@ -6,8 +6,8 @@ namespace ActorBroker.Core.Groups;
 /// <summary>One rebalance of a group.</summary>
 /// <param name="Generation">The generation or epoch that it started.</param>
 /// <param name="Members">How many members the group had then.</param>
-/// <param name="Reasons">Why the group rebalanced, oldest first, for example "consumer-1 left: the consumer is being closed". Only the first
-/// ones are kept.</param>
+/// <param name="Reasons">Why the group rebalanced, oldest first, for example "consumer-1 left: the consumer is being closed". Only the
+/// first ones are kept.</param>
 [KafkaStructure]
 internal sealed partial record Rebalance(
     [Codec(typeof(KafkaTimes))] DateTimeOffset At, int Generation, int Members, ImmutableArray<string> Reasons);

@@ -34,22 +34,25 @@ internal abstract record GroupInput
     public sealed record Sync(Ticket ReplyTo, string MemberId, string? InstanceId, int Generation, string? ProtocolType,
         string? Protocol, ImmutableArray<MemberAssignment> Assignments) : GroupInput;
 
-    /// <summary>A member by KIP-848 joins, sends a heartbeat, or leaves. Fields that are null have not changed since its last request. Answered by
-    /// <see cref="GroupReply.Heartbeat"/>.</summary>
+    /// <summary>A member by KIP-848 joins, sends a heartbeat, or leaves. Fields that are null have not changed since its last request.
+    /// Answered by <see cref="GroupReply.Heartbeat"/>.</summary>
     /// <param name="MemberEpoch">0 to join, -1 to leave, -2 if a static member leaves for a while.</param>
     /// <param name="TopicRegex">Matches whole topic names; empty: none any more.</param>
     /// <param name="Owned">The partitions that the member still has.</param>
     public sealed record ConsumerHeartbeat(Ticket ReplyTo, string MemberId, int MemberEpoch, string? InstanceId, string? RackId,
-        TimeSpan? RebalanceTimeout, string ClientId, string ClientHost, ImmutableArray<string>? Topics, string? TopicRegex, string? Assignor,
+        TimeSpan? RebalanceTimeout, string ClientId, string ClientHost, ImmutableArray<string>? Topics, string? TopicRegex,
+        string? Assignor,
         ImmutableArray<TopicPartitions>? Owned) : GroupInput
     {
         public KafkaPrincipal Principal { get; init; } = KafkaPrincipal.Anonymous;
     }
 
-    /// <summary>A member of a share group (KIP-932) joins, sends a heartbeat, or leaves. Answered by <see cref="GroupReply.Heartbeat"/>.</summary>
+    /// <summary>A member of a share group (KIP-932) joins, sends a heartbeat, or leaves. Answered by
+    /// <see cref="GroupReply.Heartbeat"/>.</summary>
     /// <param name="MemberEpoch">0 to join, -1 to leave.</param>
     /// <param name="Topics">Null: not changed since its last request.</param>
-    public sealed record ShareHeartbeat(Ticket ReplyTo, string MemberId, int MemberEpoch, string? RackId, string ClientId, string ClientHost,
+    public sealed record ShareHeartbeat(
+        Ticket ReplyTo, string MemberId, int MemberEpoch, string? RackId, string ClientId, string ClientHost,
         ImmutableArray<string>? Topics) : GroupInput
     {
         public KafkaPrincipal Principal { get; init; } = KafkaPrincipal.Anonymous;

@@ -26,8 +26,8 @@ internal sealed class GroupOffsets(GroupContext context)
     /// Kafka.</summary>
     public bool WereNeverUsed => !_hadOffsets && _committed.Count == 0 && _appending.Count == 0 && Pending.IsEmpty;
 
-    /// <summary>Is the partition's committed offset safe from a change of the coordinator, from a commit that is being appended, and from the end of a
-    /// transaction?</summary>
+    /// <summary>Is the partition's committed offset safe from a change of the coordinator, from a commit that is being appended, and from
+    /// the end of a transaction?</summary>
     public bool IsStable(TopicPartition partition) =>
         !Unstable.Contains(partition) && !_appending.ContainsKey(partition) && !Pending.Has(partition);
 
@@ -97,13 +97,14 @@ internal sealed class GroupOffsets(GroupContext context)
     /// <summary>Records that delete all offsets.</summary>
     public ImmutableArray<OffsetsRecord> Tombstones() => Tombstones(Partitions);
 
-    /// <summary>Partitions whose offsets have expired: the group has had no members for <c>offsets.retention.minutes</c>, nor have they been
-    /// committed since.</summary>
+    /// <summary>Partitions whose offsets have expired: the group has had no members for <c>offsets.retention.minutes</c>, nor have they
+    /// been committed since.</summary>
     /// <remarks>By KIP-211, a group with members would lose the offsets of topics to which it no longer subscribes.</remarks>
     public ImmutableArray<TopicPartition> Expired(Membership membership)
     {
         if (membership.HasMembers) return [];
-        return [.. _committed.Where(each => !_appending.ContainsKey(each.Key) && !Pending.Has(each.Key) && IsExpired(each.Value)).Select(each => each.Key)];
+        return [.. _committed.Where(each => !_appending.ContainsKey(each.Key) && !Pending.Has(each.Key) && IsExpired(each.Value))
+            .Select(each => each.Key)];
 
         bool IsExpired(CommittedOffset offset)
         {

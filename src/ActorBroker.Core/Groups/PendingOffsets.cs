@@ -58,6 +58,6 @@ internal sealed class PendingOffsets
 }
 
 /// <summary>The transaction with which offsets are committed.</summary>
-/// <param name="AddsPartition">The transaction gets the group's partition of <c>__consumer_offsets</c> by this commit (KIP-890). Otherwise it
-/// must have it already.</param>
+/// <param name="AddsPartition">The transaction gets the group's partition of <c>__consumer_offsets</c> by this commit (KIP-890). Otherwise
+/// it must have it already.</param>
 internal sealed record OffsetTransaction(string TransactionalId, ProducerIdentity Producer, bool AddsPartition);

@@ -88,7 +88,8 @@ internal sealed class StoredGroup(string group)
     /// <summary>The record of <see cref="Metadata"/> is above the high watermark.</summary>
     public bool IsMetadataUnstable { get; private set; }
 
-    internal bool IsEmpty => Metadata is null && Consumers is null && ShareEpoch is null && _offsets.Count == 0 && History.IsEmpty && Pending.IsEmpty;
+    internal bool IsEmpty =>
+        Metadata is null && Consumers is null && ShareEpoch is null && _offsets.Count == 0 && History.IsEmpty && Pending.IsEmpty;
 
     /// <summary>Applies the next record, in the order of the log.</summary>
     /// <param name="isCommitted">The record is below the high watermark.</param>

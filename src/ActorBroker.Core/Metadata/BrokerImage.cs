@@ -13,8 +13,8 @@ internal sealed record BrokerEndpoint(string Listener, string Host, int Port);
 /// <param name="Endpoints">Advertised addresses, one for each listener.</param>
 internal sealed record BrokerImage(BrokerId Id, long Epoch, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack)
 {
-    /// <summary>Identifies the broker's process, so that a repeated registration differs from one of another process with the same id; 0: not
-    /// given.</summary>
+    /// <summary>Identifies the broker's process, so that a repeated registration differs from one of another process with the same id; 0:
+    /// not given.</summary>
     public UInt128 Incarnation { get; init; }
 
     /// <summary>The levels that the broker's program supports.</summary>

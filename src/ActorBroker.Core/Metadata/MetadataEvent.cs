@@ -53,10 +53,11 @@ internal abstract partial record MetadataEvent
     public sealed record PartitionsChanged(TopicId Topic, ImmutableArray<PartitionImage> Partitions) : MetadataEvent;
 
     /// <summary>
-    /// A replica leads that may lack committed records. The event only records that; <see cref="PartitionsChanged"/> makes the change. Which
-    /// records are lost is known when replicas with more records follow the leader (<see cref="RecordsLost"/>).
+    /// A replica leads that may lack committed records. The event only records that; <see cref="PartitionsChanged"/> makes the change.
+    /// Which records are lost is known when replicas with more records follow the leader (<see cref="RecordsLost"/>).
     /// </summary>
-    /// <param name="InSync">The replicas that had all records: the ISR, or else the eligible leader replicas, or else the last leader.</param>
+    /// <param name="InSync">The replicas that had all records: the ISR, or else the eligible leader replicas, or else the last
+    /// leader.</param>
     [Message("unclean-election")]
     public sealed record UncleanElection(
         TopicId Topic, int Partition, BrokerId Leader, Epoch LeaderEpoch, ImmutableArray<BrokerId> InSync) : MetadataEvent;
@@ -118,8 +119,8 @@ internal abstract partial record MetadataEvent
 [Message("delta")]
 internal sealed record MetadataDelta(long From, ImmutableArray<MetadataEvent> Events) : IControllerMessage;
 
-/// <summary>Splits long lists of events into messages and entries of the journal, since a frame between brokers has a limit. An event is never
-/// split, and a new topic stays together with its configs.</summary>
+/// <summary>Splits long lists of events into messages and entries of the journal, since a frame between brokers has a limit. An event is
+/// never split, and a new topic stays together with its configs.</summary>
 internal static class MetadataEvents
 {
     /// <summary>Events and partitions of one message; some 100 bytes each.</summary>

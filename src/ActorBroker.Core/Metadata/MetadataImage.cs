@@ -49,7 +49,8 @@ internal sealed record MetadataImage
 
     /// <summary>The users' credentials for SCRAM.</summary>
     public ImmutableSortedDictionary<(string User, ScramMechanism Mechanism), ScramCredential> Credentials { get; private init; } =
-        ImmutableSortedDictionary.Create<(string, ScramMechanism), ScramCredential>(Comparer<(string User, ScramMechanism Mechanism)>.Create(
+        ImmutableSortedDictionary.Create<(string, ScramMechanism), ScramCredential>(
+            Comparer<(string User, ScramMechanism Mechanism)>.Create(
             static (a, b) => string.CompareOrdinal(a.User, b.User) is not 0 and var order ? order : a.Mechanism.CompareTo(b.Mechanism)));
 
     /// <summary>All brokers can read the events and messages of that level.</summary>
@@ -82,8 +83,8 @@ internal sealed record MetadataImage
 
     public bool HasReplicas(BrokerId broker) => Topics.Values.Any(topic => topic.Partitions.Any(p => p.Replicas.Contains(broker)));
 
-    /// <summary>Clients of the other image find all brokers and leaders: the serving brokers, the topics, their partitions and the leaders are the
-    /// same.</summary>
+    /// <summary>Clients of the other image find all brokers and leaders: the serving brokers, the topics, their partitions and the leaders
+    /// are the same.</summary>
     public bool LeadsClientsLike(MetadataImage other)
     {
         if (ReferenceEquals(Topics, other.Topics) && ReferenceEquals(Brokers, other.Brokers)) return true;
@@ -94,8 +95,8 @@ internal sealed record MetadataImage
         return true;
     }
 
-    /// <summary>The topics and partitions of this image, with the leaders, the ISRs and the brokers of a newer one. The version stays the same,
-    /// as other changes are missing.</summary>
+    /// <summary>The topics and partitions of this image, with the leaders, the ISRs and the brokers of a newer one. The version stays the
+    /// same, as other changes are missing.</summary>
     public MetadataImage WithLeadersOf(MetadataImage newer)
     {
         Invariant.Holds(newer.Version >= Version);
@@ -183,7 +184,8 @@ internal sealed record MetadataImage
         if (ReferenceEquals(a, b)) return true;
         if (a.Partitions.Length != b.Partitions.Length) return false;
         for (var i = 0; i < a.Partitions.Length; i++)
-            if ((a.Partitions[i].Leader, a.Partitions[i].LeaderEpoch) != (b.Partitions[i].Leader, b.Partitions[i].LeaderEpoch)) return false;
+            if ((a.Partitions[i].Leader, a.Partitions[i].LeaderEpoch) != (b.Partitions[i].Leader, b.Partitions[i].LeaderEpoch))
+                return false;
         return true;
     }
 

@@ -16,7 +16,8 @@ internal sealed record TopicImage(string Name, TopicId Id, ImmutableArray<Partit
     public const string ShareGroupState = "__share_group_state";
 
     /// <inheritdoc cref="IsInternal"/>
-    public static bool IsInternalName(string name) => name is ConsumerOffsets or TransactionState or ShareGroupState || ScheduledTopic.Is(name);
+    public static bool IsInternalName(string name) =>
+        name is ConsumerOffsets or TransactionState or ShareGroupState || ScheduledTopic.Is(name);
 
     public int ReplicationFactor => Partitions.Length == 0 ? 0 : Partitions[0].Replicas.Length;
 }
@@ -51,8 +52,8 @@ internal sealed partial record PartitionImage(
     /// sync and can't lead.</summary>
     public ImmutableArray<BrokerId> Offline { get; init; } = [];
 
-    /// <summary>The leader epoch of the last unclean election: records of earlier epochs that its leader does not have are lost. None: there
-    /// was no such election.</summary>
+    /// <summary>The leader epoch of the last unclean election: records of earlier epochs that its leader does not have are lost. None:
+    /// there was no such election.</summary>
     public Epoch UncleanEpoch { get; init; } = Epoch.None;
 
     /// <summary>The partition refuses records with acks=all: it has no leader, or fewer than <c>min.insync.replicas</c>.</summary>

@@ -1,7 +1,7 @@
 namespace ActorBroker.Core.Replicas;
 
-/// <summary>A limit on a rate, such as the bytes per second of all throttled replicas of a broker in one direction (KIP-73), of compaction, or
-/// of a client. Bytes are counted after they were sent or received, so one response may exceed the quota; the next one then waits
+/// <summary>A limit on a rate, such as the bytes per second of all throttled replicas of a broker in one direction (KIP-73), of compaction,
+/// or of a client. Bytes are counted after they were sent or received, so one response may exceed the quota; the next one then waits
 /// longer.</summary>
 /// <remarks>All callers pass the same clock. Safe for several threads without a lock: the whole state is one number, the time at
 /// which the counted bytes fit the rate. In any time t, at most rate * (t + burst) bytes pass, and one response of each concurrent

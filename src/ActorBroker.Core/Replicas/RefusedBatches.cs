@@ -54,8 +54,8 @@ internal sealed class RefusedBatches
         return ErrorCode.NotEnoughReplicas;
     }
 
-    /// <summary>Returns the error for a batch of a producer that the log does not know; none: the log accepts the batch with any sequence, and
-    /// would refuse the retry of an earlier batch forever.</summary>
+    /// <summary>Returns the error for a batch of a producer that the log does not know; none: the log accepts the batch with any sequence,
+    /// and would refuse the retry of an earlier batch forever.</summary>
     /// <param name="expectsFirstBatch">A producer that does not start with sequence 0 probably has an earlier batch, which was refused
     /// elsewhere or before this replica had started. Its later batch is refused once.</param>
     public ErrorCode ErrorForUnknownProducer(in RecordBatchHeader batch, bool expectsFirstBatch, TimeSpan now)

@@ -21,7 +21,8 @@ internal sealed class ConsumedOffsets
     public ImmutableArray<ConsumedTopic> All => [.. _topics.Select(each => new ConsumedTopic(each.Key, each.Value))];
 
     /// <summary>Adds one group.</summary>
-    /// <param name="committed">Its offsets in this topic. If there are some, the group still needs all records of the other partitions.</param>
+    /// <param name="committed">Its offsets in this topic. If there are some, the group still needs all records of the other
+    /// partitions.</param>
     public void Add(TopicId topic, int partitions, IEnumerable<(int Partition, Offset Offset)> committed)
     {
         ArgumentNullException.ThrowIfNull(committed);
@@ -39,8 +40,8 @@ internal sealed class ConsumedOffsets
         ? [.. known.Zip(others.Partitions, ConsumedPartition.Of)]
         : others.Partitions;
 
-    /// <param name="end">The high watermark. An offset after it may be that of a deleted topic with the same name, so that group still needs all
-    /// records. After a failover it may also be a new one, which counts as soon as the high watermark has reached it.</param>
+    /// <param name="end">The high watermark. An offset after it may be that of a deleted topic with the same name, so that group still
+    /// needs all records. After a failover it may also be a new one, which counts as soon as the high watermark has reached it.</param>
     /// <returns>All groups have the records before. Zero if there is no group.</returns>
     public Offset Of(TopicId topic, int partition, Offset end) =>
         _topics.TryGetValue(topic, out var known) && partition < known.Length && known[partition].Highest <= end

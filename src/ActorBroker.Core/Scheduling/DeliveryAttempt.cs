@@ -6,8 +6,8 @@ namespace ActorBroker.Core.Scheduling;
 
 /// <summary>Waiting records that are appended to their topic as one batch.</summary>
 /// <remarks>
-/// It is in the log before the batch is sent. The next leader sends the last attempt again with the same epoch and sequence, and the topic's
-/// partition recognizes a batch that it has (KIP-98).
+/// It is in the log before the batch is sent. The next leader sends the last attempt again with the same epoch and sequence, and the
+/// topic's partition recognizes a batch that it has (KIP-98).
 /// </remarks>
 /// <param name="Number">Counts the attempts of a partition. A number that is twice in the log is the same attempt.</param>
 /// <param name="Epoch">The producer epoch of the batch.</param>
@@ -25,8 +25,8 @@ internal sealed record DeliveryAttempt(
     public DeliveryAttempt Next(long nowMs, ImmutableArray<Offset> sent, ImmutableArray<Offset> dropped) =>
         new(Number + 1, Epoch, (int)(((long)Sequence + Sent.Length) & int.MaxValue), nowMs, sent, dropped);
 
-    /// <summary>The same records, after the partition has refused the sequence or the epoch, for example because it lost records in an unclean
-    /// election.</summary>
+    /// <summary>The same records, after the partition has refused the sequence or the epoch, for example because it lost records in an
+    /// unclean election.</summary>
     public DeliveryAttempt InNewEpoch() => this with { Number = Number + 1, Epoch = (short)((Epoch + 1) & short.MaxValue), Sequence = 0 };
 
     public byte[] ToBytes()

@@ -3,8 +3,8 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Scheduling;
 
-/// <summary>Copies of the records that are due next. A batch in the log can have thousands of records with different due times, and would otherwise
-/// be read again for each of them.</summary>
+/// <summary>Copies of the records that are due next. A batch in the log can have thousands of records with different due times, and would
+/// otherwise be read again for each of them.</summary>
 internal sealed class RecordCopies
 {
     /// <summary>A single record may be larger.</summary>

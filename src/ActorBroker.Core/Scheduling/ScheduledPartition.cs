@@ -175,7 +175,8 @@ internal sealed class ScheduledPartition
         }
     }
 
-    /// <summary>The offset before which the log has only delivered records, or null if a new start of the log would free too little.</summary>
+    /// <summary>The offset before which the log has only delivered records, or null if a new start of the log would free too
+    /// little.</summary>
     /// <param name="position">The offset after all batches that the caller has read.</param>
     public Offset? TrimBefore(Offset position)
     {

@@ -4,13 +4,14 @@ using System.Text.RegularExpressions;
 namespace ActorBroker.Core.Security;
 
 /// <summary>
-/// Maps the subject of a client's certificate to the name of a user: <c>ssl.principal.mapping.rules</c> (KIP-371). The first rule that matches
-/// the whole subject decides. <c>DEFAULT</c> matches all, and keeps the subject.
+/// Maps the subject of a client's certificate to the name of a user: <c>ssl.principal.mapping.rules</c> (KIP-371). The first rule that
+/// matches the whole subject decides. <c>DEFAULT</c> matches all, and keeps the subject.
 /// </summary>
 internal sealed class PrincipalMappingRules
 {
     /// <summary>RULE:pattern/replacement/ with L or U after it for lower or upper case. A slash in the pattern has a backslash.</summary>
-    private static readonly Regex Syntax = new(@"\G\s*(?:(?<default>DEFAULT)|RULE:(?<pattern>(?:\\.|[^\\/])*)/(?<name>(?:\\.|[^\\/])*)/(?<case>[LU]?))\s*(?:,|$)");
+    private static readonly Regex Syntax = new(
+        @"\G\s*(?:(?<default>DEFAULT)|RULE:(?<pattern>(?:\\.|[^\\/])*)/(?<name>(?:\\.|[^\\/])*)/(?<case>[LU]?))\s*(?:,|$)");
 
     /// <summary>A certificate may have a subject for which a pattern needs very long.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(100);
@@ -28,7 +29,8 @@ internal sealed class PrincipalMappingRules
         for (var at = 0; at < text.Length;)
         {
             var match = Syntax.Match(text, at);
-            if (!match.Success) throw new FormatException($"expected is DEFAULT or RULE:PATTERN/NAME/ with L, U or nothing after it, not '{text[at..]}'");
+            if (!match.Success)
+                throw new FormatException($"expected is DEFAULT or RULE:PATTERN/NAME/ with L, U or nothing after it, not '{text[at..]}'");
             var pattern = match.Groups["default"].Success ? ".*" : match.Groups["pattern"].Value;
             try
             {

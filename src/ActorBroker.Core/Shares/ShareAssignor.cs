@@ -3,8 +3,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Shares;
 
-/// <summary>Assigns partitions to the members of a share group (KIP-932): each member has at least one partition of its topics, and each partition at
-/// least two members, if there are two. So no partition waits until the session of a dead member ends. Kafka's assignor
+/// <summary>Assigns partitions to the members of a share group (KIP-932): each member has at least one partition of its topics, and each
+/// partition at least two members, if there are two. So no partition waits until the session of a dead member ends. Kafka's assignor
 /// gives each partition only one.</summary>
 internal static class ShareAssignor
 {

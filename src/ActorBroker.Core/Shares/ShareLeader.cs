@@ -17,8 +17,8 @@ namespace ActorBroker.Core.Shares;
 /// Writing   the write has failed or timed out   WriteState with the newest version      Writing
 /// any       the coordinator fences this leader  Resign
 /// </code>
-/// One write runs at a time, so each write has all changes since the last one. Dead letters are written only after the state that has them is
-/// stored, because until then another leader would deliver their records again.
+/// One write runs at a time, so each write has all changes since the last one. Dead letters are written only after the state that has them
+/// is stored, because until then another leader would deliver their records again.
 /// </remarks>
 internal sealed class ShareLeader(Epoch leaderEpoch)
 {

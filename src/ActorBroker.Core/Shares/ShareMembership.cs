@@ -134,7 +134,9 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
     private (ErrorCode, string?) Refusal(GroupInput.ShareHeartbeat heartbeat, Member? known)
     {
         if (known is not null)
-            return heartbeat.MemberEpoch > Context.Generation ? (ErrorCode.FencedMemberEpoch, "The group has not reached this epoch yet.") : default;
+            return heartbeat.MemberEpoch > Context.Generation
+                ? (ErrorCode.FencedMemberEpoch, "The group has not reached this epoch yet.")
+                : default;
         // The last coordinator knew a member that sends its subscription and an epoch.
         if (heartbeat.Topics is null || heartbeat.MemberEpoch > Context.Generation) return (ErrorCode.UnknownMemberId, null);
         return _members.Count >= Context.Settings.ShareMaxSize

@@ -10,9 +10,9 @@ namespace ActorBroker.Core.Shares;
 /// <see cref="Snapshot"/> whenever <see cref="Version"/> has changed.
 /// </summary>
 /// <remarks>
-/// Invariants: a record has at most one holder. All records before <see cref="Start"/> are done, and none from <see cref="End"/> on was ever
-/// delivered. Neighbours with the same state, or that are done, are one range, so thousands of records need few objects; the number of ranges is limited by
-/// <see cref="ShareSettings.MaxLocks"/>. Times are positions of a clock that never jumps.
+/// Invariants: a record has at most one holder. All records before <see cref="Start"/> are done, and none from <see cref="End"/> on was
+/// ever delivered. Neighbours with the same state, or that are done, are one range, so thousands of records need few objects; the number of
+/// ranges is limited by <see cref="ShareSettings.MaxLocks"/>. Times are positions of a clock that never jumps.
 /// </remarks>
 internal sealed class SharePartition
 {
@@ -33,7 +33,8 @@ internal sealed class SharePartition
         public readonly bool IsDone => State is DeliveryState.Acknowledged or DeliveryState.Archived;
 
         public readonly bool IsLike(in Range other) => (IsDone && other.IsDone)
-            || (State == other.State && Deliveries == other.Deliveries && Until == other.Until && Cause == other.Cause && Member == other.Member);
+            || (State == other.State && Deliveries == other.Deliveries && Until == other.Until && Cause == other.Cause
+                && Member == other.Member);
     }
 
     /// <summary>Can change at any time. Running locks and back-offs keep their ends.</summary>
@@ -73,16 +74,19 @@ internal sealed class SharePartition
         return partition;
     }
 
-    /// <summary>The state to store. A record that is acquired now is available after a restore, as if this delivery had not happened.</summary>
+    /// <summary>The state to store. A record that is acquired now is available after a restore, as if this delivery had not
+    /// happened.</summary>
     public ShareState Snapshot(TimeSpan now)
     {
         var stored = ImmutableArray.CreateBuilder<StoredRange>(_ranges.Count);
         foreach (var range in _ranges)
         {
             var next = range.State is DeliveryState.Acquired
-                ? new StoredRange(range.First, range.End + -1, DeliveryState.Available, (short)(range.Deliveries - 1), TimeSpan.Zero, default)
+                ? new StoredRange(
+                    range.First, range.End + -1, DeliveryState.Available, (short)(range.Deliveries - 1), TimeSpan.Zero, default)
                 : new StoredRange(
-                    range.First, range.End + -1, range.State, range.Deliveries, range.Until > now ? range.Until - now : TimeSpan.Zero, range.Cause);
+                    range.First, range.End + -1, range.State, range.Deliveries,
+                    range.Until > now ? range.Until - now : TimeSpan.Zero, range.Cause);
             if (stored.Count > 0 && stored[^1] with { First = next.First, Last = next.Last } == next)
                 stored[^1] = stored[^1] with { Last = next.Last };
             else stored.Add(next);
@@ -91,8 +95,8 @@ internal sealed class SharePartition
         return new(Start, stored.ToImmutable());
     }
 
-    /// <returns>The first record that a member can acquire now. It is <see cref="End"/> if no old one is available, and none if too many records
-    /// are in flight.</returns>
+    /// <returns>The first record that a member can acquire now. It is <see cref="End"/> if no old one is available, and none if too many
+    /// records are in flight.</returns>
     public Offset NextAvailable(TimeSpan now)
     {
         foreach (var range in _ranges)
@@ -105,7 +109,8 @@ internal sealed class SharePartition
     /// <param name="end">After the last record of the batch.</param>
     /// <param name="acquired">Gets the ranges, in order.</param>
     /// <param name="size">Limits the records of the whole response; null: only these records are in it.</param>
-    /// <param name="rangeSize">A range with so many records is not joined with the next one. It has more if they have the same state.</param>
+    /// <param name="rangeSize">A range with so many records is not joined with the next one. It has more if they have the same
+    /// state.</param>
     /// <returns>The number of records.</returns>
     public long Acquire(
         string member, Offset first, Offset end, TimeSpan now, List<AcquiredRecords> acquired, DeliverySize? size = null,
@@ -135,10 +140,12 @@ internal sealed class SharePartition
                 Split(range.First + added);
                 (range, to) = (_ranges[i], to + 1);
             }
-            range = range with { State = DeliveryState.Acquired, Deliveries = (short)(range.Deliveries + 1), Member = member, Until = until };
+            range =
+                range with { State = DeliveryState.Acquired, Deliveries = (short)(range.Deliveries + 1), Member = member, Until = until };
             _ranges[i] = range;
             count += range.Count;
-            if (acquired.Count > 0 && acquired[^1] is var last && last.LastOffset + 1 == range.First && last.DeliveryCount == range.Deliveries
+            if (acquired.Count > 0 && acquired[^1] is var last && last.LastOffset + 1 == range.First
+                && last.DeliveryCount == range.Deliveries
                 && last.LastOffset - last.FirstOffset + 1 < rangeSize)
                 acquired[^1] = last with { LastOffset = range.End + -1 };
             else acquired.Add(new(range.First, range.End + -1, range.Deliveries));
@@ -148,7 +155,8 @@ internal sealed class SharePartition
         return count;
     }
 
-    /// <summary>These offsets have no records to deliver: markers, records of aborted transactions, and gaps that compaction has left.</summary>
+    /// <summary>These offsets have no records to deliver: markers, records of aborted transactions, and gaps that compaction has
+    /// left.</summary>
     /// <param name="first">Not after <see cref="End"/>.</param>
     public void Skip(Offset first, Offset end)
     {
@@ -193,8 +201,8 @@ internal sealed class SharePartition
         Tidy(0, to);
     }
 
-    /// <summary>The log has no records from <paramref name="logEnd"/> on: an unclean election has lost them, or an administrator has set a later
-    /// start. New records get these offsets, so the group forgets what it knows of them.</summary>
+    /// <summary>The log has no records from <paramref name="logEnd"/> on: an unclean election has lost them, or an administrator has set a
+    /// later start. New records get these offsets, so the group forgets what it knows of them.</summary>
     public void LogEndsAt(Offset logEnd)
     {
         if (logEnd >= End) return;
@@ -214,7 +222,8 @@ internal sealed class SharePartition
         foreach (var each in all)
         {
             if (each.FirstOffset.IsNone || each.LastOffset < each.FirstOffset || each.AcknowledgeTypes.Length == 0
-                || (each.AcknowledgeTypes.Length > 1 && each.AcknowledgeTypes.Length != each.LastOffset - each.FirstOffset + 1)) return ErrorCode.InvalidRequest;
+                || (each.AcknowledgeTypes.Length > 1 && each.AcknowledgeTypes.Length != each.LastOffset - each.FirstOffset + 1))
+                return ErrorCode.InvalidRequest;
             foreach (var type in each.AcknowledgeTypes)
                 if (!Enum.IsDefined(type)) return ErrorCode.InvalidRequest;
             if (!Holds(member, each)) return ErrorCode.InvalidRecordState;
@@ -262,7 +271,8 @@ internal sealed class SharePartition
         return true;
     }
 
-    /// <returns>The first records that wait for the dead-letter topic. The caller writes them there, and calls <see cref="DeadLettered"/>.</returns>
+    /// <returns>The first records that wait for the dead-letter topic. The caller writes them there, and calls
+    /// <see cref="DeadLettered"/>.</returns>
     public DeadLetters? NextDeadLetters()
     {
         foreach (var range in _ranges)
@@ -324,7 +334,8 @@ internal sealed class SharePartition
             return;
         }
         var delay = Settings.BackoffAfter(range.Deliveries);
-        _ranges[index] = range with { State = DeliveryState.Available, Member = null, Until = delay > TimeSpan.Zero ? now + delay : TimeSpan.Zero };
+        _ranges[index] =
+            range with { State = DeliveryState.Available, Member = null, Until = delay > TimeSpan.Zero ? now + delay : TimeSpan.Zero };
         if (delay > TimeSpan.Zero) Wake(now + delay);
         Version++;
     }

@@ -62,7 +62,8 @@ internal sealed record ShareState(Offset Start, ImmutableArray<StoredRange> Rang
 }
 
 /// <param name="Last">Inclusive.</param>
-/// <param name="RetryAfter">The rest of the back-off when the state was stored. <see cref="StoredShare.At"/> subtracts the time since then.</param>
+/// <param name="RetryAfter">The rest of the back-off when the state was stored. <see cref="StoredShare.At"/> subtracts the time since
+/// then.</param>
 internal readonly record struct StoredRange(
     Offset First, Offset Last, DeliveryState State, short Deliveries, [Codec(typeof(Milliseconds))] TimeSpan RetryAfter,
     DeadLetterCause Cause);

@@ -15,7 +15,8 @@ internal sealed partial record StoredShare(int Epoch, Epoch LeaderEpoch, ShareSt
     /// <summary>When the coordinator stored it, in milliseconds since 1970: the timestamp of the log's record.</summary>
     [NotSent] public long StoredMs { get; init; }
 
-    /// <summary>The same state later. Its back-offs go on while no leader has the partition. They do not become longer if the clock jumps back.</summary>
+    /// <summary>The same state later. Its back-offs go on while no leader has the partition. They do not become longer if the clock jumps
+    /// back.</summary>
     public StoredShare At(long nowMs)
     {
         var passed = TimeSpan.FromMilliseconds(Math.Max(0, nowMs - StoredMs));
@@ -24,14 +25,15 @@ internal sealed partial record StoredShare(int Epoch, Epoch LeaderEpoch, ShareSt
             StoredMs = nowMs,
             State = State with
             {
-                Ranges = [.. State.Ranges.Select(range => range with { RetryAfter = range.RetryAfter > passed ? range.RetryAfter - passed : TimeSpan.Zero })],
+                Ranges = [.. State.Ranges.Select(
+                    range => range with { RetryAfter = range.RetryAfter > passed ? range.RetryAfter - passed : TimeSpan.Zero })],
             },
         };
     }
 }
 
-/// <summary>Reads and writes the records of <c>__share_group_state</c>. The keys are Kafka's ShareSnapshotKey. The values have a version of our
-/// own, because Kafka has no back-off.</summary>
+/// <summary>Reads and writes the records of <c>__share_group_state</c>. The keys are Kafka's ShareSnapshotKey. The values have a version of
+/// our own, because Kafka has no back-off.</summary>
 internal static class ShareStateCodec
 {
     private const short SnapshotKey = 0;

@@ -10,7 +10,8 @@ internal sealed class TimeToLive(SharePartition partition)
 {
     private const int MaxDecompressedBytes = 256 << 20;
 
-    /// <summary>No record from here to <see cref="_plainEnd"/> has the header. So a batch that is delivered in parts is searched once.</summary>
+    /// <summary>No record from here to <see cref="_plainEnd"/> has the header. So a batch that is delivered in parts is searched
+    /// once.</summary>
     private Offset _plainStart;
     private Offset _plainEnd;
 
@@ -44,7 +45,8 @@ internal sealed class TimeToLive(SharePartition partition)
         if (record.TimestampMs < 0) return false;
         foreach (var header in record.Headers)
             if (header.Key.SequenceEqual(HeaderBytes))
-                return long.TryParse(header.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) && nowMs - record.TimestampMs >= ms;
+                return long.TryParse(header.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var ms)
+                    && nowMs - record.TimestampMs >= ms;
         return false;
     }
 }

@@ -5,8 +5,8 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Transactions;
 
 /// <summary>
-/// Reads and writes the records of <c>__transaction_state</c> in Kafka's format: TransactionLogKey, and TransactionLogValue of versions 0 and 1.
-/// A record without a value is a tombstone.
+/// Reads and writes the records of <c>__transaction_state</c> in Kafka's format: TransactionLogKey, and TransactionLogValue of versions 0
+/// and 1. A record without a value is a tombstone.
 /// </summary>
 internal static class TransactionCodec
 {

@@ -34,7 +34,8 @@ internal abstract record TransactionInput
     /// <param name="HasRefused">A leader has refused a marker. It may have begun to lead only now.</param>
     public sealed record MarkersWritten(int Attempt, ImmutableArray<TopicPartition> Partitions, bool HasRefused) : TransactionInput;
 
-    /// <summary>The timer of <see cref="TransactionEffect.RetryAfter"/> has ended, or a partition whose marker is missing has a new leader.</summary>
+    /// <summary>The timer of <see cref="TransactionEffect.RetryAfter"/> has ended, or a partition whose marker is missing has a new
+    /// leader.</summary>
     public sealed record Retry(bool HasNewLeader = false) : TransactionInput;
 
     /// <summary>Requests have waited long enough for the end of a transaction.</summary>

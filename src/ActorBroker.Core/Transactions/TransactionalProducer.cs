@@ -15,9 +15,9 @@ namespace ActorBroker.Core.Transactions;
 /// PrepareCommit, PrepareAbort           all have markers       CompleteCommit, CompleteAbort
 /// all but Ongoing and Prepare           Init                   Empty, with the next epoch
 /// </code>
-/// Each state counts when the log has it. The decision is in the log before the first marker is written, so a transaction ends the same way in all
-/// partitions, whatever fails. Requests that come while a state is appended or a transaction ends wait for it; Kafka refuses them, and its
-/// clients try again later.
+/// Each state counts when the log has it. The decision is in the log before the first marker is written, so a transaction ends the same way
+/// in all partitions, whatever fails. Requests that come while a state is appended or a transaction ends wait for it; Kafka refuses them,
+/// and its clients try again later.
 /// </remarks>
 internal sealed class TransactionalProducer(TransactionSettings settings)
 {
@@ -69,7 +69,8 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
             case TransactionInput.Appended(var error): Appended(error); break;
             case TransactionInput.MarkersWritten written: MarkersWritten(written); break;
             case TransactionInput.Retry(var hasNewLeader):
-                if (hasNewLeader) _tries = 0; // Earlier failures say nothing about this leader, which may refuse the marker until it is ready.
+                // Earlier failures say nothing about this leader, which may refuse the marker until it is ready.
+                if (hasNewLeader) _tries = 0;
                 RetryMarkers();
                 break;
             case TransactionInput.CheckTimeouts: CheckTimeouts(); break;
@@ -229,8 +230,8 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
     }
 
     /// <summary>Ends the transaction of a producer that is replaced or too slow. The next epoch keeps it from writing on.</summary>
-    /// <param name="isReplaced">Another producer takes over. Otherwise the same one may ask for the next epoch and continue, unless it is exhausted: then
-    /// the next epoch is not for clients.</param>
+    /// <param name="isReplaced">Another producer takes over. Otherwise the same one may ask for the next epoch and continue, unless it is
+    /// exhausted: then the next epoch is not for clients.</param>
     private void Abort(TransactionState state, bool isReplaced) => Append(
         state with
         {

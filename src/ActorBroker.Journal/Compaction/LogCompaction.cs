@@ -60,7 +60,8 @@ public sealed class LogCompaction : IDisposable
         }
         catch (RecordFormatException e)
         {
-            throw new LogStorageException(LogStorageFailure.Damaged, _log.Directory, $"{_log.Directory} has a damaged batch: {e.Message}", e);
+            throw new LogStorageException(
+                LogStorageFailure.Damaged, _log.Directory, $"{_log.Directory} has a damaged batch: {e.Message}", e);
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
@@ -163,7 +164,8 @@ public sealed class LogCompaction : IDisposable
         var batches = segment.ReadChecked(_reader, position);
         foreach (var batch in new RecordBatches(batches))
         {
-            if (transactions.IsAborted(batch.Header) || batch.Header.LastOffset < _range.From || batch.Header.Attributes.IsControl) continue;
+            if (transactions.IsAborted(batch.Header) || batch.Header.LastOffset < _range.From || batch.Header.Attributes.IsControl)
+                continue;
             using var records = RecordBatchReader.Open(batch.Bytes, BatchCleaner.MaxDecompressedBytes);
             foreach (var record in records)
             {
@@ -225,7 +227,8 @@ internal readonly record struct CompactionStep(long Bytes, CompactedSegment? Com
 /// <summary>A segment with what compaction has left of one or more others. Its files have the suffix <c>.cleaned</c>.</summary>
 internal sealed class CompactedSegment
 {
-    internal CompactedSegment(PartitionLog log, ImmutableArray<LogSegment> sources, int truncations, Offset? cleanedUpTo, LogSegment segment) =>
+    internal CompactedSegment(
+        PartitionLog log, ImmutableArray<LogSegment> sources, int truncations, Offset? cleanedUpTo, LogSegment segment) =>
         (Log, Sources, Truncations, CleanedUpTo, Segment) = (log, sources, truncations, cleanedUpTo, segment);
 
     public PartitionLog Log { get; }

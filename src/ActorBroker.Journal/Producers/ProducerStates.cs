@@ -24,7 +24,8 @@ public sealed class ProducerStates
 
     /// <summary>Returns whether the log has records of the producer's present transaction.</summary>
     public bool IsInTransaction(long producerId, short epoch) =>
-        _producers is not null && _producers.TryGetValue(producerId, out var known) && known.Epoch == epoch && !known.OpenTransaction.IsNone;
+        _producers is not null && _producers.TryGetValue(producerId, out var known) && known.Epoch == epoch
+            && !known.OpenTransaction.IsNone;
 
     /// <summary>Checks a marker, which ends the producer's transaction. A repeated marker is appended twice, without harm.</summary>
     public ErrorCode Check(in RecordBatchHeader marker, int coordinatorEpoch) =>

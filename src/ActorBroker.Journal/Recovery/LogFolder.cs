@@ -39,7 +39,9 @@ internal sealed class LogFolder
         Info(offset, SegmentName.TimeIndex).LengthBytes,
         Info(offset, SegmentName.Log).LastWriteMs)
     {
-        TransactionIndexBytes = _names.TryGetValue(SegmentName.Of(offset, SegmentName.TransactionIndex), out var file) ? file.LengthBytes : null,
+        TransactionIndexBytes = _names.TryGetValue(SegmentName.Of(offset, SegmentName.TransactionIndex), out var file)
+            ? file.LengthBytes
+            : null,
     };
 
     /// <summary>Both indexes exist, and each has a whole number of entries.</summary>

@@ -16,7 +16,8 @@ internal sealed class BatchReader(int chunkBytes) : IDisposable
     public ReadOnlySpan<byte> Read(ILogFile file, long position, long end)
     {
         var count = file.Read(_bytes.AsSpan(0, (int)Math.Min(chunkBytes, end - position)), position);
-        if (!RecordBatchHeader.TryRead(_bytes.AsSpan(0, count), out var first) || !BatchCursor.IsPlausible(first, end - position)) return [];
+        if (!RecordBatchHeader.TryRead(_bytes.AsSpan(0, count), out var first) || !BatchCursor.IsPlausible(first, end - position))
+            return [];
         if (first.TotalBytes > count)
         {
             if (first.TotalBytes > _bytes.Length)

@@ -62,7 +62,8 @@ internal sealed partial class LogSegment
         {
             Span<byte> buffer = stackalloc byte[BatchCursor.BufferBytes];
             for (var i = Offsets.CountUpTo(offset); i < Offsets.Count; i++)
-                if (Offsets[i] is { Position: >= 0 } entry && new BatchCursor(file, entry.Position, SizeBytes, buffer).TryPeek(out var header)
+                if (Offsets[i] is { Position: >= 0 } entry
+                    && new BatchCursor(file, entry.Position, SizeBytes, buffer).TryPeek(out var header)
                     && header.LastOffset == entry.LastOffset) return entry.LastOffset;
             return null;
         }

@@ -61,7 +61,8 @@ internal static class ForeignKeys
 
     private static readonly (string Prefix, string Why)[] Refused =
     [
-        ("ssl.", "a setting of TLS"), ("sasl.", "a setting of authentication"), ("security.", "a security setting"), ("authorizer.", "authorization"),
+        ("ssl.", "a setting of TLS"), ("sasl.", "a setting of authentication"), ("security.", "a security setting"),
+        ("authorizer.", "authorization"),
         ("principal.builder.", "authorization"), ("password.encoder.", "encrypted passwords"),
         ("delegation.token.", "delegation tokens"), ("create.topic.policy.", "policies"),
         ("alter.config.policy.", "policies"),

@@ -49,7 +49,8 @@ public sealed record Exchange(ExchangeType Type, ImmutableArray<Binding> Binding
         && !Array.Exists(names[1..], name => name is "" or "." or ".." || name.AsSpan().ContainsAny('*', '?', '%'));
 
     /// <summary>All topics and actors that may get records, each once.</summary>
-    internal IEnumerable<string> Targets => Bindings.Select(b => b.Target).Concat(Alternate is null ? [] : [Alternate]).Distinct(StringComparer.Ordinal);
+    internal IEnumerable<string> Targets =>
+        Bindings.Select(b => b.Target).Concat(Alternate is null ? [] : [Alternate]).Distinct(StringComparer.Ordinal);
 
     /// <param name="configs">The topic's own configs.</param>
     /// <param name="exchange">The exchange, or null if the topic is no exchange.</param>
@@ -59,15 +60,20 @@ public sealed record Exchange(ExchangeType Type, ImmutableArray<Binding> Binding
         exchange = null;
         var type = TypeNames.IndexOf(configs.GetValueOrDefault(TypeKey) ?? "");
         if (type < 0)
-            return configs.ContainsKey(BindingsKey) || configs.ContainsKey(AlternateKey) ? $"Only a topic with {TypeKey} can have bindings." : null;
+            return configs.ContainsKey(BindingsKey) || configs.ContainsKey(AlternateKey)
+                ? $"Only a topic with {TypeKey} can have bindings."
+                : null;
         var bindings = ImmutableArray.CreateBuilder<Binding>();
         var texts = configs.GetValueOrDefault(BindingsKey) ?? "";
         foreach (var text in texts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
-            if (Binding.Read(text, (ExchangeType)type, out var binding) is { } problem) return $"Invalid binding '{text}' in {BindingsKey}: {problem}.";
+            if (Binding.Read(text, (ExchangeType)type, out var binding) is { } problem)
+                return $"Invalid binding '{text}' in {BindingsKey}: {problem}.";
             bindings.Add(binding!);
         }
-        exchange = new((ExchangeType)type, bindings.DrainToImmutable(), configs.GetValueOrDefault(AlternateKey) is { Length: > 0 } other ? other : null);
+        exchange = new((ExchangeType)type, bindings.DrainToImmutable(), configs.GetValueOrDefault(AlternateKey) is { Length: > 0 } other
+            ? other
+            : null);
         return null;
     }
 }

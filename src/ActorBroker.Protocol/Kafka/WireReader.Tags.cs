@@ -8,7 +8,8 @@ internal ref partial struct WireReader
         var count = UnsignedVarint();
         return count <= Remaining / 2
             ? new Tags { Left = (int)count, End = _position }
-            : throw new WireException($"A structure before byte {_position} has {count} tagged fields, but only {Remaining} bytes are left.");
+            : throw new WireException(
+                $"A structure before byte {_position} has {count} tagged fields, but only {Remaining} bytes are left.");
     }
 
     /// <summary>Moves to the next tagged field, and returns false after the last field. The caller reads the fields that it supports, and

@@ -28,7 +28,8 @@ internal readonly ref struct RecordBatchReader
     public static RecordBatchReader Open(ReadOnlySpan<byte> batch, int maxDecompressedBytes)
     {
         var decompressed = Decompress(batch, maxDecompressedBytes, out var header);
-        return new(header, decompressed is null ? batch[RecordBatchHeader.SizeBytes..(int)header.TotalBytes] : decompressed.WrittenSpan, decompressed);
+        return new(header, decompressed is null ? batch[RecordBatchHeader.SizeBytes..(int)header.TotalBytes] : decompressed.WrittenSpan,
+            decompressed);
     }
 
     /// <returns>The decompressed records, or null if they are not compressed.</returns>

@@ -13,7 +13,8 @@ internal sealed record SaslUser(string Mechanism, string Name, string Password)
     /// <returns>The time after which the client must repeat the login, or null if it need not.</returns>
     /// <exception cref="SaslException">The broker refuses the login.</exception>
     public async Task<TimeSpan?> LogInAsync(
-        Func<SaslHandshakeRequest, Task<SaslHandshakeResponse>> choose, Func<SaslAuthenticateRequest, Task<SaslAuthenticateResponse>> authenticate)
+        Func<SaslHandshakeRequest, Task<SaslHandshakeResponse>> choose,
+        Func<SaslAuthenticateRequest, Task<SaslAuthenticateResponse>> authenticate)
     {
         var chosen = await choose(new(Mechanism)).ConfigureAwait(false);
         if (chosen.ErrorCode != ErrorCode.None)
@@ -27,7 +28,8 @@ internal sealed record SaslUser(string Mechanism, string Name, string Password)
         while (client.Next(answer.AuthBytes) is { } token)
         {
             answer = await authenticate(new(token)).ConfigureAwait(false);
-            if (answer.ErrorCode != ErrorCode.None) throw new SaslException(answer.ErrorCode, answer.ErrorMessage ?? "The login is refused.");
+            if (answer.ErrorCode != ErrorCode.None)
+                throw new SaslException(answer.ErrorCode, answer.ErrorMessage ?? "The login is refused.");
         }
         return answer.SessionLifetimeMs > 0 ? TimeSpan.FromMilliseconds(answer.SessionLifetimeMs) : null;
     }

@@ -24,7 +24,9 @@ internal readonly struct ScramMessage
     }
 
     /// <summary>Encodes the name of a user, which may have commas.</summary>
-    public static string Escape(string user) => user.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal);
+    public static string Escape(string user) =>
+        user.Replace("=", "=3D", StringComparison.Ordinal).Replace(",", "=2C", StringComparison.Ordinal);
 
-    public static string Unescape(string user) => user.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
+    public static string Unescape(string user) =>
+        user.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
 }

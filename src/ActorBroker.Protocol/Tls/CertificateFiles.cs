@@ -28,7 +28,9 @@ internal static class CertificateFiles
         if (!key.Contains("PRIVATE KEY-----", StringComparison.Ordinal))
             throw new CryptographicException($"{(IsPath(keySource) ? keySource : "The PEM text")} has no private key.");
         var password = store.KeyPassword ?? store.Password;
-        using var own = password is null ? X509Certificate2.CreateFromPem(text, key) : X509Certificate2.CreateFromEncryptedPem(text, key, password);
+        using var own = password is null
+            ? X509Certificate2.CreateFromPem(text, key)
+            : X509Certificate2.CreateFromEncryptedPem(text, key, password);
         var all = new X509Certificate2Collection();
         all.ImportFromPem(text);
         // The certificate is imported again, because Windows can't use a key for TLS that was read from PEM.
@@ -64,7 +66,8 @@ internal static class CertificateFiles
 
     private static X509Certificate2Collection KeyFirst(X509Certificate2Collection all, string file)
     {
-        var own = all.FirstOrDefault(certificate => certificate.HasPrivateKey) ?? throw new CryptographicException($"{file} has no private key.");
+        var own = all.FirstOrDefault(certificate => certificate.HasPrivateKey)
+            ?? throw new CryptographicException($"{file} has no private key.");
         all.Remove(own);
         all.Insert(0, own);
         return all;

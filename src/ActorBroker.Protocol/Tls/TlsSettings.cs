@@ -13,7 +13,8 @@ internal sealed record TlsSettings(TlsStore? Own, TlsStore? Trusted, SslProtocol
     {
         var (chain, key) = (valueOf("ssl.keystore.certificate.chain"), valueOf("ssl.keystore.key"));
         if (chain is null != key is null) throw new FormatException("ssl.keystore.key and ssl.keystore.certificate.chain need each other");
-        var (own, ownPassword, keyPassword) = (valueOf("ssl.keystore.location"), valueOf("ssl.keystore.password"), valueOf("ssl.key.password"));
+        var (own, ownPassword, keyPassword) =
+            (valueOf("ssl.keystore.location"), valueOf("ssl.keystore.password"), valueOf("ssl.key.password"));
         if (chain is not null && own is not null) throw new FormatException("set either ssl.keystore.location or ssl.keystore.key");
         var (inline, file) = (valueOf("ssl.truststore.certificates"), valueOf("ssl.truststore.location"));
         // Otherwise a common value would silently win over the other key of a single listener.

@@ -16,7 +16,8 @@ internal partial interface IAppendMessage;
 [MessageFamily]
 internal partial interface IGuardedAppendMessage;
 
-/// <summary><c>/user/broker/appends</c>: sends batches to the leaders on other brokers, and appends those that other brokers send.</summary>
+/// <summary><c>/user/broker/appends</c>: sends batches to the leaders on other brokers, and appends those that other brokers
+/// send.</summary>
 /// <remarks>Akka.Remote has a largest message and no back-pressure, and its connection also carries the cluster's heartbeats. So a large
 /// batch travels in parts, and each broker gets only <see cref="WindowBytes"/> that it has not confirmed.</remarks>
 internal sealed class RemoteAppends : ReceiveActor, IWithTimers

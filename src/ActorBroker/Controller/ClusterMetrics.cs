@@ -5,8 +5,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Metrics of the whole cluster. Only the controller's broker reports them, except for the controller's id, which each broker reports as it
-/// knows it.</summary>
+/// <summary>Metrics of the whole cluster. Only the controller's broker reports them, except for the controller's id, which each broker
+/// reports as it knows it.</summary>
 internal static class ClusterMetrics
 {
     public static void AddTo(Meter meter, MetadataCache metadata, BrokerId self)
@@ -27,7 +27,8 @@ internal static class ClusterMetrics
             description: "Number of partitions of each topic");
         meter.CreateObservableGauge(
             "kafka_controller_kafkacontroller_offlinepartitionscount",
-            () => OfController(() => [new Measurement<int>(metadata.Current.Topics.Values.Sum(topic => topic.Partitions.Count(p => p.Leader.IsNone)))]),
+            () => OfController(
+                () => [new Measurement<int>(metadata.Current.Topics.Values.Sum(topic => topic.Partitions.Count(p => p.Leader.IsNone)))]),
             description: "Number of partitions without a leader");
         meter.CreateObservableGauge(
             "kafka_controller_kafkacontroller_activecontrollercount",
@@ -42,7 +43,8 @@ internal static class ClusterMetrics
             () => metadata.ControllerChanges,
             description: "How often the controller has moved to another broker, as this broker knows it");
 
-        IEnumerable<Measurement<int>> OfController(Func<IEnumerable<Measurement<int>>> values) => metadata.Controller == self ? values() : [];
+        IEnumerable<Measurement<int>> OfController(Func<IEnumerable<Measurement<int>>> values) =>
+            metadata.Controller == self ? values() : [];
     }
 
     private static string AddressOf(Core.Metadata.BrokerEndpoint endpoint) =>

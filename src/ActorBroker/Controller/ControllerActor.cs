@@ -23,8 +23,8 @@ namespace ActorBroker.Controller;
 internal sealed record ControllerParts(
     BrokerId Self, ControllerPolicy Policy, Func<long> NewRun, Func<ImmutableArray<VoterAddress>> Voters,
     Func<VoterAddress, ICanTell> VoterAt,
-    TimeSpan Retry, TimeSpan RequestTimeout, TimeSpan ElectionTimeout, QuorumLimits Limits, TimeProvider Time, Action<Exception> RecoveryFailed,
-    ILogger Log)
+    TimeSpan Retry, TimeSpan RequestTimeout, TimeSpan ElectionTimeout, QuorumLimits Limits, TimeProvider Time,
+    Action<Exception> RecoveryFailed, ILogger Log)
 {
     /// <summary>The address of this broker's actor system; null: the broker is alone.</summary>
     public Address? Node { get; init; }
@@ -141,7 +141,8 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
                 foreach (var change in MetadataEvent.Codec.ReadAll(ref wire)) Apply(change);
             }
         }
-        catch (Exception e) // Of any type: the broker that waits for its controller must learn why there is none. The parent stops this actor.
+        // Of any type: the broker that waits for its controller must learn why there is none. The parent stops this actor.
+        catch (Exception e)
         {
             Log.RecoveryFailed(_log, e);
             _parts.RecoveryFailed(e);

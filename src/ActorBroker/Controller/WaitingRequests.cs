@@ -5,9 +5,9 @@ using static ActorBroker.Controller.ControllerMessages;
 namespace ActorBroker.Controller;
 
 /// <summary>Requests to the controller, in the order of their arrival. One owner; not thread-safe.</summary>
-/// <remarks>A <see cref="ControllerClient"/> repeats its request in this interval. So an older copy is dropped: either the client has sent a newer
-/// one, or it has given up. Its command must not take effect much later, when it may do harm: a topic that should have been deleted may
-/// have been created again.</remarks>
+/// <remarks>A <see cref="ControllerClient"/> repeats its request in this interval. So an older copy is dropped: either the client has sent
+/// a newer one, or it has given up. Its command must not take effect much later, when it may do harm: a topic that should have been deleted
+/// may have been created again.</remarks>
 /// <param name="retry">The interval.</param>
 internal sealed class WaitingRequests(TimeSpan retry, TimeProvider time)
 {

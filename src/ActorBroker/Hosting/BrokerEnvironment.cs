@@ -18,8 +18,8 @@ namespace ActorBroker.Hosting;
 /// <param name="NewId">Returns 128 random bits, for ids.</param>
 internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time, ILoggerFactory Logging, Func<UInt128> NewId)
 {
-    /// <summary>The clock for long polls and idle connections. It is the machine's clock, as that of the clients, even if a test controls the
-    /// broker's clock.</summary>
+    /// <summary>The clock for long polls and idle connections. It is the machine's clock, as that of the clients, even if a test controls
+    /// the broker's clock.</summary>
     public TimeProvider ClientTime { get; init; } = Time;
 
     /// <summary>Connects to leaders on other brokers.</summary>
@@ -36,8 +36,8 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
     /// <summary>Runs work outside of actors.</summary>
     public WorkPool Pool { get; init; } = WorkPool.Real;
 
-    /// <summary>Creates the meter of the broker's metrics. .NET keeps a meter until it is disposed, which a broker that crashes in a simulation
-    /// does not do.</summary>
+    /// <summary>Creates the meter of the broker's metrics. .NET keeps a meter until it is disposed, which a broker that crashes in a
+    /// simulation does not do.</summary>
     public Func<Meter> NewMeter { get; init; } = static () => new Meter(BrokerMetrics.MeterName);
 
     /// <summary>The program's actor system, in which the broker runs; null: the broker starts its own.</summary>

@@ -28,8 +28,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Hosting;
 
 /// <summary>
-/// <c>/user/broker</c>: starts the broker's actors. The broker can't serve without any of them, so when one of them stops, the broker stops too.
-/// A restart recovers it from its logs.
+/// <c>/user/broker</c>: starts the broker's actors. The broker can't serve without any of them, so when one of them stops, the broker stops
+/// too. A restart recovers it from its logs.
 /// </summary>
 internal sealed class BrokerGuardian : ReceiveActor
 {

@@ -214,7 +214,8 @@ internal sealed class BrokerHost : IAsyncDisposable
             .WithFallback(WithoutSeedNodes)
             .WithFallback(options.Config);
         return BootstrapSetup.Create().WithConfig(config)
-            .And(new LoggingSetup(environment.Logging)).And(new WorkPoolSetup(environment.Pool)).WithClusterTls(options, environment.Logging.CreateLogger<BrokerHost>());
+            .And(new LoggingSetup(environment.Logging)).And(new WorkPoolSetup(environment.Pool))
+            .WithClusterTls(options, environment.Logging.CreateLogger<BrokerHost>());
     }
 
     /// <summary>The roles of a node contain the id of its broker. The configuration may be that of the last release.</summary>

@@ -8,13 +8,14 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>TLS between the actor systems of brokers, with the same certificates as listeners. Both sides must have one. New connections use changed
-/// files.</summary>
+/// <summary>TLS between the actor systems of brokers, with the same certificates as listeners. Both sides must have one. New connections
+/// use changed files.</summary>
 internal static class ClusterTls
 {
     private const string Akka = "akka.remote.dot-netty.tcp";
 
-    /// <summary>The name by which this connection has <c>ssl.</c> keys of its own, as a listener has: <c>listener.name.cluster.</c></summary>
+    /// <summary>The name by which this connection has <c>ssl.</c> keys of its own, as a listener has:
+    /// <c>listener.name.cluster.</c></summary>
     public const string Name = "CLUSTER";
 
     /// <summary>Adds the certificates if the connections between brokers are encrypted, and Akka's own configuration has none.</summary>
@@ -33,7 +34,8 @@ internal static class ClusterTls
             var certificates = new TlsCertificates(tls, TimeProvider.System, e => Security.Log.CertificatesNotRead(log, e, Name));
             return setup.And(DotNettySslSetup.FromSource(
                 TlsCertificateSource.FromCallback(() => certificates.Own!), suppressValidation: false, requireMutualAuthentication: true,
-                validateCertificateHostname: false, (certificate, chain, _, _, _) => certificate is not null && certificates.Trusts(certificate, chain)));
+                validateCertificateHostname: false,
+                (certificate, chain, _, _, _) => certificate is not null && certificates.Trusts(certificate, chain)));
         }
         catch (Exception e) when (e is FormatException or CryptographicException or IOException or UnauthorizedAccessException)
         {

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>Has the controller elect other leaders for the partitions of a broker that stops. Otherwise clients would wait until the broker is
-/// fenced.</summary>
+/// <summary>Has the controller elect other leaders for the partitions of a broker that stops. Otherwise clients would wait until the broker
+/// is fenced.</summary>
 internal sealed class ControlledShutdown(BrokerParts parts, IController controller, ILogger log)
 {
     /// <summary>How often the broker checks if there is a controller.</summary>

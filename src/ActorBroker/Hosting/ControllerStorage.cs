@@ -26,8 +26,8 @@ internal static class ControllerStorage
     public static bool MayBeLost(ILogFileSystem files, string folder, DataDirectories directories) =>
         directories.FailedCount > 0 && !files.DirectoryExists(folder);
 
-    /// <summary>Checks that the metadata fit the configuration, and that they are not lost. Without this check, the broker would treat all its
-    /// partitions as stray.</summary>
+    /// <summary>Checks that the metadata fit the configuration, and that they are not lost. Without this check, the broker would treat all
+    /// its partitions as stray.</summary>
     /// <remarks>A single broker that starts as the only voter of a cluster keeps its journal: it is a journal with one voter
     /// already.</remarks>
     /// <exception cref="LogStorageException">The metadata are lost, or belong to another kind of broker.</exception>

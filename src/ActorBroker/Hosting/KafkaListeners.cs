@@ -34,8 +34,8 @@ internal interface IKafkaListeners : IAsyncDisposable
     void Open();
 }
 
-/// <summary>A <see cref="KafkaListener"/> or <see cref="AkkaListener"/> for each entry of <c>listeners</c>, and a gateway for clients in this
-/// process.</summary>
+/// <summary>A <see cref="KafkaListener"/> or <see cref="AkkaListener"/> for each entry of <c>listeners</c>, and a gateway for clients in
+/// this process.</summary>
 internal sealed class KafkaListeners : IKafkaListeners
 {
     private readonly ImmutableArray<(ListenerOptions Options, IClientListener Listener)> _all;
@@ -91,7 +91,8 @@ internal sealed class KafkaListeners : IKafkaListeners
         {
             foreach (var (_, listener) in bound) listener.DisposeAsync().AsTask().GetAwaiter().GetResult();
             var failed = options.Listeners[bound.Count];
-            if (e is not SocketException) throw new IOException($"The certificates of the listener {failed.Name} can't be read: {e.Message}", e);
+            if (e is not SocketException)
+                throw new IOException($"The certificates of the listener {failed.Name} can't be read: {e.Message}", e);
             throw new IOException(
                 $"listeners: {failed.Name}://{failed.Host}:{failed.Port} can't be opened: {e.Message}. "
                 + "Set another address by listeners, or by --listen of actorbroker serve.", e);

@@ -23,7 +23,8 @@ internal static class LocalClients
     {
         var own = options.Settings.OfListener(options.InterBroker.Listener);
         var settings = new ClientSettings().With(ClientKeys.Defaults.Keys
-            .Where(key => key.StartsWith("ssl.", StringComparison.Ordinal) && (isBroker || !key.StartsWith("ssl.key", StringComparison.Ordinal)))
+            .Where(key =>
+                key.StartsWith("ssl.", StringComparison.Ordinal) && (isBroker || !key.StartsWith("ssl.key", StringComparison.Ordinal)))
             .Select(key => KeyValuePair.Create(key, own[key])));
         settings["security.protocol"] = (login, options.InterBroker.Tls) switch
         {
@@ -33,7 +34,8 @@ internal static class LocalClients
             _ => "SASL_SSL",
         };
         if (login is not null)
-            (settings["sasl.mechanism"], settings["sasl.username"], settings["sasl.password"]) = (login.Mechanism, login.Name, login.Password);
+            (settings["sasl.mechanism"], settings["sasl.username"], settings["sasl.password"]) =
+                (login.Mechanism, login.Name, login.Password);
         return settings;
     }
 

@@ -47,7 +47,7 @@ internal static partial class Log
     public static partial void StopsAsLeader(ILogger log, Protocol.BrokerId broker, string reason);
 
     [LoggerMessage(5013, LogLevel.Warning,
-        "There is no user who could log in at listener {Listener}. Set sasl.users.NAME=PASSWORD for the first one, or create users through another "
-        + "listener")]
+        "There is no user who could log in at listener {Listener}. Set sasl.users.NAME=PASSWORD for the first one, "
+        + "or create users through another listener")]
     public static partial void NoUsers(ILogger log, string listener);
 }

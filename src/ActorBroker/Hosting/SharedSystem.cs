@@ -9,9 +9,9 @@ using Akka.Configuration;
 namespace ActorBroker.Hosting;
 
 /// <summary>
-/// A program's own actor system, in which a broker runs. The names of the broker's actors have a number, so that they differ from those of the
-/// program and of an earlier broker. The system runs on when the broker stops. Before the system stops, <see cref="SharedSystemBroker"/> stops
-/// the broker.
+/// A program's own actor system, in which a broker runs. The names of the broker's actors have a number, so that they differ from those of
+/// the program and of an earlier broker. The system runs on when the broker stops. Before the system stops,
+/// <see cref="SharedSystemBroker"/> stops the broker.
 /// </summary>
 internal sealed class SharedSystem : BrokerSystem
 {

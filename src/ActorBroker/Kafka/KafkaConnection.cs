@@ -118,9 +118,9 @@ internal sealed class KafkaConnection : IDisposable
         _context.Output.Dispose();
     }
 
-    /// <remarks>Other connections may need the thread. In the executable, the thread that completes receives also polls the sockets of other
-    /// clients, so a loop that always finds requests leaves it after <see cref="MaxTurn"/>. A thread that another connection has lent is left
-    /// before the next request.</remarks>
+    /// <remarks>Other connections may need the thread. In the executable, the thread that completes receives also polls the sockets of
+    /// other clients, so a loop that always finds requests leaves it after <see cref="MaxTurn"/>. A thread that another connection has lent
+    /// is left before the next request.</remarks>
     private async Task ServeAsync()
     {
         var began = _time.GetTimestamp();

@@ -78,7 +78,8 @@ internal sealed class KafkaListener : IClientListener
         var (client, host) = (remote.ToString(), AddressText.Of(remote.Address));
         if (!_connections.HasHandle(socket, client) || _connections.LimitFor(client, host) is not null) return false;
         _connections.Serve(
-            (ClientSocket?)Tls?.Open(socket) ?? new TcpClientSocket(socket), client, host, AddressText.Of(((IPEndPoint)socket.LocalEndPoint!).Address));
+            (ClientSocket?)Tls?.Open(socket) ?? new TcpClientSocket(socket), client, host,
+            AddressText.Of(((IPEndPoint)socket.LocalEndPoint!).Address));
         return true;
     }
 }

@@ -7,13 +7,13 @@ using ActorBroker.Threads;
 namespace ActorBroker.Kafka;
 
 /// <summary>
-/// The unanswered Produce requests of one connection. Responses are sent in the order of the requests. The number of requests and their bytes
-/// are limited, and a request counts until its response is sent.
+/// The unanswered Produce requests of one connection. Responses are sent in the order of the requests. The number of requests and their
+/// bytes are limited, and a request counts until its response is sent.
 /// </summary>
 /// <remarks>
-/// The connection's loop adds requests and calls <see cref="Kick"/>. One drain at a time waits for the oldest request, writes its response and
-/// those of the following requests that are done, and ends when no request is left. The ring needs no lock, because only the loop moves the
-/// tail and only the drain moves the head.
+/// The connection's loop adds requests and calls <see cref="Kick"/>. One drain at a time waits for the oldest request, writes its response
+/// and those of the following requests that are done, and ends when no request is left. The ring needs no lock, because only the loop moves
+/// the tail and only the drain moves the head.
 /// </remarks>
 internal sealed class ProducePipeline : IDisposable
 {
@@ -92,8 +92,8 @@ internal sealed class ProducePipeline : IDisposable
         do
         {
             while (_head != Volatile.Read(ref _tail)) await AnswerSomeAsync().ConfigureAwait(false);
-            // A full barrier. After a plain write, the tail could be read first. A request that the loop adds in between would get no response,
-            // because its Kick still sees a running drain.
+            // A full barrier. After a plain write, the tail could be read first. A request that the loop adds in between would get no
+            // response, because its Kick still sees a running drain.
             Interlocked.Exchange(ref _draining, 0);
         }
         while (_head != Volatile.Read(ref _tail) && Interlocked.Exchange(ref _draining, 1) == 0);

@@ -5,7 +5,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Kafka;
 
-/// <summary>Counts requests by API, duration and error. Thread-safe. Counting a request without an error neither allocates nor locks.</summary>
+/// <summary>Counts requests by API, duration and error. Thread-safe. Counting a request without an error neither allocates nor
+/// locks.</summary>
 internal sealed class RequestCounts
 {
     private readonly OfApi?[] _byKey = new OfApi?[(int)ApiVersionTable.All[^1].Key + 1];

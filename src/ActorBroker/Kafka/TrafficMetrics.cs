@@ -12,11 +12,13 @@ internal static class TrafficMetrics
 {
     public static void AddTo(Meter meter, LocalReplicas replicas, IKafkaListeners listeners, RequestCounts requests)
     {
-        OfPartition("kafka_server_brokertopicmetrics_messagesin_total", "Records that producers have written", traffic => traffic.RecordsIn);
+        OfPartition(
+            "kafka_server_brokertopicmetrics_messagesin_total", "Records that producers have written", traffic => traffic.RecordsIn);
         OfPartition("kafka_server_brokertopicmetrics_bytesin_total", "Bytes that producers have written", traffic => traffic.BytesIn);
         OfPartition("kafka_server_brokertopicmetrics_bytesout_total", "Bytes that consumers have read", traffic => traffic.BytesOut);
         OfPartition("actorbroker_records_out_total", "Records that consumers have read, by their offsets", traffic => traffic.RecordsOut);
-        OfPartition("actorbroker_append_seconds_count", "Writes to the log. One write has all batches that wait for it", traffic => traffic.Writes);
+        OfPartition(
+            "actorbroker_append_seconds_count", "Writes to the log. One write has all batches that wait for it", traffic => traffic.Writes);
         OfPartition("actorbroker_append_seconds_sum", "Seconds that all writes to the log took", traffic => traffic.WriteTime.TotalSeconds);
         meter.CreateObservableCounter(
             "kafka_network_requestmetrics_requests_total",
@@ -31,7 +33,8 @@ internal static class TrafficMetrics
             meter, "actorbroker_request_seconds", "Requests", () => requests.All.Select(api => (Request(api), api.Durations)));
         meter.CreateObservableGauge(
             "kafka_server_socketservermetrics_connection_count",
-            () => listeners.Connections.Select(each => new Measurement<int>(each.Count, new KeyValuePair<string, object?>("listener", each.Listener))),
+            () => listeners.Connections.Select(
+                each => new Measurement<int>(each.Count, new KeyValuePair<string, object?>("listener", each.Listener))),
             description: "Open connections of each listener");
 
         void OfPartition<T>(string name, string description, Func<PartitionTraffic, T> value)

@@ -333,8 +333,8 @@ internal sealed partial class DataDirectories : IDataDirectories
             if (_unopened.Contains(partition))
                 throw Unusable(
                     _failures.Keys.First(),
-                    $"{partition} must be in data directory {string.Join(" or ", _failures.Keys)}, which could not be opened. Repair it, or "
-                    + "remove it from log.dirs, so that the partition is replicated again.");
+                    $"{partition} must be in data directory {string.Join(" or ", _failures.Keys)}, which could not be opened. "
+                    + "Repair it, or remove it from log.dirs, so that the partition is replicated again.");
             _targets.Remove(partition, out var target);
             home = _directories.Where(d => !_failures.ContainsKey(d.Path)).MinBy(d => (d.Reserve.IsFull, d != target, _homes.CountIn(d)))
                 ?? throw Unusable(_paths[0], "All data directories have failed.");

@@ -16,9 +16,11 @@ internal static class DiskMetrics
         AddSpace("actorbroker_disk_size_bytes", "Size of the disk with this data directory", space => space.TotalBytes);
         AddSpace("actorbroker_disk_free_bytes", "Free space on the disk with this data directory", space => space.UsableBytes);
         DurationCounts.AddTo(
-            meter, "actorbroker_flush_seconds", "Flushes", () => disks.All.Select(each => (Directory(each.Directory), each.Queue.Flushes.Durations)));
+            meter, "actorbroker_flush_seconds", "Flushes",
+            () => disks.All.Select(each => (Directory(each.Directory), each.Queue.Flushes.Durations)));
         meter.CreateObservableGauge(
-            "kafka_log_logmanager_offlinelogdirectorycount", () => directories.FailedCount, description: "Data directories that have failed");
+            "kafka_log_logmanager_offlinelogdirectorycount", () => directories.FailedCount,
+            description: "Data directories that have failed");
         meter.CreateObservableGauge(
             "kafka_server_replicamanager_offlinereplicacount",
             () => replicas.All.Count(replica => replica.IsOffline),

@@ -28,13 +28,13 @@ internal static partial class Log
     public static partial void CloseFailed(ILogger log, Exception cause, string directory);
 
     [LoggerMessage(6005, LogLevel.Error,
-        "Data directory {Directory} has failed: its {Partitions} partitions are offline on this broker. Repair it, then restart the broker. "
-        + "The other directories still work")]
+        "Data directory {Directory} has failed: its {Partitions} partitions are offline on this broker. Repair it, "
+        + "then restart the broker. The other directories still work")]
     public static partial void DirectoryHasFailed(ILogger log, Exception cause, string directory, int partitions);
 
     [LoggerMessage(6006, LogLevel.Error,
-        "Data directory {Directory} can't be used: partitions that are in no other directory stay offline on this broker. Repair it or remove "
-        + "it from log.dirs, then restart the broker")]
+        "Data directory {Directory} can't be used: partitions that are in no other directory stay offline on this broker. "
+        + "Repair it or remove it from log.dirs, then restart the broker")]
     public static partial void DirectoryNotOpened(ILogger log, Exception cause, string directory);
 
     [LoggerMessage(6007, LogLevel.Critical, "All data directories have failed")]

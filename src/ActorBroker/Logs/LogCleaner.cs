@@ -18,8 +18,8 @@ namespace ActorBroker.Logs;
 /// between. The log's owner, the replica, only replaces the old segments by the new ones (<see cref="Replica.ReplaceSegments"/>).</remarks>
 internal sealed class LogCleaner : ReceiveActor, IWithTimers
 {
-    /// <summary>For a log whose compaction has failed. Each further failure doubles the delay: if a batch is damaged, each attempt reads the
-    /// log in vain.</summary>
+    /// <summary>For a log whose compaction has failed. Each further failure doubles the delay: if a batch is damaged, each attempt reads
+    /// the log in vain.</summary>
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMinutes(5), MaxRetryDelay = TimeSpan.FromDays(1);
 
     private readonly CleanerParts _parts;

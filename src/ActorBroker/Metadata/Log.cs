@@ -26,8 +26,8 @@ internal static partial class Log
     public static partial void Progress(ILogger log, int left, int count);
 
     [LoggerMessage(8007, LogLevel.Warning,
-        "{Count} replicas on this broker do not answer; one is {Partition}. Those that should lead have no leader until they answer. The disk "
-        + "hangs, or the log takes long to open")]
+        "{Count} replicas on this broker do not answer; one is {Partition}. Those that should lead have no leader until they "
+        + "answer. The disk hangs, or the log takes long to open")]
     public static partial void Stuck(ILogger log, int count, TopicPartition partition);
 
     [LoggerMessage(8008, LogLevel.Information, "{Count} replicas on this broker answer again; one is {Partition}")]

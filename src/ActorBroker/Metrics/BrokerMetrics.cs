@@ -8,13 +8,14 @@ using ActorBroker.Replicas;
 
 namespace ActorBroker.Metrics;
 
-/// <summary>The broker's metrics, as instruments of the meter <see cref="MeterName"/>. Any listener of .NET's metrics can read them.</summary>
+/// <summary>The broker's metrics, as instruments of the meter <see cref="MeterName"/>. Any listener of .NET's metrics can read
+/// them.</summary>
 /// <remarks>
-/// <para>Names and labels are those of kafka_exporter. Metrics that it does not have are named as by Prometheus' JMX exporter for Kafka; those that
-/// Kafka does not have start with <c>actorbroker_</c>.</para>
+/// <para>Names and labels are those of kafka_exporter. Metrics that it does not have are named as by Prometheus' JMX exporter for Kafka;
+/// those that Kafka does not have start with <c>actorbroker_</c>.</para>
 /// <para>All instruments are observable: they cost nothing until they are read, and the reader's thread collects the values.</para>
-/// <para>A broker reports the partitions that it leads. The controller's broker reports those without a leader, and the cluster. So the sum over all
-/// brokers counts nothing twice.</para>
+/// <para>A broker reports the partitions that it leads. The controller's broker reports those without a leader, and the cluster. So the sum
+/// over all brokers counts nothing twice.</para>
 /// </remarks>
 internal sealed class BrokerMetrics : IDisposable
 {

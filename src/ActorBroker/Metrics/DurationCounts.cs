@@ -11,7 +11,8 @@ internal sealed class DurationCounts
 
     /// <summary>The labels of all counts. The last one has no bound.</summary>
     private static readonly KeyValuePair<string, object?>[] Labels =
-        [.. Bounds.Select(bound => bound.TotalSeconds.ToString(CultureInfo.InvariantCulture)).Append("+Inf").Select(le => KeyValuePair.Create("le", (object?)le))];
+        [.. Bounds.Select(bound => bound.TotalSeconds.ToString(CultureInfo.InvariantCulture)).Append("+Inf")
+            .Select(le => KeyValuePair.Create("le", (object?)le))];
 
     private readonly long[] _counts = new long[Bounds.Length + 1];
     private long _ticks;
@@ -34,11 +35,13 @@ internal sealed class DurationCounts
     {
         meter.CreateObservableCounter(
             name + "_bucket",
-            () => all().SelectMany(each => each.Durations.Buckets(), (each, bucket) => new Measurement<long>(bucket.Count, each.Label, bucket.Label)),
+            () => all().SelectMany(
+                each => each.Durations.Buckets(), (each, bucket) => new Measurement<long>(bucket.Count, each.Label, bucket.Label)),
             description: $"{what} that took at most le seconds, for histogram_quantile");
         meter.CreateObservableCounter(
             name + "_sum",
-            () => all().Select(each => new Measurement<double>(TimeSpan.FromTicks(Volatile.Read(ref each.Durations._ticks)).TotalSeconds, each.Label)),
+            () => all().Select(
+                each => new Measurement<double>(TimeSpan.FromTicks(Volatile.Read(ref each.Durations._ticks)).TotalSeconds, each.Label)),
             description: $"Seconds that all {what.ToLowerInvariant()} took");
     }
 

@@ -58,5 +58,6 @@ internal sealed class IsrProposer(ReplicaEnvironment environment, LocalReplica r
     }
 
     private void Send(IsrProposal proposal) =>
-        environment.AlterPartition.Tell(new AlterPartitionManager.Propose(replica.Id, replica.Partition, proposal, replica.Actor), replica.Actor);
+        environment.AlterPartition.Tell(
+            new AlterPartitionManager.Propose(replica.Id, replica.Partition, proposal, replica.Actor), replica.Actor);
 }

@@ -108,8 +108,8 @@ internal static partial class Log
     public static partial void IsrsChanged(ILogger log, int count, TopicPartition partition, string replicas);
 
     [LoggerMessage(2026, LogLevel.Warning,
-        "{Partition}: {Work} failed. The log is recovered when it is opened again. If the partition was deleted, the next start of the broker "
-        + "renames its folder")]
+        "{Partition}: {Work} failed. The log is recovered when it is opened again. If the partition was deleted, "
+        + "the next start of the broker renames its folder")]
     public static partial void LastWorkFailed(ILogger log, Exception cause, TopicPartition partition, string work);
 
     [LoggerMessage(2101, LogLevel.Warning, "Fetching from broker {Leader} failed. The broker tries again: {Cause}")]

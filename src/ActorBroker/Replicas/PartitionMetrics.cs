@@ -6,7 +6,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>Metrics of the partitions that this broker leads. The controller's broker also reports the partitions without a leader.</summary>
+/// <summary>Metrics of the partitions that this broker leads. The controller's broker also reports the partitions without a
+/// leader.</summary>
 internal static class PartitionMetrics
 {
     public static void AddTo(Meter meter, MetadataCache metadata, LocalReplicas replicas, BrokerId self)
@@ -15,23 +16,30 @@ internal static class PartitionMetrics
         OfLog("kafka_topic_partition_oldest_offset", "Offset of the first record", log => log.LogStart);
         Add(
             "kafka_cluster_partition_underminisr", "1 if fewer replicas than min.insync.replicas are in sync, so that acks=all is refused",
-            (topic, partition) => replicas.TryFind(topic.Id, partition.Index, out var log) ? partition.Isr.Length < log.MinInSync ? 1 : 0 : null);
+            (topic, partition) => replicas.TryFind(topic.Id, partition.Index, out var log) ? partition.Isr.Length < log.MinInSync
+                ? 1
+                : 0 : null);
         Of("kafka_topic_partition_leader", "Id of the leader", p => p.Leader.IsNone ? null : p.Leader.Value);
         Of("kafka_topic_partition_leader_is_preferred", "1 if the preferred replica leads", p => p.Leader == p.Replicas[0] ? 1 : 0);
         Of("kafka_topic_partition_replicas", "Number of replicas", p => p.Replicas.Length);
         Of("kafka_topic_partition_in_sync_replica", "Number of replicas in sync", p => p.Isr.Length);
-        Of("kafka_topic_partition_under_replicated_partition", "1 if a replica is not in sync", p => p.Isr.Length < p.Replicas.Length ? 1 : 0);
+        Of("kafka_topic_partition_under_replicated_partition", "1 if a replica is not in sync", p => p.Isr.Length < p.Replicas.Length
+            ? 1
+            : 0);
         meter.CreateObservableCounter(
-            "kafka_server_replicamanager_isrshrinks_total", () => replicas.IsrChanges.Shrinks, description: "How often replicas have left an ISR");
+            "kafka_server_replicamanager_isrshrinks_total", () => replicas.IsrChanges.Shrinks,
+            description: "How often replicas have left an ISR");
         meter.CreateObservableCounter(
-            "kafka_server_replicamanager_isrexpands_total", () => replicas.IsrChanges.Expands, description: "How often replicas have entered an ISR");
+            "kafka_server_replicamanager_isrexpands_total", () => replicas.IsrChanges.Expands,
+            description: "How often replicas have entered an ISR");
 
         void Of(string name, string description, Func<PartitionImage, long?> value) =>
             Add(name, description, (_, partition) => value(partition));
 
         void OfLog(string name, string description, Func<LocalReplica, Offset> value) =>
             Add(name, description, (topic, partition) =>
-                partition.Leader == self && replicas.TryFind(topic.Id, partition.Index, out var log) && value(log) is { IsNone: false } offset
+                partition.Leader == self && replicas.TryFind(topic.Id, partition.Index, out var log)
+                    && value(log) is { IsNone: false } offset
                     ? offset.Value
                     : null);
 
@@ -43,7 +51,8 @@ internal static class PartitionMetrics
             var reportsOrphans = metadata.Controller == self;
             foreach (var topic in metadata.Current.Topics.Values)
                 foreach (var partition in topic.Partitions)
-                    if ((partition.Leader == self || (reportsOrphans && partition.Leader.IsNone)) && value(topic, partition) is { } measured)
+                    if ((partition.Leader == self || (reportsOrphans && partition.Leader.IsNone))
+                        && value(topic, partition) is { } measured)
                         yield return new(measured, TagsOf(new(topic.Name, partition.Index)));
         }
     }

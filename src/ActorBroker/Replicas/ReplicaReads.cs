@@ -133,7 +133,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
             {
                 // The client fetches again. By then other fetches have closed their files, and this file gets a lower handle.
                 range.DisposeAndClose();
-                if (environment.ShortOfHandles.Occurred(out var count)) Log.ShortOfHandles(environment.Log, count, environment.Handles.Limit);
+                if (environment.ShortOfHandles.Occurred(out var count))
+                    Log.ShortOfHandles(environment.Log, count, environment.Handles.Limit);
                 return NothingFor(read);
             }
             read.Aborted = aborted;

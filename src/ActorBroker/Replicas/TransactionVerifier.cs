@@ -5,8 +5,9 @@ using Akka.Actor;
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// Before the first batch of a transaction is appended, asks the transaction's coordinator whether the partition belongs to it (KIP-890). A batch
-/// that arrives after the end of its transaction would otherwise begin another one, which never ends. One of a <see cref="LeaderAppends"/>.
+/// Before the first batch of a transaction is appended, asks the transaction's coordinator whether the partition belongs to it (KIP-890). A
+/// batch that arrives after the end of its transaction would otherwise begin another one, which never ends. One of a
+/// <see cref="LeaderAppends"/>.
 /// </summary>
 internal sealed class TransactionVerifier(ReplicaEnvironment environment, ReplicaDisk disk, IActorRef replica)
 {
@@ -67,7 +68,8 @@ internal sealed class TransactionVerifier(ReplicaEnvironment environment, Replic
         return all;
     }
 
-    /// <summary>Producers do not expect a coordinator's errors from a partition. After NotEnoughReplicas, they send the batch again.</summary>
+    /// <summary>Producers do not expect a coordinator's errors from a partition. After NotEnoughReplicas, they send the batch
+    /// again.</summary>
     private static ErrorCode ErrorOf(ErrorCode error) => error switch
     {
         ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator

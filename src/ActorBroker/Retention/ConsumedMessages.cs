@@ -12,8 +12,8 @@ internal partial interface IConsumedMessage;
 /// <summary>The messages between <see cref="ConsumedRecords"/> and the coordinators of groups, which may be on another broker.</summary>
 internal static class ConsumedMessages
 {
-    /// <summary>To the coordinator of a partition of <c>__consumer_offsets</c> or <c>__share_group_state</c>: how far have its groups consumed these
-    /// topics? Answered by <see cref="ConsumedFound"/>, or not at all if it does not know that at the moment.</summary>
+    /// <summary>To the coordinator of a partition of <c>__consumer_offsets</c> or <c>__share_group_state</c>: how far have its groups
+    /// consumed these topics? Answered by <see cref="ConsumedFound"/>, or not at all if it does not know that at the moment.</summary>
     /// <param name="Check">The answer has it too.</param>
     [Message("find")]
     public sealed record FindConsumed(long Check, int Partition, ImmutableArray<TopicId> Topics) : IConsumedMessage;

@@ -8,8 +8,8 @@ using static ActorBroker.Retention.ConsumedMessages;
 
 namespace ActorBroker.Retention;
 
-/// <summary>Asks all groups of a coordinator how far they have consumed some topics. The last group that answers sends the result. If one does not
-/// answer, there is no result, and no record is deleted until the next check.</summary>
+/// <summary>Asks all groups of a coordinator how far they have consumed some topics. The last group that answers sends the result. If one
+/// does not answer, there is no result, and no record is deleted until the next check.</summary>
 internal sealed class ConsumedQuery
 {
     private readonly Lock _gate = new();

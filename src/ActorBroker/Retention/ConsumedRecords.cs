@@ -11,9 +11,9 @@ using static ActorBroker.Retention.ConsumedMessages;
 namespace ActorBroker.Retention;
 
 /// <summary>
-/// <c>/user/broker/consumed-records</c>: deletes the records of topics with <c>retention.consumed=true</c> that all groups have, in the partitions
-/// that this broker leads. For each check it asks the coordinators of all groups. It deletes nothing until all have answered, and keeps nothing from
-/// one check to the next, so any leader can continue.
+/// <c>/user/broker/consumed-records</c>: deletes the records of topics with <c>retention.consumed=true</c> that all groups have, in the
+/// partitions that this broker leads. For each check it asks the coordinators of all groups. It deletes nothing until all have answered,
+/// and keeps nothing from one check to the next, so any leader can continue.
 /// </summary>
 internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 {
@@ -32,18 +32,20 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
     /// <param name="sharesAt">The same for share groups.</param>
     /// <param name="interval"><c>log.retention.check.interval.ms</c>.</param>
     public static Props Props(
-        BrokerId self, MetadataCache metadata, LocalReplicas replicas, Func<BrokerId, ICanTell?> groupsAt, Func<BrokerId, ICanTell?> sharesAt,
-        TimeSpan interval) => Akka.Actor.Props.Create(() => new ConsumedRecords(self, metadata, replicas, groupsAt, sharesAt, interval));
+        BrokerId self, MetadataCache metadata, LocalReplicas replicas, Func<BrokerId, ICanTell?> groupsAt,
+        Func<BrokerId, ICanTell?> sharesAt, TimeSpan interval) =>
+            Akka.Actor.Props.Create(() => new ConsumedRecords(self, metadata, replicas, groupsAt, sharesAt, interval));
 
     public ConsumedRecords(
-        BrokerId self, MetadataCache metadata, LocalReplicas replicas, Func<BrokerId, ICanTell?> groupsAt, Func<BrokerId, ICanTell?> sharesAt,
-        TimeSpan interval)
+        BrokerId self, MetadataCache metadata, LocalReplicas replicas, Func<BrokerId, ICanTell?> groupsAt,
+        Func<BrokerId, ICanTell?> sharesAt, TimeSpan interval)
     {
         (_self, _metadata, _replicas, _interval) = (self, metadata, replicas, interval);
         Receive<Check>(_ =>
         {
             var image = metadata.Current;
-            _topics = [.. image.Topics.Values.Where(topic => DeletesConsumed(topic, image) && topic.Partitions.Any(IsLed)).Select(topic => topic.Id)];
+            _topics = [.. image.Topics.Values.Where(topic => DeletesConsumed(topic, image) && topic.Partitions.Any(IsLed))
+                .Select(topic => topic.Id)];
             (_check, _missing, _offsets) = (_check + 1, 0, new());
             if (_topics.IsEmpty) return;
             Ask(image.Topic(TopicImage.ConsumerOffsets), groupsAt);

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Security;
 
-/// <summary>Logs denied requests, failed logins over HTTP, and administrators' changes. The log has a category of its own, so that it can be
-/// written to another place. It never contains the values of configs.</summary>
+/// <summary>Logs denied requests, failed logins over HTTP, and administrators' changes. The log has a category of its own, so that it can
+/// be written to another place. It never contains the values of configs.</summary>
 internal static partial class AuditLog
 {
     public const string Category = "ActorBroker.Audit";
@@ -36,8 +36,8 @@ internal static partial class AuditLog
         Changed(context.Audit, Printable($"{context.Principal}"), context.Client.Address, Printable(what), outcome);
     }
 
-    /// <summary>The dashboard sends the changes of all users with all rights as one client, so the line of a change does not name the user. This line does, and
-    /// precedes it.</summary>
+    /// <summary>The dashboard sends the changes of all users with all rights as one client, so the line of a change does not name the user.
+    /// This line does, and precedes it.</summary>
     public static void UsesDashboard(ILogger log, string user, string address) =>
         UsesDashboard(log, new KafkaPrincipal(KafkaPrincipal.User, Printable(user)), address);
 
@@ -58,7 +58,8 @@ internal static partial class AuditLog
     private static partial void Omitted(ILogger log, string principal, int count);
 
     [LoggerMessage(9701, LogLevel.Information, "{Principal} at {Address} is denied {Operation} on {Type} {Name}")]
-    private static partial void Denied(ILogger log, string principal, string address, AclOperation operation, AclResourceType type, string name);
+    private static partial void Denied(
+        ILogger log, string principal, string address, AclOperation operation, AclResourceType type, string name);
 
     [LoggerMessage(9702, LogLevel.Information, "{Principal} at {Address}: {What}: {Outcome}")]
     private static partial void Changed(ILogger log, string principal, string address, string what, string outcome);
@@ -66,7 +67,8 @@ internal static partial class AuditLog
     [LoggerMessage(9703, LogLevel.Information, "{Principal} at {Address} sends a command by the dashboard")]
     private static partial void UsesDashboard(ILogger log, KafkaPrincipal principal, string address);
 
-    [LoggerMessage(9704, LogLevel.Information, "{Principal} at {Address} fails to log in over HTTP. Wrong logins since the last such line: {Count}")]
+    [LoggerMessage(
+        9704, LogLevel.Information, "{Principal} at {Address} fails to log in over HTTP. Wrong logins since the last such line: {Count}")]
     private static partial void LoginFailed(ILogger log, KafkaPrincipal principal, string address, int count);
 
     private static IEnumerable<(string What, Verdict Verdict)> ChangesOf(ControllerCommand command, ControllerAnswer answer) =>
@@ -75,7 +77,8 @@ internal static partial class AuditLog
             (ControllerCommand.CreateTopics { ValidateOnly: true } or ControllerCommand.CreatePartitions { ValidateOnly: true }
                 or ControllerCommand.ChangeConfigs { ValidateOnly: true } or ControllerCommand.RaiseMetadataVersion { ValidateOnly: true },
                 _) => [],
-            (ControllerCommand.ChangeConfigs c, ControllerCommand.ChangeConfigs.Answer a) => c.Resources.Zip(a.Resources, (change, result) => (
+            (ControllerCommand.ChangeConfigs c, ControllerCommand.ChangeConfigs.Answer a) =>
+                c.Resources.Zip(a.Resources, (change, result) => (
                 $"change of {string.Join(", ", change.Edits.Select(edit => edit.Key))} of {change.Resource.Type} {change.Resource.Name}",
                 result.Verdict)),
             (ControllerCommand.CreateAcls c, ControllerCommand.CreateAcls.Answer a) =>

@@ -26,7 +26,8 @@ internal static class DistinguishedName
     /// <summary>A part is SET { SEQUENCE { type, value }, ... }. .NET reads only parts with one element.</summary>
     private static string Part(X500RelativeDistinguishedName part)
     {
-        var (set, elements) = (new AsnReader(part.RawData, AsnEncodingRules.DER).ReadSetOf(skipSortOrderValidation: true), new List<string>());
+        var (set, elements) =
+            (new AsnReader(part.RawData, AsnEncodingRules.DER).ReadSetOf(skipSortOrderValidation: true), new List<string>());
         while (set.HasData) elements.Add(Element(set.ReadSequence()));
         return string.Join('+', elements);
     }
@@ -46,7 +47,8 @@ internal static class DistinguishedName
         {
             // Some issuers write characters such as _ and *, which these types do not have.
             UniversalTagNumber.PrintableString or UniversalTagNumber.IA5String => Encoding.Latin1.GetString(value.PeekContentBytes().Span),
-            var kind and (UniversalTagNumber.UTF8String or UniversalTagNumber.T61String or UniversalTagNumber.BMPString) => value.ReadCharacterString(kind),
+            var kind and (UniversalTagNumber.UTF8String or UniversalTagNumber.T61String or UniversalTagNumber.BMPString) =>
+                value.ReadCharacterString(kind),
             _ => null,
         }
         : null;

@@ -46,7 +46,8 @@ internal sealed class ListenerTls
             }
             catch (Exception e) when (e is AuthenticationException or OperationCanceledException)
             {
-                throw new LoginException(limit.IsCancellationRequested ? "no TLS handshake in time" : $"TLS: {(e.InnerException ?? e).Message}");
+                throw new LoginException(
+                    limit.IsCancellationRequested ? "no TLS handshake in time" : $"TLS: {(e.InnerException ?? e).Message}");
             }
             if (client is not X509Certificate2 certificate) return null;
             var name = DistinguishedName.Of(certificate.SubjectName);

@@ -11,7 +11,8 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
 {
     private const int MaxKeysBytes = 1 << 20;
 
-    /// <summary>A token with an unknown key may be signed by a new one. So strangers can cause one request to the provider in this time.</summary>
+    /// <summary>A token with an unknown key may be signed by a new one. So strangers can cause one request to the provider in this
+    /// time.</summary>
     private static readonly TimeSpan ShortestRefresh = TimeSpan.FromSeconds(10);
 
     private static readonly JsonWebTokenHandler Tokens = new() { MaximumTokenSizeInBytes = 1 << 16 };
@@ -39,7 +40,8 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
             _keys = keys.Count > 0 ? keys : throw new IOException("There is no key for signatures.");
             _missed = false;
         }
-        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or UnauthorizedAccessException or ArgumentException)
+        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or UnauthorizedAccessException
+            or ArgumentException)
         {
             Log.KeysNotRead(log, e, options.Keys); // The earlier keys stay in use.
         }
@@ -50,7 +52,8 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
         }
     }
 
-    private bool IsDue => _read is not { } read || time.GetElapsedTime(read) is var age && (age > options.Refresh || (_missed && age > ShortestRefresh));
+    private bool IsDue =>
+        _read is not { } read || time.GetElapsedTime(read) is var age && (age > options.Refresh || (_missed && age > ShortestRefresh));
 
     public SaslStep Check(string token)
     {

@@ -9,8 +9,9 @@ using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Security;
 
-/// <summary>The credentials of users who may log in at a listener: those of the controller's metadata, then those of the configuration file. All
-/// salts depend on one secret of the cluster, so that a client can't tell an unknown user from others by asking several brokers.</summary>
+/// <summary>The credentials of users who may log in at a listener: those of the controller's metadata, then those of the configuration
+/// file. All salts depend on one secret of the cluster, so that a client can't tell an unknown user from others by asking several
+/// brokers.</summary>
 /// <param name="passwords">The users of the configuration file.</param>
 internal sealed class UserDirectory(IReadOnlyDictionary<string, string> passwords, Func<MetadataImage> metadata)
 {
@@ -29,8 +30,8 @@ internal sealed class UserDirectory(IReadOnlyDictionary<string, string> password
         return stored.GetValueOrDefault((user, mechanism)) ?? SnapshotOf(stored).Find(user, mechanism);
     }
 
-    /// <summary>Is it the user's password, for any of the mechanisms? Takes milliseconds, unless <see cref="IsVerified"/>. Checks a credential of each mechanism,
-    /// whichever the user has, so that the time does not tell whether the user exists.</summary>
+    /// <summary>Is it the user's password, for any of the mechanisms? Takes milliseconds, unless <see cref="IsVerified"/>. Checks a
+    /// credential of each mechanism, whichever the user has, so that the time does not tell whether the user exists.</summary>
     public bool Matches(string user, string password)
     {
         if (IsVerified(user, password)) return true;
@@ -79,7 +80,8 @@ internal sealed class UserDirectory(IReadOnlyDictionary<string, string> password
         FrozenDictionary<(string, ScramMechanism), ScramCredential> Configured)
     {
         private readonly DecoyCredentials _decoys = new(
-            [.. Secret], [.. Stored.Where(each => each.Key != DecoyCredentials.SecretKey).Select(each => each.Value), .. Configured.Values]);
+            [.. Secret],
+            [.. Stored.Where(each => each.Key != DecoyCredentials.SecretKey).Select(each => each.Value), .. Configured.Values]);
 
         public ScramCredential Find(string user, ScramMechanism mechanism) =>
             Configured.TryGetValue((user, mechanism), out var credential) ? credential : _decoys.Of(user, mechanism);

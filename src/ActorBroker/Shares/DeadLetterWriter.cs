@@ -10,10 +10,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Shares;
 
-/// <summary>Writes records that a share group has discarded to its dead-letter topic (KIP-1191), whose leader may be another broker. Then it sends
-/// <see cref="Written"/> to its parent and stops.</summary>
-/// <remarks>If the topic takes no records for <see cref="LongestAttempt"/>, the rest is only logged: it would hold up the group. The same applies to
-/// a single record that the topic refuses. The records stay in their own topic.</remarks>
+/// <summary>Writes records that a share group has discarded to its dead-letter topic (KIP-1191), whose leader may be another broker. Then
+/// it sends <see cref="Written"/> to its parent and stops.</summary>
+/// <remarks>If the topic takes no records for <see cref="LongestAttempt"/>, the rest is only logged: it would hold up the group. The same
+/// applies to a single record that the topic refuses. The records stay in their own topic.</remarks>
 internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan LongestAttempt = TimeSpan.FromSeconds(60);

@@ -17,7 +17,8 @@ internal static partial class Log
     public static partial void NoDeadLetterTopic(ILogger log, string group, string topic, string why);
 
     [LoggerMessage(3204, LogLevel.Warning,
-        "The records {First} to {Last} of {Partition}, which share group {Group} has given up, are not in its dead-letter topic {Topic}: {Why}")]
+        "The records {First} to {Last} of {Partition}, which share group {Group} has given up, are not in its dead-letter topic "
+        + "{Topic}: {Why}")]
     public static partial void NoDeadLetters(
         ILogger log, TopicPartition partition, Offset first, Offset last, string group, string topic, string why);
 }

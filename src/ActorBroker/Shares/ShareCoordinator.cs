@@ -12,8 +12,8 @@ using static ActorBroker.Shares.ShareMessages;
 
 namespace ActorBroker.Shares;
 
-/// <summary>Stores the deliveries of the share groups of one partition of <c>__share_group_state</c> while this broker leads it. The leaders of
-/// the topics' partitions read and write them.</summary>
+/// <summary>Stores the deliveries of the share groups of one partition of <c>__share_group_state</c> while this broker leads it. The
+/// leaders of the topics' partitions read and write them.</summary>
 internal sealed class ShareCoordinator(Leadership leadership, SharesEnvironment environment) : PersistentCoordinator(
     new(leadership, environment.Appender, environment.WriteTimeout, environment.Log, new(Decode, environment.LoadBufferBytes)))
 {

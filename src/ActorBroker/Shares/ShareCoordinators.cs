@@ -13,8 +13,8 @@ using static ActorBroker.Retention.ConsumedMessages;
 
 namespace ActorBroker.Shares;
 
-/// <summary><c>/user/broker/shares</c>: starts a <see cref="ShareCoordinator"/> for each partition of <c>__share_group_state</c> that this broker
-/// leads. Sends each message for a group to its coordinator, which may be on another broker.</summary>
+/// <summary><c>/user/broker/shares</c>: starts a <see cref="ShareCoordinator"/> for each partition of <c>__share_group_state</c> that this
+/// broker leads. Sends each message for a group to its coordinator, which may be on another broker.</summary>
 internal sealed class ShareCoordinators : CoordinatorRunner
 {
     private readonly SharesEnvironment _environment;

@@ -42,7 +42,8 @@ internal static class ShareMessages
 
     /// <summary>Answered by <see cref="StateWritten"/>.</summary>
     /// <param name="Id">The answer has it too.</param>
-    /// <param name="IsNew">The coordinator had no state. Without one, it refuses other writes: an administrator has deleted the state.</param>
+    /// <param name="IsNew">The coordinator had no state. Without one, it refuses other writes: an administrator has deleted the
+    /// state.</param>
     [Message("write")]
     public sealed record WriteState(ShareKey Key, long Id, StoredShare State, bool IsNew) : IForGroup
     {

@@ -106,7 +106,8 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         Continue();
     });
 
-    /// <summary>The state may be missing for long, but a fetch also waits for other partitions. So the fetch gets no records here.</summary>
+    /// <summary>The state may be missing for long, but a fetch also waits for other partitions. So the fetch gets no records
+    /// here.</summary>
     private bool IsAnsweredEarly(ShareRequest request)
     {
         if (request is not AcquireRecords acquire) return request is AwaitRecords { Wait.IsOver: true };

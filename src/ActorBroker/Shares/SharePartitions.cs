@@ -5,8 +5,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Shares;
 
-/// <summary><c>/user/broker/share-partitions</c>: starts a <see cref="SharePartitionActor"/> when a member first uses a partition that this broker
-/// leads, and stops it when the partition has another leader or no members.</summary>
+/// <summary><c>/user/broker/share-partitions</c>: starts a <see cref="SharePartitionActor"/> when a member first uses a partition that this
+/// broker leads, and stops it when the partition has another leader or no members.</summary>
 internal sealed class SharePartitions : PartitionRunner
 {
     private readonly SharesEnvironment _environment;
@@ -18,7 +18,8 @@ internal sealed class SharePartitions : PartitionRunner
     /// <summary>From a child: it has processed this number of requests, and has no members.</summary>
     public sealed record Unused(ShareKey Key, long Requests);
 
-    /// <summary>From a child: the coordinator has refused its state, because a later leader or an administrator has written another one.</summary>
+    /// <summary>From a child: the coordinator has refused its state, because a later leader or an administrator has written another
+    /// one.</summary>
     public sealed record Outdated(ShareKey Key);
 
     /// <param name="coordinators"><see cref="ShareCoordinators"/>, which store the deliveries.</param>

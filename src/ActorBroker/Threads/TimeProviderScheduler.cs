@@ -31,8 +31,8 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
 
     protected override DateTimeOffset TimeNow => _time.GetUtcNow();
 
-    /// <summary>Creates an actor system whose scheduler uses <paramref name="time"/>. It is passed by a thread static, because Akka creates the
-    /// scheduler on the calling thread and passes only the configuration.</summary>
+    /// <summary>Creates an actor system whose scheduler uses <paramref name="time"/>. It is passed by a thread static, because Akka creates
+    /// the scheduler on the calling thread and passes only the configuration.</summary>
     public static ActorSystem CreateSystem(TimeProvider time, Func<ActorSystem> create)
     {
         t_time = time;

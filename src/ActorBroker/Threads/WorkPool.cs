@@ -16,7 +16,8 @@ internal abstract class WorkPool
     /// <summary>Awaited, continues the method on this pool, after the work that is queued already.</summary>
     public Switching SwitchTo() => new(this);
 
-    /// <summary>Completes a task that was created with <see cref="SourceOptions"/>. Code that awaits the task continues on this pool.</summary>
+    /// <summary>Completes a task that was created with <see cref="SourceOptions"/>. Code that awaits the task continues on this
+    /// pool.</summary>
     public abstract void End(Action end);
 
     /// <inheritdoc cref="SwitchTo"/>

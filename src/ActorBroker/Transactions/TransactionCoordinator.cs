@@ -110,7 +110,8 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
     /// <summary>The next regular attempt may be 20 seconds away.</summary>
     private void RetryAtNewLeaders(MetadataChanged change)
     {
-        foreach (var (id, _) in _producers.Where(each => each.Value is { State.IsEnding: true } && each.Value.PendingPartitions.Any(HasNewLeader)).ToList())
+        foreach (var (id, _) in _producers.Where(
+            each => each.Value is { State.IsEnding: true } && each.Value.PendingPartitions.Any(HasNewLeader)).ToList())
             Step(id, new TransactionInput.Retry(HasNewLeader: true));
 
         bool HasNewLeader(TopicPartition partition) =>

@@ -13,8 +13,9 @@ using static ActorBroker.Transactions.TransactionMessages;
 
 namespace ActorBroker.Transactions;
 
-/// <summary><c>/user/broker/transactions</c>: starts a <see cref="TransactionCoordinator"/> for each partition of <c>__transaction_state</c> that
-/// this broker leads. Coordinators and leaders of partitions on all brokers find each other by this actor.</summary>
+/// <summary><c>/user/broker/transactions</c>: starts a <see cref="TransactionCoordinator"/> for each partition of
+/// <c>__transaction_state</c> that this broker leads. Coordinators and leaders of partitions on all brokers find each other by this
+/// actor.</summary>
 internal sealed class TransactionCoordinators : CoordinatorRunner
 {
     private readonly TransactionsEnvironment _environment;
@@ -55,11 +56,13 @@ internal sealed class TransactionCoordinators : CoordinatorRunner
     private async Task<MarkersWritten> WriteAsync(WriteMarkers write)
     {
         var errors = await Task.WhenAll(write.Partitions.Select(marked => _markers.WriteAsync(
-            marked.Partition, marked.LeaderEpoch, write.Producer, write.Commits, write.Request.CoordinatorEpoch.Value))).ConfigureAwait(false);
+            marked.Partition, marked.LeaderEpoch, write.Producer, write.Commits, write.Request.CoordinatorEpoch.Value)))
+                .ConfigureAwait(false);
         ImmutableArray<TopicPartition> written =
         [
             // A newer coordinator has ended the transaction already.
-            .. write.Partitions.Where((_, i) => errors[i] is ErrorCode.None or ErrorCode.InvalidProducerEpoch).Select(marked => marked.Partition),
+            .. write.Partitions.Where((_, i) => errors[i] is ErrorCode.None or ErrorCode.InvalidProducerEpoch)
+                .Select(marked => marked.Partition),
         ];
         return new MarkersWritten(write.Request, written, HasRefused: written.Length < write.Partitions.Length);
     }

@@ -27,7 +27,8 @@ internal sealed class TransactionMarkers(
         if (!replicas.TryFind(partition.Topic, partition.Partition, out var replica))
             return Task.FromResult(replicas.WhyMissing(partition.Topic, partition.Partition));
         var type = commits ? ControlRecordType.Commit : ControlRecordType.Abort;
-        var batch = new ControlRecord(type, coordinatorEpoch).ToBatch(time.GetUtcNow().ToUnixTimeMilliseconds(), producer.Id, producer.Epoch);
+        var batch = new ControlRecord(type, coordinatorEpoch)
+            .ToBatch(time.GetUtcNow().ToUnixTimeMilliseconds(), producer.Id, producer.Epoch);
         var append = new MarkerAppend(
             partition.Topic == TopicImage.ConsumerOffsets ? groups : null, partition.Partition, new(producer.Id, commits), pool)
         {
@@ -49,8 +50,8 @@ internal sealed class TransactionMarkers(
 
         protected override void Answered()
         {
-            // Here, on the replica's thread, the message follows the answers to the offsets of the transaction. A coordinator that starts later
-            // reads the marker from the log.
+            // Here, on the replica's thread, the message follows the answers to the offsets of the transaction. A coordinator that starts
+            // later reads the marker from the log.
             if (Error == ErrorCode.None && groups is not null && groups.TryFind(partition, out var coordinator))
                 coordinator.Tell(ended, ActorRefs.NoSender);
             _done.Set(Error);

@@ -11,7 +11,8 @@ namespace ActorBroker.Transactions;
 [MessageFamily]
 internal partial interface ITransactionMessage;
 
-/// <summary>The messages between the coordinator of a transaction and the leaders of its partitions, which may be on other brokers.</summary>
+/// <summary>The messages between the coordinator of a transaction and the leaders of its partitions, which may be on other
+/// brokers.</summary>
 internal static class TransactionMessages
 {
     /// <summary>From a leader: does the partition belong to the producer's open transaction? Answered by

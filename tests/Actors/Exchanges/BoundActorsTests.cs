@@ -12,8 +12,10 @@ public sealed class BoundActorsTests : TestKit
     [Fact]
     public async Task Each_failure_that_an_actor_sends_is_a_refusal()
     {
-        Exception[] causes = [new InvalidOperationException("no address"), new AskTimeoutException("no answer"), new TaskCanceledException("stopped")];
-        var actor = Sys.ActorOf(dsl => dsl.Receive<Record<byte[]>>((record, context) => context.Sender.Tell(new Status.Failure(causes[(int)record.Offset]))));
+        Exception[] causes =
+            [new InvalidOperationException("no address"), new AskTimeoutException("no answer"), new TaskCanceledException("stopped")];
+        var actor = Sys.ActorOf(
+            dsl => dsl.Receive<Record<byte[]>>((record, context) => context.Sender.Tell(new Status.Failure(causes[(int)record.Offset]))));
         var path = actor.Path.ToStringWithoutAddress();
         using var actors = new BoundActors(Sys);
         var refused = await actors.DeliverAsync([.. causes.Select((_, i) => (path, new Record<byte[]>("x", null, null) { Offset = i }))]);

@@ -52,7 +52,8 @@ public class ConsumerGroupApiTests : GroupsTestKit
         await UntilAsync(async () => await Beat("nobody", 1) == nameof(ErrorCode.UnknownMemberId));
     }
 
-    private async Task<DescribedGroup<ConsumerGroupDescribeResponse.Member>> Describe() => (await Ask(new ConsumerGroupDescribeRequest(["g"]), 1)).Groups[0];
+    private async Task<DescribedGroup<ConsumerGroupDescribeResponse.Member>> Describe() =>
+        (await Ask(new ConsumerGroupDescribeRequest(["g"]), 1)).Groups[0];
 
     private async Task<ErrorCode> Commit(string member, int epoch, int partition, long offset = 42) => (await Ask(new OffsetCommitRequest
     {
@@ -153,7 +154,8 @@ public class ConsumerGroupApiTests : GroupsTestKit
         Assert.Equal((ErrorCode.None, 2, ""), (joined.ErrorCode, joined.GenerationId, joined.Leader));
         Assert.Equal([0], await Sync(joined));
         Assert.Equal("2: 1", await Beat("new", 2));
-        Assert.Equal([ConsumerMemberType.Classic, ConsumerMemberType.Consumer], (await Describe()).Members.Select(member => member.MemberType));
+        Assert.Equal(
+            [ConsumerMemberType.Classic, ConsumerMemberType.Consumer], (await Describe()).Members.Select(member => member.MemberType));
 
         Assert.Equal("-1", await Beat("new", -1)); // The group downgrades.
         await UntilAsync(async () => await Type() == "classic");

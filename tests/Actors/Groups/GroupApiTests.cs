@@ -287,8 +287,8 @@ public class GroupApiTests : GroupsTestKit
         Assert.Equal([1, 2], (await Ask(Sync("g", 1, member.MemberId), 5)).Assignment);
     }
 
-    /// <summary>librdkafka repeats a refused JoinGroup after up to three seconds. On a busy machine, a short load may take longer than requests
-    /// wait, so there are several attempts.</summary>
+    /// <summary>librdkafka repeats a refused JoinGroup after up to three seconds. On a busy machine, a short load may take longer than
+    /// requests wait, so there are several attempts.</summary>
     [Fact]
     public async Task A_request_waits_for_the_end_of_a_short_load()
     {
@@ -472,7 +472,8 @@ public class GroupApiTests : GroupsTestKit
 
         await UntilAsync(async () => (await Ask(new ListGroupsRequest(), 5)).Groups.Length == 2);
         var stableOnes = new ListGroupsRequest { StatesFilter = ["stable"], TypesFilter = ["Classic"] };
-        await UntilAsync(async () => (await Ask(stableOnes, 5)).Groups.Length > 0); // The coordinator receives the state of the group later.
+        // The coordinator receives the state of the group later.
+        await UntilAsync(async () => (await Ask(stableOnes, 5)).Groups.Length > 0);
         var listed = await Ask(stableOnes, 5);
         Assert.Equal([new("g", "consumer", "Stable", "classic")], listed.Groups);
         Assert.Empty((await Ask(new ListGroupsRequest { TypesFilter = ["share"] }, 5)).Groups);
@@ -487,7 +488,8 @@ public class GroupApiTests : GroupsTestKit
         Assert.Equal(ErrorCode.None, history.ErrorCode);
         Assert.Equal([(1, 1), (2, 0)], history.Rebalances.Select(each => (each.Generation, each.Members)));
         Assert.Equal(
-            [$"{member.MemberId} joined", $"{member.MemberId} left: the consumer is being closed"], history.Rebalances.SelectMany(each => each.Reasons));
+            [$"{member.MemberId} joined", $"{member.MemberId} left: the consumer is being closed"],
+            history.Rebalances.SelectMany(each => each.Reasons));
         Assert.Equal(ErrorCode.GroupIdNotFound, (await Ask(new DescribeGroupHistoryRequest("none"), 0)).ErrorCode);
     }
 

@@ -204,7 +204,8 @@ public abstract class GroupsTestKit : TestKit, IDisposable
         var groups = new GroupGateway(Self, _metadata, _coordinators);
         _handlers = GroupApis.All(
             groups, _metadata, new InternalTopicCreation(_metadata, new FakeController(this), new TopicIds(() => 12345), options),
-            new ShareOffsets(new LocalShares(_lease), groups, _metadata), () => new Guid(Interlocked.Increment(ref _lastId), 0, 0, new byte[8])).ToDictionary(handler => handler.Key);
+            new ShareOffsets(new LocalShares(_lease), groups, _metadata),
+            () => new Guid(Interlocked.Increment(ref _lastId), 0, 0, new byte[8])).ToDictionary(handler => handler.Key);
     }
 
     private void StartReplica(int partition)

@@ -99,7 +99,9 @@ public sealed class LogCleanerTests : ReplicaTest
         var replica = await AssignAsync(Assignment(Compacted));
         await FillAsync(replica, batches: 100);
         using var unreadable = OpenAgain(new TopicPartition("unreadable", 0), Compacted with { MinCompactionLagMs = 1 });
-        Logs.Disk.Fault = path => path.StartsWith(unreadable.Directory, StringComparison.Ordinal) ? new UnauthorizedAccessException() : null;
+        Logs.Disk.Fault = path => path.StartsWith(unreadable.Directory, StringComparison.Ordinal)
+            ? new UnauthorizedAccessException()
+            : null;
         StartCleaner(Parts with { Logs = () => [unreadable, TheLog] });
         await UntilAsync(() => IsCompacted);
     }
@@ -153,14 +155,16 @@ public sealed class LogCleanerTests : ReplicaTest
     }
 
     private CleanerParts Parts => new(
-        "/data", () => Logs.Opened, new DiskQueues(System.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 1, TimeProvider.System), Region,
+        "/data", () => Logs.Opened,
+        new DiskQueues(System.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 1, TimeProvider.System), Region,
         new RateQuota { PerSecond = RateQuota.Unlimited }, TimeProvider.System, NullLogger.Instance);
 
     private void StartCleaner(CleanerParts? parts = null, int backoffMs = 10) => System.ActorOf(LogCleaner.Props(
         parts ?? Parts,
         new CleanerOptions(TimeSpan.FromMilliseconds(backoffMs), KeyBytes: 10_000, RateQuota.Unlimited)));
 
-    /// <summary>Appends batches of a kilobyte with the same key, in several segments, and waits until the closed ones are flushed.</summary>
+    /// <summary>Appends batches of a kilobyte with the same key, in several segments, and waits until the closed ones are
+    /// flushed.</summary>
     private async Task FillAsync(IActorRef replica, int batches)
     {
         for (var i = 0; i < batches; i++)

@@ -105,7 +105,8 @@ public class MetadataActorTests() : TestKit(
         var (stuck, other) = (ExpectMsg<Replica.Assign>(), ExpectMsg<Replica.Assign>());
         metadata.Tell(new Replica.Assigned(other.Id));
         await _cache.WhenAtLeastAsync(2).WaitAsync(TimeSpan.FromSeconds(30));
-        AwaitAssert(() => Assert.Equal((BrokerId.None, Self0), (LeaderOf(stuck), LeaderOf(other)))); // The other one may have been late, too.
+        // The other one may have been late, too.
+        AwaitAssert(() => Assert.Equal((BrokerId.None, Self0), (LeaderOf(stuck), LeaderOf(other))));
         Assert.False(_replicas.TryFind(stuck.Topic, stuck.Partition.Partition, out _));
 
         // Later images do not wait for this replica.
@@ -139,8 +140,8 @@ public class MetadataActorTests() : TestKit(
         Assert.True(_replicas.TryFind("t", 0, out _) && _replicas.TryFind(assign.Topic, 0, out _));
     }
 
-    /// <summary>When the replicas get the new leader, they refuse the requests that wait. Their clients ask for the leader at once, and must
-    /// not be sent to the old one.</summary>
+    /// <summary>When the replicas get the new leader, they refuse the requests that wait. Their clients ask for the leader at once, and
+    /// must not be sent to the old one.</summary>
     [Fact]
     public void New_leaders_are_shown_before_the_replicas_get_them()
     {

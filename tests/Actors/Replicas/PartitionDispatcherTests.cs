@@ -22,10 +22,12 @@ public sealed class PartitionDispatcherTests : IAsyncLifetime
     [Fact]
     public async Task A_request_that_reaches_the_mailbox_after_the_actor_has_ended_is_answered()
     {
-        await _system.ActorOf(UndeliveredRequests.Props()).Ask<ActorIdentity>(new Identify(null), Patience); // When it answers, it also receives dead letters.
+        // When it answers, it also receives dead letters.
+        await _system.ActorOf(UndeliveredRequests.Props()).Ask<ActorIdentity>(new Identify(null), Patience);
         var actor = _system.ActorOf(
             Props.Create(() => new Idle()).WithDispatcher(ReplicaDispatchers.Partition).WithMailbox("slow-mailbox"));
-        await actor.Ask<ActorIdentity>(new Identify(null), Patience); // Before the actor has started, Akka keeps its messages outside of the mailbox.
+        // Before the actor has started, Akka keeps its messages outside of the mailbox.
+        await actor.Ask<ActorIdentity>(new Identify(null), Patience);
         var append = TestAppend.Of(1);
         var sending = Task.Run(() => actor.Tell(append, ActorRefs.NoSender));
         Assert.True(SlowMailbox.IsReached.Wait(Patience));

@@ -26,7 +26,8 @@ internal sealed class TestAppend(AppendOrigin origin = AppendOrigin.Producer) : 
             BaseSequence = sequence,
         });
         for (var i = 0; i < records; i++)
-            builder.Append(1_000 + i, key is null ? null : Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(new string('v', valueBytes)));
+            builder.Append(
+                1_000 + i, key is null ? null : Encoding.UTF8.GetBytes(key), Encoding.UTF8.GetBytes(new string('v', valueBytes)));
         var batch = builder.Build();
         RecordBatchHeader.TryRead(batch, out var header);
         return new TestAppend(origin) { Batch = batch, Header = header, Acks = acks, Timeout = TimeSpan.FromSeconds(60) };

@@ -155,7 +155,8 @@ public sealed class ShareCoordinatorTests() : TestKit(ReplicaDispatchers.Config)
     {
         var cache = new MetadataCache();
         cache.Publish(MetadataImage.Empty.Apply(
-            new MetadataDelta(0, [new MetadataEvent.TopicCreated(new TopicImage("t", Key.Topic, [PartitionImage.New(0, [new BrokerId(1)])]))])));
+            new MetadataDelta(
+                0, [new MetadataEvent.TopicCreated(new TopicImage("t", Key.Topic, [PartitionImage.New(0, [new BrokerId(1)])]))])));
         return cache;
     }
 

@@ -69,11 +69,13 @@ public sealed class SharePartitionActorTests() : TestKit(ReplicaDispatchers.Conf
         var replica = new LocalReplica(new("t", 0), Key.Topic, TestActor, TopicRecordRules.Default) { HighWatermark = new(5) };
         var environment = ShareCoordinatorTests.Environment with
         {
-            Settings = BrokerOptions.Load(keys: new Dictionary<string, string?> { ["group.share.isolation.level"] = "read_committed" }).Settings,
+            Settings = BrokerOptions.Load(
+                keys: new Dictionary<string, string?> { ["group.share.isolation.level"] = "read_committed" }).Settings,
         };
         var partition = Sys.ActorOf(SharePartitionActor.Props(Key, new(Epoch.Zero, replica), environment, TestActor));
         ExpectMsg<ReadState>(Patience);
-        partition.Tell(new StateRead(ErrorCode.None, new(0, Epoch.Zero, new(Offset.Zero, [new(Offset.Zero, Offset.Zero, DeliveryState.Available, 1, default, default)]))));
+        partition.Tell(new StateRead(ErrorCode.None,
+            new(0, Epoch.Zero, new(Offset.Zero, [new(Offset.Zero, Offset.Zero, DeliveryState.Available, 1, default, default)]))));
         var wait = new ShareWait();
         partition.Tell(new AwaitRecords(Key, "a", wait));
         var watch = ExpectMsg<ReadRequest>(Patience);

@@ -49,7 +49,8 @@ public sealed class TransactionCoordinatorTests : TestKit
         Assert.Equal(ErrorCode.NotCoordinator, (await waiting).Error);
     }
 
-    /// <summary>Otherwise it took the topic for a deleted one and omitted the marker, so the transaction stayed open in the partition.</summary>
+    /// <summary>Otherwise it took the topic for a deleted one and omitted the marker, so the transaction stayed open in the
+    /// partition.</summary>
     [Fact]
     public void A_partition_that_the_coordinator_does_not_know_yet_is_not_added()
     {

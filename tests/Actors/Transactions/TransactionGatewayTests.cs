@@ -12,7 +12,8 @@ public sealed class TransactionGatewayTests : TestKit
 {
     private static readonly BrokerId Self = new(1);
 
-    /// <summary>Such a request may have waited for a producer id. Meanwhile the client has a new connection, whose producer it would fence.</summary>
+    /// <summary>Such a request may have waited for a producer id. Meanwhile the client has a new connection, whose producer it would
+    /// fence.</summary>
     [Fact]
     public async Task The_coordinator_gets_no_request_of_a_closed_connection()
     {
@@ -25,10 +26,12 @@ public sealed class TransactionGatewayTests : TestKit
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => CallAsync("of a closed one", new CancellationToken(canceled: true)));
         var call = CallAsync("of an open one", CancellationToken.None);
-        ExpectMsg<TransactionCall>(sent => Assert.Equal("of an open one", sent.TransactionalId), TimeSpan.FromSeconds(60)).Refuse(ErrorCode.NotCoordinator);
+        ExpectMsg<TransactionCall>(sent => Assert.Equal("of an open one", sent.TransactionalId), TimeSpan.FromSeconds(60))
+            .Refuse(ErrorCode.NotCoordinator);
         Assert.Equal(ErrorCode.NotCoordinator, (await call).Error);
 
         Task<TransactionReply> CallAsync(string id, CancellationToken closed) =>
-            gateway.CallAsync(id, ticket => new TransactionInput.Init(ticket, TimeSpan.FromMinutes(1), NewProducerId: 5, Known: null), closed);
+            gateway.CallAsync(
+                id, ticket => new TransactionInput.Init(ticket, TimeSpan.FromMinutes(1), NewProducerId: 5, Known: null), closed);
     }
 }

@@ -2,7 +2,8 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Tests.Benchmarks.Clients;
 
-/// <summary>Confluent.Kafka with its defaults for many records (linger.ms=5), and another producer with linger.ms=0 for single ones.</summary>
+/// <summary>Confluent.Kafka with its defaults for many records (linger.ms=5), and another producer with linger.ms=0 for single
+/// ones.</summary>
 internal sealed class ConfluentProducer : IProducer, IDisposable
 {
     private const string Topic = "theirs";

@@ -30,13 +30,15 @@ internal static class Consumers
     {
         var (cpu, started) = (Environment.CpuUsage.TotalTime, Stopwatch.GetTimestamp());
         await read();
-        return new(records / Stopwatch.GetElapsedTime(started).TotalSeconds, (Environment.CpuUsage.TotalTime - cpu).TotalSeconds / (records / 1e6));
+        return new(records / Stopwatch.GetElapsedTime(started).TotalSeconds,
+            (Environment.CpuUsage.TotalTime - cpu).TotalSeconds / (records / 1e6));
     }
 
     private static async Task OursAsync(int port, int records)
     {
         await using var consumer = new Consumer<byte[]>(
-            new KafkaClient(new([new("127.0.0.1", port)])), new() { OffsetReset = OffsetReset.Earliest }, Client.Serializers.Default<byte[]>());
+            new KafkaClient(new([new("127.0.0.1", port)])), new() { OffsetReset = OffsetReset.Earliest },
+            Client.Serializers.Default<byte[]>());
         await consumer.AssignAsync([new(Topic, 0)]);
         await foreach (var _ in consumer.ReadAsync())
             if (--records == 0) break;

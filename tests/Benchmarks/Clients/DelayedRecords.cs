@@ -32,15 +32,18 @@ internal static class DelayedRecords
         }).Build();
 
         Produce(Ordinary, OrdinaryRecords, _ => null); // Compiles the code.
-        output.WriteLine($"ordinary topic, no records wait: {OrdinaryRecords / Produce(Ordinary, OrdinaryRecords, _ => null):N0} records/s");
+        output.WriteLine(
+            $"ordinary topic, no records wait: {OrdinaryRecords / Produce(Ordinary, OrdinaryRecords, _ => null):N0} records/s");
         var before = broker.ResidentMegabytes;
         var random = new Random(1);
         // The first is due when all should have been sent.
         var first = DateTimeOffset.UtcNow.AddSeconds(10 + (records / 100_000.0)).ToUnixTimeMilliseconds();
         var seconds = Produce(Delayed, records, _ =>
             [new Header("ab-deliver-at", Encoding.UTF8.GetBytes((first + random.Next(60_000)).ToString(CultureInfo.InvariantCulture)))]);
-        output.WriteLine($"{records:N0} delayed records of 100 B: {records / seconds:N0} records/s, memory of the broker {before:N0} MB before, {broker.ResidentMegabytes:N0} MB after");
-        output.WriteLine($"ordinary topic, {records:N0} records wait: {OrdinaryRecords / Produce(Ordinary, OrdinaryRecords, _ => null):N0} records/s");
+        output.WriteLine($"{records:N0} delayed records of 100 B: {records / seconds:N0} records/s, memory of the broker {before:N0} MB "
+            + $"before, {broker.ResidentMegabytes:N0} MB after");
+        output.WriteLine(
+            $"ordinary topic, {records:N0} records wait: {OrdinaryRecords / Produce(Ordinary, OrdinaryRecords, _ => null):N0} records/s");
 
         using var consumer = new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig { BootstrapServers = address, GroupId = "g" }).Build();
         consumer.Assign(Enumerable.Range(0, 4).Select(partition => new TopicPartitionOffset(Delayed, partition, 0)));
@@ -52,7 +55,8 @@ internal static class DelayedRecords
             late[i] = message.Timestamp.UnixTimestampMs - long.Parse(message.Headers[0].GetValueBytes(), CultureInfo.InvariantCulture);
         }
         Array.Sort(late);
-        output.WriteLine($"late by: median {late[records / 2]} ms, p99 {late[(int)(records * 0.99)]} ms, maximum {late[^1]} ms, minimum {late[0]} ms");
+        output.WriteLine(
+            $"late by: median {late[records / 2]} ms, p99 {late[(int)(records * 0.99)]} ms, maximum {late[^1]} ms, minimum {late[0]} ms");
 
         var due = DateTimeOffset.UtcNow.AddSeconds(5 + (records / 100_000.0)).ToUnixTimeMilliseconds();
         Produce(Delayed, records, _ =>
@@ -65,7 +69,8 @@ internal static class DelayedRecords
         for (var i = 0; i < 2 * records; i++)
             _ = after.Consume(TimeSpan.FromMinutes(2)) ?? throw new TimeoutException($"{i} records");
         output.WriteLine(
-            $"{records:N0} records that were due while the broker was down: delivered {Stopwatch.GetElapsedTime(restarted).TotalSeconds:N1} s after its start");
+            $"{records:N0} records that were due while the broker was down: "
+            + $"delivered {Stopwatch.GetElapsedTime(restarted).TotalSeconds:N1} s after its start");
 
         double Produce(string topic, int count, Func<int, Headers?> headers)
         {

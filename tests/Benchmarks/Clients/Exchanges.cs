@@ -7,7 +7,8 @@ using ActorBroker.Tests.Benchmarks.Sockets;
 
 namespace ActorBroker.Tests.Benchmarks.Clients;
 
-/// <summary>A fanout exchange with three topics: how many records it copies, and how long a single one needs from the producer to a consumer.</summary>
+/// <summary>A fanout exchange with three topics: how many records it copies, and how long a single one needs from the producer to a
+/// consumer.</summary>
 internal static class Exchanges
 {
     private const int Records = 1_000_000;
@@ -29,10 +30,13 @@ internal static class Exchanges
         await using (var admin = new KafkaClient(new([new("127.0.0.1", broker.Port)])))
             await new ConfigAdmin(admin).AlterAsync(
                 ConfigResourceType.Topic, Exchange,
-                [new("exchange.type", ConfigOperation.Set, "fanout"), new("exchange.bindings", ConfigOperation.Set, string.Join(',', Bound))], CancellationToken.None);
+                [new("exchange.type", ConfigOperation.Set, "fanout"),
+                    new("exchange.bindings", ConfigOperation.Set, string.Join(',', Bound))], CancellationToken.None);
         await Task.WhenAll(Bound.Select(topic => ReadAsync(client, topic, Records + 1)));
         var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
-        output.WriteLine($"{Records} records of 100 B to {Bound.Length} topics, each with a consumer: {Records / seconds:N0} records/s, {broker.CpuSeconds - cpu:F1} s CPU");
+        output.WriteLine(
+            $"{Records} records of 100 B to {Bound.Length} topics, each with a consumer: "
+            + $"{Records / seconds:N0} records/s, {broker.CpuSeconds - cpu:F1} s CPU");
 
         output.WriteLine($"producer to consumer without an exchange: {await PingAsync(client, "direct", "direct", Pings)}");
         output.WriteLine($"producer to consumer by the exchange:     {await PingAsync(client, Exchange, Bound[2], Pings)}");

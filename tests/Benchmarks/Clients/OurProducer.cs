@@ -30,7 +30,10 @@ internal sealed class OurProducer : IProducer, IAsyncDisposable
     }));
 
     public static OurProducer InProcess(EmbeddedBroker broker) =>
-        new("embedded", new([InProcessConnector.Address]) { Connect = new InProcessConnector(broker.Gateway, TcpTransport.ConnectAsync, user: null).ConnectAsync });
+        new("embedded", new([InProcessConnector.Address])
+        {
+            Connect = new InProcessConnector(broker.Gateway, TcpTransport.ConnectAsync, user: null).ConnectAsync,
+        });
 
     public override string ToString() => $"ActorBroker.Client, {_topic}";
 

@@ -5,8 +5,8 @@ using ActorBroker.Tests.Benchmarks.Sockets;
 
 namespace ActorBroker.Tests.Benchmarks.Clients;
 
-/// <summary>Our client over each transport against Confluent.Kafka, in turn: the same records to the same broker, with acks=all and idempotence. Only the
-/// embedded broker is another one, in this process.</summary>
+/// <summary>Our client over each transport against Confluent.Kafka, in turn: the same records to the same broker, with acks=all and
+/// idempotence. Only the embedded broker is another one, in this process.</summary>
 internal static class Producers
 {
     private const int PerSecond = 5000;
@@ -52,7 +52,8 @@ internal static class Producers
         });
         foreach (var (bytes, records) in new[] { (100, 3_000_000), (1000, 1_000_000) })
         {
-            output.WriteLine($"records of {bytes} B: thousands in a second; processor seconds for a million, of the client and of the broker");
+            output.WriteLine(
+                $"records of {bytes} B: thousands in a second; processor seconds for a million, of the client and of the broker");
             await CompareAsync(output, rounds, producers, async producer =>
             {
                 var (cpu, brokerCpu, started) = (Environment.CpuUsage.TotalTime, broker.CpuSeconds, Stopwatch.GetTimestamp());

@@ -19,8 +19,8 @@ internal static class Transactions
         var value = new byte[100];
         foreach (var (size, records) in new[] { (100_000, 2_000_000), (1000, 500_000), (1, 1000) })
             await pairs.RunAsync(
-                $"transactions of {size} records of {value.Length} B, against an idempotent producer", "records/s, CPU s of the client per million records", aim: null,
-                () => MeasuredAsync(records, async () =>
+                $"transactions of {size} records of {value.Length} B, against an idempotent producer",
+                "records/s, CPU s of the client per million records", aim: null, () => MeasuredAsync(records, async () =>
                 {
                     for (var sent = 0; sent < records; sent += size)
                     {
@@ -39,6 +39,7 @@ internal static class Transactions
     {
         var (cpu, started) = (Environment.CpuUsage.TotalTime, Stopwatch.GetTimestamp());
         await send();
-        return new(records / Stopwatch.GetElapsedTime(started).TotalSeconds, (Environment.CpuUsage.TotalTime - cpu).TotalSeconds / (records / 1e6));
+        return new(records / Stopwatch.GetElapsedTime(started).TotalSeconds,
+            (Environment.CpuUsage.TotalTime - cpu).TotalSeconds / (records / 1e6));
     }
 }

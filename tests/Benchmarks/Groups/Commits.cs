@@ -26,9 +26,11 @@ internal static class Commits
         byte[][] appends = [.. Enumerable.Repeat(KafkaFrames.Produce(Topic, 0, batch.Build(), acks: -1), Groups)];
         await pairs.RunAsync("commits of one coordinator, against appends with acks=all to one partition", "1/s", aim: null,
             () => RateAsync(commits, answer => Check(
-                KafkaFrames.Answer<OffsetCommitRequest, OffsetCommitResponse>(answer, Coordinator.CommitVersion).Topics[0].Partitions[0].ErrorCode)),
+                KafkaFrames.Answer<OffsetCommitRequest, OffsetCommitResponse>(
+                    answer, Coordinator.CommitVersion).Topics[0].Partitions[0].ErrorCode)),
             () => RateAsync(appends, answer => Check(
-                KafkaFrames.Answer<ProduceRequest, ProduceResponse>(answer, KafkaFrames.ProduceVersion).Responses[0].PartitionResponses[0].ErrorCode)));
+                KafkaFrames.Answer<ProduceRequest, ProduceResponse>(
+                    answer, KafkaFrames.ProduceVersion).Responses[0].PartitionResponses[0].ErrorCode)));
 
         async Task<Sample> RateAsync(byte[][] frames, Action<ReadOnlyMemory<byte>> check)
         {

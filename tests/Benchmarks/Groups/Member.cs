@@ -108,7 +108,8 @@ internal sealed class ClassicMember(int port, string group, string topic, Progre
         if (joined.ErrorCode is ErrorCode.MemberIdRequired) return null;
         Check(joined.ErrorCode);
         var synced = await AskAsync(
-            new SyncGroupRequest { GroupId = Group, GenerationId = joined.GenerationId, MemberId = _memberId, Assignments = [] }, SyncVersion);
+            new SyncGroupRequest { GroupId = Group, GenerationId = joined.GenerationId, MemberId = _memberId, Assignments = [] },
+            SyncVersion);
         if (synced.ErrorCode is ErrorCode.RebalanceInProgress) return null;
         Check(synced.ErrorCode);
         Has(joined.GenerationId, CountPartitions(synced.Assignment));

@@ -38,7 +38,8 @@ internal sealed class Progress(int partitions)
             _members[member] = (generation, owned);
             if (_owned != partitions || _members.Count != _expected) return;
             var share = partitions / _expected;
-            if (_members.Values.All(each => each.Generation == generation && each.Owned >= share && each.Owned <= share + 1)) _isDone.TrySetResult();
+            if (_members.Values.All(each => each.Generation == generation && each.Owned >= share && each.Owned <= share + 1))
+                _isDone.TrySetResult();
         }
     }
 }

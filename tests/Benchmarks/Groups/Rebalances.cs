@@ -11,7 +11,8 @@ internal static class Rebalances
 
     public static async Task RunAsync(TextWriter output, (int Members, int Partitions)[] sizes)
     {
-        output.WriteLine("rebalances: seconds until all members have their partitions; average seconds in which a partition had no member; the broker's CPU seconds");
+        output.WriteLine("rebalances: seconds until all members have their partitions; average seconds in which a partition had no member; "
+            + "the broker's CPU seconds");
         foreach (var (members, partitions) in sizes)
         {
             using var broker = Coordinator.Start(Topic, partitions);

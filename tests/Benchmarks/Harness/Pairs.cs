@@ -34,7 +34,8 @@ internal sealed class Pairs(TextWriter output, int rounds)
         output.WriteLine(Text($"  bare        {new Spread(b.Select(s => s.Rate))} {unit}"));
         if (!double.IsNaN(a[0].CpuSeconds) && !double.IsNaN(b[0].CpuSeconds))
         {
-            output.WriteLine(Text($"  CPU s/unit  ActorBroker {new Spread(a.Select(s => s.CpuSeconds))}, bare {new Spread(b.Select(s => s.CpuSeconds))}"));
+            output.WriteLine(Text(
+                $"  CPU s/unit  ActorBroker {new Spread(a.Select(s => s.CpuSeconds))}, bare {new Spread(b.Select(s => s.CpuSeconds))}"));
         }
     }
 

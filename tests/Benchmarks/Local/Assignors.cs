@@ -11,7 +11,8 @@ internal static class Assignors
 
     public static void Run(TextWriter output)
     {
-        output.WriteLine("assignors: milliseconds for the first assignment, and when a member joins; the same if members subscribe to different topics");
+        output.WriteLine(
+            "assignors: milliseconds for the first assignment, and when a member joins; the same if members subscribe to different topics");
         foreach (var (members, partitions) in new[] { (100, 1_000), (1_000, 10_000), (2_000, 20_000), (4_000, 40_000) })
         {
             foreach (var assignor in AssignorList.All)
@@ -20,7 +21,8 @@ internal static class Assignors
                 var (firstMixed, joinsMixed) = Time(assignor, members, partitions, areEqual: false);
                 output.WriteLine(string.Create(
                     CultureInfo.InvariantCulture,
-                    $"  {members} members x {partitions} partitions, {assignor.Name}: {first:F1}, {joins:F1}; {firstMixed:F1}, {joinsMixed:F1}"));
+                    $"  {members} members x {partitions} partitions, {assignor.Name}: "
+                    + $"{first:F1}, {joins:F1}; {firstMixed:F1}, {joinsMixed:F1}"));
             }
         }
     }

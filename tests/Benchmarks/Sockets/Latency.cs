@@ -55,7 +55,8 @@ internal static class Latency
             {
                 var fetched = KafkaFrames.Ask(consumer, Fetch(next), KafkaFrames.FetchVersion);
                 var now = Stopwatch.GetTimestamp();
-                for (var batches = fetched.Responses[0].Partitions[0].Records; RecordBatchHeader.TryRead(batches.Span, out var header); batches = batches[(int)header.TotalBytes..])
+                for (var batches = fetched.Responses[0].Partitions[0].Records; RecordBatchHeader.TryRead(
+                    batches.Span, out var header); batches = batches[(int)header.TotalBytes..])
                     for (var n = 0; n < header.RecordCount; n++) arrived[next++] = now;
             }
         });

@@ -74,7 +74,8 @@ internal sealed class ServerProcess : IDisposable
         var folder = Directory.CreateTempSubdirectory("actorbroker-bench-");
         return new(
             Repository.PathOf("src", "ActorBroker.Server", "bin", "Release", "net10.0", "actorbroker"),
-            ["serve", .. http, "--data", folder.FullName, "--listen", "127.0.0.1:0", .. settings.SelectMany(setting => new[] { "--set", setting })],
+            ["serve", .. http, "--data", folder.FullName, "--listen", "127.0.0.1:0",
+                .. settings.SelectMany(setting => new[] { "--set", setting })],
             folder,
             line => line.StartsWith("ActorBroker ready", StringComparison.Ordinal) ? int.Parse(line[(line.LastIndexOf(':') + 1)..]) : null);
     }

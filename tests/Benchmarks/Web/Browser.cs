@@ -32,7 +32,8 @@ internal sealed class Browser(int port) : IDisposable
     {
         var started = Stopwatch.GetTimestamp();
         await _http.GetByteArrayAsync("/");
-        await Task.WhenAll(new[] { "style.css", "app.js", "parts.js", "records.js", "changes.js" }.Select(file => _http.GetByteArrayAsync(file)));
+        await Task.WhenAll(
+            new[] { "style.css", "app.js", "parts.js", "records.js", "changes.js" }.Select(file => _http.GetByteArrayAsync(file)));
         using var events = new StreamReader(await _http.GetStreamAsync("/api/dashboard/live/overview"));
         var data = await events.ReadLineAsync();
         return data?.Contains("\"controller\":0", StringComparison.Ordinal) == true

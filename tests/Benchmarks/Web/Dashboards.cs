@@ -6,8 +6,8 @@ using ActorBroker.Tests.Benchmarks.Sockets;
 
 namespace ActorBroker.Tests.Benchmarks.Web;
 
-/// <summary>What ten open dashboards and a read of the metrics in each second cost a broker: its processor time, and the rate of producers that use the
-/// whole machine, in turn with and without them.</summary>
+/// <summary>What ten open dashboards and a read of the metrics in each second cost a broker: its processor time, and the rate of producers
+/// that use the whole machine, in turn with and without them.</summary>
 internal static class Dashboards
 {
     private const string Topic = "produce";
@@ -38,7 +38,8 @@ internal static class Dashboards
         output.WriteLine("ten dashboards and a read of the metrics in each second, on a broker with three partitions");
         var idle = await CoresAsync();
         await WithDashboardsAsync(browser, async () => output.WriteLine(Text(
-            $"  cores of the broker without producers: {idle:0.0000}, with dashboards {await CoresAsync():0.0000} in the first seconds, then {await CoresAsync():0.0000}")));
+            $"  cores of the broker without producers: {idle:0.0000}, with dashboards {await CoresAsync():0.0000} in the first seconds, ")
+            + Text($"then {await CoresAsync():0.0000}")));
         var ratios = new double[rounds];
         for (var i = 0; i < rounds; i++)
         {

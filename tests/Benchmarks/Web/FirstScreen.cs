@@ -22,7 +22,8 @@ internal static class FirstScreen
         Coordinator.Create(broker, Topic, partitions: 1);
         using (var socket = new FrameSocket(broker.Port))
             for (var i = 0; i < Groups; i++)
-                Check(KafkaFrames.Ask(socket, Coordinator.Commit($"group-{i}", Topic), Coordinator.CommitVersion).Topics[0].Partitions[0].ErrorCode);
+                Check(KafkaFrames.Ask(
+                    socket, Coordinator.Commit($"group-{i}", Topic), Coordinator.CommitVersion).Topics[0].Partitions[0].ErrorCode);
         await browser.OpenAsync(); // The first requests of this process are slow.
         foreach (var (when, delay) in new[] { ("when its port opens", TimeSpan.Zero), ("5 s later", TimeSpan.FromSeconds(5)) })
         {
@@ -36,7 +37,8 @@ internal static class FirstScreen
             }
             output.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"first screen of a new broker with {Groups} groups, {when}: {new Spread(first)} ms (aim: 100), opened again: {new Spread(second)} ms"));
+                $"first screen of a new broker with {Groups} groups, {when}: {new Spread(first)} ms (aim: 100), "
+                + $"opened again: {new Spread(second)} ms"));
         }
     }
 

@@ -63,7 +63,8 @@ public sealed class BadConsumerRequests : AcceptanceTest
             (ErrorCode.InvalidRequest, join with { SubscribedTopicNames = null }),
             (ErrorCode.InvalidRequest, join with { TopicPartitions = [new(new TopicId(1), [0])] }),
             (ErrorCode.InvalidRequest, known with { MemberEpoch = -2 }),
-            (ErrorCode.InvalidRequest, join with { SubscribedTopicNames = [.. Enumerable.Range(0, 5000).Select(i => $"{i}{new string('x', 240)}")] }),
+            (ErrorCode.InvalidRequest,
+                join with { SubscribedTopicNames = [.. Enumerable.Range(0, 5000).Select(i => $"{i}{new string('x', 240)}")] }),
             (ErrorCode.UnsupportedAssignor, join with { ServerAssignor = new string('x', 32_767) }),
             (ErrorCode.InvalidRegularExpression, join with { SubscribedTopicRegex = "(" }),
             (ErrorCode.InvalidRegularExpression, join with { SubscribedTopicRegex = "(a{1000}){1000}" }),
@@ -85,7 +86,8 @@ public sealed class BadConsumerRequests : AcceptanceTest
     public async Task Owned_partitions_may_be_many_unknown_and_duplicate()
     {
         TopicIdPartitions unknown = new(new TopicId(7), [.. Enumerable.Range(-10, (WireReader.MaxRequestItems / 2) - 1)]);
-        var request = new ConsumerGroupHeartbeatRequest { GroupId = Group, MemberId = "good", MemberEpoch = 1, TopicPartitions = [unknown, unknown] };
+        var request =
+            new ConsumerGroupHeartbeatRequest { GroupId = Group, MemberId = "good", MemberEpoch = 1, TopicPartitions = [unknown, unknown] };
         Assert.Equal(ErrorCode.None, await BeatAsync(request));
     }
 
@@ -158,7 +160,8 @@ public sealed class BadConsumerRequests : AcceptanceTest
     [Fact]
     public async Task A_member_that_the_coordinator_does_not_understand_assigns_the_partitions()
     {
-        byte[][] garbage = [[], [0], [255, 255], [0, 0, 127, 255, 255, 255], [0, 1, 0, 0, 0, 1, 0, 1, (byte)'t', 0, 0, 0, 9, 1], Encoding.UTF8.GetBytes("garbage")];
+        byte[][] garbage = [[], [0], [255, 255], [0, 0, 127, 255, 255, 255], [0, 1, 0, 0, 0, 1, 0, 1, (byte)'t', 0, 0, 0, 9, 1],
+            Encoding.UTF8.GetBytes("garbage")];
         for (var i = 0; i < garbage.Length; i++)
         {
             var joined = await Client.AskAsync(
@@ -172,13 +175,26 @@ public sealed class BadConsumerRequests : AcceptanceTest
                 version: 3);
             Assert.Equal((ErrorCode.None, joined.MemberId), (joined.ErrorCode, joined.Leader));
             // Members by KIP-848 can't join such a group. The others go on.
-            Assert.Contains(await BeatAsync(ToJoin("a", $"garbage-{i}")), new[] { ErrorCode.CoordinatorLoadInProgress, ErrorCode.GroupIdNotFound });
-            var sync = new SyncGroupRequest { GroupId = $"garbage-{i}", GenerationId = 1, MemberId = joined.MemberId, Assignments = [new(joined.MemberId, garbage[i])] };
+            Assert.Contains(
+                await BeatAsync(ToJoin("a", $"garbage-{i}")), new[] { ErrorCode.CoordinatorLoadInProgress, ErrorCode.GroupIdNotFound });
+            var sync = new SyncGroupRequest
+            {
+                GroupId = $"garbage-{i}",
+                GenerationId = 1,
+                MemberId = joined.MemberId,
+                Assignments = [new(joined.MemberId, garbage[i])],
+            };
             Assert.Equal(garbage[i], (await Client.AskAsync(sync)).Assignment);
             Assert.Equal(ErrorCode.GroupIdNotFound, await BeatAsync(ToJoin("a", $"garbage-{i}")));
         }
         // In a group with the consumer protocol they are refused.
-        var refused = new JoinGroupRequest { GroupId = Group, SessionTimeoutMs = 30_000, ProtocolType = "consumer", Protocols = [new("range", garbage[^1])] };
+        var refused = new JoinGroupRequest
+        {
+            GroupId = Group,
+            SessionTimeoutMs = 30_000,
+            ProtocolType = "consumer",
+            Protocols = [new("range", garbage[^1])],
+        };
         Assert.Equal(ErrorCode.InconsistentGroupProtocol, (await Client.AskAsync(refused)).ErrorCode);
     }
 

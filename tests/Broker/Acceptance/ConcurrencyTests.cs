@@ -84,7 +84,8 @@ public sealed class ConcurrencyTests() : AcceptanceTest(onDisk: true)
         Assert.Empty((await Client.AskAsync(new MetadataRequest())).Topics);
     }
 
-    /// <summary>Replicas answer on several threads while the connection still sends partitions of the same request to other replicas.</summary>
+    /// <summary>Replicas answer on several threads while the connection still sends partitions of the same request to other
+    /// replicas.</summary>
     [Fact]
     public async Task Each_request_to_many_partitions_is_answered()
     {

@@ -79,7 +79,8 @@ public sealed class DiskAccessTests : AcceptanceTest
         var fetched = await Client.FetchAsync("t", 0, from: 0);
         Assert.Equal(new FileInfo(Path.Combine(Folder, Log)).Length, fetched.Records.Length);
         var reads = CallsToTheLog(FileCallKind.Read).Skip(before);
-        Assert.InRange(reads.Sum(r => r.Bytes), 0, fetched.Records.Length / 10); // The broker reads headers of batches to find the end of the response.
+        // The broker reads headers of batches to find the end of the response.
+        Assert.InRange(reads.Sum(r => r.Bytes), 0, fetched.Records.Length / 10);
     }
 
     private int FlushesOfTheLog() => CallsToTheLog(FileCallKind.Flush).Count();

@@ -57,7 +57,8 @@ public sealed class MissingFileTests : AcceptanceTest
         Assert.Equal(5, (await Client.ReadAsync("idle", 0)).Count);
     }
 
-    /// <summary>Deletes the folder. Returns false while the broker creates files in it, for example after it has closed a segment.</summary>
+    /// <summary>Deletes the folder. Returns false while the broker creates files in it, for example after it has closed a
+    /// segment.</summary>
     private static bool TryDelete(string folder)
     {
         try
@@ -91,7 +92,8 @@ public sealed class MissingFileTests : AcceptanceTest
     {
         await FillAsync();
         await StopAsync();
-        foreach (var file in Directory.GetFiles(Path.Combine(Folder, "__cluster_metadata"), "*", SearchOption.AllDirectories)) File.Delete(file);
+        foreach (var file in Directory.GetFiles(Path.Combine(Folder, "__cluster_metadata"), "*", SearchOption.AllDirectories))
+            File.Delete(file);
         for (var attempt = 0; attempt < 2; attempt++)
             Assert.Contains("restore __cluster_metadata", (await Assert.ThrowsAsync<LogStorageException>(() => RestartAsync())).Message);
         Assert.True(Directory.Exists(Path.Combine(Folder, "busy-0")));

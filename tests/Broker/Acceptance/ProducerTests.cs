@@ -41,7 +41,8 @@ public sealed class ProducerTests : AcceptanceTest
         for (var sequence = 0; sequence < 10; sequence += 2)
             for (var attempt = 0; attempt < 3; attempt++)
                 Assert.Equal(sequence, await Client.ProduceAsync("t", 0, Batch(producer, sequence)));
-        Assert.Equal(2, await Client.ProduceAsync("t", 0, Batch(producer, 2))); // As in Kafka, the broker detects repetitions of the last five batches.
+        // As in Kafka, the broker detects repetitions of the last five batches.
+        Assert.Equal(2, await Client.ProduceAsync("t", 0, Batch(producer, 2)));
         Assert.Equal(10, (await Client.ReadAsync("t", 0)).Count);
     }
 

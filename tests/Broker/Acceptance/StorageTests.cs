@@ -144,7 +144,8 @@ public sealed class StorageTests : AcceptanceTest
         Assert.InRange((await reader.ReceiveAsync()).Length, 12_000_000, int.MaxValue);
     }
 
-    /// <summary>If a response can't be completed, the broker closes the connection. Otherwise the client would wait until its timeout.</summary>
+    /// <summary>If a response can't be completed, the broker closes the connection. Otherwise the client would wait until its
+    /// timeout.</summary>
     [Fact]
     public async Task A_fetch_from_a_file_that_was_truncated_meanwhile_closes_the_connection()
     {

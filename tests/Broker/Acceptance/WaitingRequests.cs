@@ -14,8 +14,8 @@ public sealed class WaitingRequests : AcceptanceTest
         await Client.CreateAsync("t", 1);
         var waiting = await WaitAsync("t");
         await Client.DeleteTopicAsync("t");
-        // The replica stops before the metadata change, so the client gets an error and refreshes its metadata. A fetch that arrives after the
-        // deletion finds no topic.
+        // The replica stops before the metadata change, so the client gets an error and refreshes its metadata. A fetch that arrives after
+        // the deletion finds no topic.
         Assert.True((await waiting()).Head.ErrorCode is ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition);
     }
 

@@ -227,7 +227,8 @@ public sealed class BrokerConnectionTests
             RequestTimeout = TimeSpan.FromSeconds(1),
             ConnectTimeout = TimeSpan.FromSeconds(1),
         });
-        await Retry.RunAsync(client.Options, token => client.ConnectionAsync(silent.Address, Purpose.General, token), None); // The client uses it first.
+        // The client uses it first.
+        await Retry.RunAsync(client.Options, token => client.ConnectionAsync(silent.Address, Purpose.General, token), None);
         await Assert.ThrowsAsync<TimeoutException>(() => client.RefreshAsync(["t"], None));
         Assert.Equal("t", (await Retry.RunAsync(client.Options, token => client.RefreshAsync(["t"], token), None)).Response.Topics[0].Name);
     }
@@ -248,7 +249,8 @@ public sealed class BrokerConnectionTests
     {
         using var starting = new TcpListener(IPAddress.Loopback, 0);
         starting.Start();
-        var client = new KafkaClient(new([new("127.0.0.1", ((IPEndPoint)starting.LocalEndpoint).Port)]) { ConnectTimeout = TimeSpan.FromMinutes(10) });
+        var client = new KafkaClient(
+            new([new("127.0.0.1", ((IPEndPoint)starting.LocalEndpoint).Port)]) { ConnectTimeout = TimeSpan.FromMinutes(10) });
         var connecting = client.AnyAsync(None);
         using var connection = await starting.AcceptSocketAsync();
         await client.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));

@@ -180,7 +180,8 @@ public sealed class ConsumerTests : IAsyncLifetime
     {
         var answers = new Queue<ErrorCode>([ErrorCode.UnstableOffsetCommit, ErrorCode.None]);
         _broker.On<OffsetFetchRequest, OffsetFetchResponse>(
-            request => new([new("g", [new("t", [new(0, new(7), Epoch.None, "", request.RequireStable ? answers.Dequeue() : ErrorCode.None)])])]));
+            request =>
+                new([new("g", [new("t", [new(0, new(7), Epoch.None, "", request.RequireStable ? answers.Dequeue() : ErrorCode.None)])])]));
         Assert.Equal(new Offset(7), (await GroupOffsets.FetchAsync(new(_client, "g"), [T0], None, requireStable: true))[T0]);
         Assert.Empty(answers);
         Assert.Equal(new Offset(7), (await GroupOffsets.FetchAsync(new(_client, "g"), [T0], None))[T0]); // For commands.

@@ -46,7 +46,8 @@ public sealed class TlsTests : IDisposable
         using var others = new Certificates();
         await using var broker = await StartAsync(
             listener, ("ssl.client.auth", problem == "required" ? "required" : "none"), ("ssl.truststore.location", _certificates.Issuer));
-        var options = OptionsOf(host, ("security.protocol", client), ("ssl.truststore.location", (problem == "other" ? others : _certificates).Issuer))
+        var options = OptionsOf(
+            host, ("security.protocol", client), ("ssl.truststore.location", (problem == "other" ? others : _certificates).Issuer))
             with
         { ConnectTimeout = TimeSpan.FromMinutes(1) };
         var failed = await Assert.ThrowsAnyAsync<IOException>(

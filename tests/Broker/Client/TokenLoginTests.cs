@@ -76,7 +76,9 @@ public sealed class TokenLoginTests : IDisposable
         var (time, calls) = (new FakeTimeProvider(), 0);
         var settings = SettingsOf(broker);
         settings.TokenProvider = _ =>
-            Interlocked.Increment(ref calls) == 2 ? throw new HttpRequestException("no answer") : Task.FromResult(_provider.Token(seconds: 100));
+            Interlocked.Increment(ref calls) == 2
+                ? throw new HttpRequestException("no answer")
+                : Task.FromResult(_provider.Token(seconds: 100));
         var options = new ClientOptions(settings) { Time = time };
         await using var connection = await BrokerConnection.ConnectAsync(options.BootstrapServers[0], options, CancellationToken.None);
         await UntilAsync(() =>
@@ -108,7 +110,8 @@ public sealed class TokenLoginTests : IDisposable
         var settings = SettingsOf(broker);
         settings.TokenProvider = _ => throw new InvalidOperationException("The vault is closed");
         var options = new ClientOptions(settings);
-        var failed = await Assert.ThrowsAnyAsync<IOException>(() => BrokerConnection.ConnectAsync(options.BootstrapServers[0], options, CancellationToken.None));
+        var failed = await Assert.ThrowsAnyAsync<IOException>(
+            () => BrokerConnection.ConnectAsync(options.BootstrapServers[0], options, CancellationToken.None));
         Assert.Contains("The vault is closed", failed.Message, StringComparison.Ordinal);
     }
 

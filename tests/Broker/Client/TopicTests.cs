@@ -61,7 +61,8 @@ public sealed class TopicTests : Akka.TestKit.Xunit2.TestKit, IAsyncLifetime
         var topic = await TopicAsync(new() { ["ask.timeout.ms"] = "100" });
         await _broker.DisposeAsync();
         for (var i = 0; i < 2; i++) // First the topic's metadata are missing, then the answer of the leader.
-            Assert.IsType<NoBrokerException>((await Assert.ThrowsAsync<KafkaException>(() => topic.Ask<Stored>("a", Patience))).InnerException);
+            Assert.IsType<NoBrokerException>(
+                (await Assert.ThrowsAsync<KafkaException>(() => topic.Ask<Stored>("a", Patience))).InnerException);
     }
 
     [Fact]

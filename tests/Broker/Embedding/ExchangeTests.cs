@@ -54,7 +54,10 @@ public sealed class ExchangeTests : IAsyncLifetime
         await ExchangeAsync("x", "fanout", "a,b");
         byte[] key = [0, 255, 200];
         var time = new DateTime(2026, 1, 2, 3, 4, 5, DateTimeKind.Utc);
-        var sent = new Message<byte[]?, string> { Key = key, Value = "hello", Timestamp = new(time), Headers = new() { { "h", [1, 2] }, { "none", null } } };
+        var sent = new Message<byte[]?, string> { Key = key, Value = "hello", Timestamp = new(time), Headers = new()
+        {
+            { "h", [1, 2] }, { "none", null },
+        } };
         await _producer.ProduceAsync("x", sent);
         await _producer.ProduceAsync("x", new() { Key = key, Value = null! });
         foreach (var topic in (string[])["a", "b"])
@@ -166,7 +169,8 @@ public sealed class ExchangeTests : IAsyncLifetime
         await CreateAsync("a");
         await ExchangeAsync("x", "fanout", "a");
         using var producer = Producer(CompressionType.Zstd);
-        await Assert.ThrowsAsync<ProduceException<byte[]?, string>>(() => producer.ProduceAsync("x", new() { Value = new string('0', 33 << 20) }));
+        await Assert.ThrowsAsync<ProduceException<byte[]?, string>>(
+            () => producer.ProduceAsync("x", new() { Value = new string('0', 33 << 20) }));
     }
 
     [Fact]
@@ -192,7 +196,8 @@ public sealed class ExchangeTests : IAsyncLifetime
         var received = new ConcurrentQueue<Record<byte[]>>();
         _broker.System.ActorOf(Props.Create(() => new Mailer(received)), "mailer");
         await ExchangeAsync("x", "fanout", "/user/mailer");
-        await _producer.ProduceAsync("x", new() { Value = "1", Timestamp = new(-1_000_000_000_000_000, Confluent.Kafka.TimestampType.CreateTime) });
+        await _producer.ProduceAsync(
+            "x", new() { Value = "1", Timestamp = new(-1_000_000_000_000_000, Confluent.Kafka.TimestampType.CreateTime) });
         await Waiting.UntilAsync(() => !received.IsEmpty);
         Assert.Equal(DateTimeOffset.MinValue, received.First().Timestamp);
     }
@@ -211,7 +216,8 @@ public sealed class ExchangeTests : IAsyncLifetime
         });
         Assert.Equal(sent, Read("a", sent.Length));
         using var consumer = Clients.Consumer(_broker);
-        Assert.InRange(consumer.QueryWatermarkOffsets(new("a", 0), Clients.Patience).High - sent.Length, 3, 20); // The markers of the transactions.
+        // The markers of the transactions.
+        Assert.InRange(consumer.QueryWatermarkOffsets(new("a", 0), Clients.Patience).High - sent.Length, 3, 20);
     }
 
     /// <summary>Otherwise an exchange could not follow a producer that sends single records.</summary>
@@ -275,7 +281,8 @@ public sealed class ExchangeTests : IAsyncLifetime
     }
 
     private IProducer<byte[]?, string> Producer(CompressionType compression) => new ProducerBuilder<byte[]?, string>(
-        new ProducerConfig { BootstrapServers = _broker.BootstrapServers, CompressionType = compression, MessageMaxBytes = 40 << 20 }).Build();
+        new ProducerConfig { BootstrapServers = _broker.BootstrapServers, CompressionType = compression, MessageMaxBytes = 40 << 20 })
+            .Build();
 
     private async Task CreateAsync(params string[] topics) =>
         await _admin.CreateTopicsAsync(topics.Select(topic => new TopicSpecification { Name = topic, NumPartitions = 1 }));
@@ -287,14 +294,16 @@ public sealed class ExchangeTests : IAsyncLifetime
         await _admin.CreateTopicsAsync([new() { Name = name, NumPartitions = 1, Configs = configs }]);
     }
 
-    private Task ConfigureAsync(string topic, string key, string value, AlterConfigOpType operation) => _admin.IncrementalAlterConfigsAsync(new()
+    private Task ConfigureAsync(string topic, string key, string value,
+        AlterConfigOpType operation) => _admin.IncrementalAlterConfigsAsync(new()
     {
         [new() { Type = ResourceType.Topic, Name = topic }] = [new() { Name = key, Value = value, IncrementalOperation = operation }],
     });
 
     private async Task SendAsync(string exchange, string? key, string value, params (string Name, string Value)[] headers)
     {
-        var message = new Message<byte[]?, string> { Key = key is null ? null : Encoding.UTF8.GetBytes(key), Value = value, Headers = new() };
+        var message =
+            new Message<byte[]?, string> { Key = key is null ? null : Encoding.UTF8.GetBytes(key), Value = value, Headers = new() };
         foreach (var (name, text) in headers) message.Headers.Add(name, Encoding.UTF8.GetBytes(text));
         await _producer.ProduceAsync(exchange, message);
     }
@@ -342,6 +351,7 @@ public sealed class ExchangeTests : IAsyncLifetime
 
     private sealed class Text : IDeserializer<string>
     {
-        public string Deserialize(ReadOnlySpan<byte> data, bool isNull, SerializationContext context) => isNull ? null! : Encoding.UTF8.GetString(data);
+        public string Deserialize(ReadOnlySpan<byte> data, bool isNull, SerializationContext context) =>
+            isNull ? null! : Encoding.UTF8.GetString(data);
     }
 }

@@ -9,7 +9,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Broker.Hosting;
 
-/// <summary>An invalid request or a fault of a machine causes the correct error and a log line with the cause, and the cluster recovers.</summary>
+/// <summary>An invalid request or a fault of a machine causes the correct error and a log line with the cause, and the cluster
+/// recovers.</summary>
 public sealed class ClusterFaultTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);

@@ -8,7 +8,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Broker.Hosting;
 
-/// <summary>A broker disposes its metrics when it ends. Otherwise .NET would keep the metrics in memory, and with them the broker.</summary>
+/// <summary>A broker disposes its metrics when it ends. Otherwise .NET would keep the metrics in memory, and with them the
+/// broker.</summary>
 public sealed class MetricsTests
 {
     [Fact]

@@ -116,7 +116,8 @@ public sealed class OptionsTests : IDisposable
         var options = BrokerOptions.Load(null, [new("partition-dispatcher.throughput", "64")]);
         Assert.Equal(64, options.Config.GetInt("partition-dispatcher.throughput"));
         var problem = Assert.Single(
-            Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(null, [new("log-dispatcher.throughput", "${missing}")])).Problems);
+            Assert.Throws<BrokerConfigException>(
+                () => BrokerOptions.Load(null, [new("log-dispatcher.throughput", "${missing}")])).Problems);
         Assert.StartsWith("--set: log-dispatcher.throughput = '${missing}': ", problem, StringComparison.Ordinal);
     }
 
@@ -205,7 +206,8 @@ public sealed class OptionsTests : IDisposable
             $"{file}:3: Invalid value 'soon' for log.retention.hours: allowed is a whole number of 32 bits, at least -1.",
             problems);
         Assert.Contains(
-            $"{file}:5: the key broker.id is outside of actorbroker. Write actorbroker.broker.id, or akka for settings of the actor system.",
+            $"{file}:5: the key broker.id is outside of actorbroker. Write actorbroker.broker.id, or akka for settings of the "
+            + "actor system.",
             problems);
         Assert.Contains(
             "--set: Invalid value 'rar' for compression.type: allowed is text, one of uncompressed, zstd, lz4, snappy, gzip, producer.",
@@ -277,7 +279,8 @@ public sealed class OptionsTests : IDisposable
     {
         var problems = Assert.Throws<BrokerConfigException>(() => BrokerOptions.Load(null,
         [
-            new("sasl.jaas.config", "secret"), new("sasl.pasword", "secret"), new("ssl.key.pasword", "secret"), new("listener.name.x.sasl.user.a", "secret"),
+            new("sasl.jaas.config", "secret"), new("sasl.pasword", "secret"), new("ssl.key.pasword", "secret"),
+            new("listener.name.x.sasl.user.a", "secret"),
             new("listeners", "SASL_PLAINTEXT://h:1"),
         ])).Problems;
         Assert.All(problems, problem => Assert.DoesNotContain("secret", problem, StringComparison.Ordinal));

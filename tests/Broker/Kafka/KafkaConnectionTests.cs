@@ -92,7 +92,8 @@ public sealed class KafkaConnectionTests : IDisposable
             _socket, new ClientConnection(1, "", "", "PLAINTEXT", ""), options, new ApiHandlers(_produce, [_other]),
             new SocketBufferPool(0, new RequestMemory(long.MaxValue)), time, NullLogger.Instance, new RepeatedEvent(time),
             _pool);
-        SynchronizationContext.SetSynchronizationContext(null); // As on the broker's threads. With xunit's context, tasks would continue on other threads.
+        // As on the broker's threads. With xunit's context, tasks would continue on other threads.
+        SynchronizationContext.SetSynchronizationContext(null);
         _ = _connection.RunAsync();
     }
 

@@ -34,8 +34,8 @@ public sealed class KafkaListenerTests : IAsyncLifetime
     }
 
     private KafkaListener Listen(
-        Func<SocketOptions, SocketOptions>? change = null, Func<(int, int)>? limits = null, FileHandles? handles = null, Logins? logins = null,
-        TimeProvider? time = null)
+        Func<SocketOptions, SocketOptions>? change = null, Func<(int, int)>? limits = null, FileHandles? handles = null,
+        Logins? logins = null, TimeProvider? time = null)
     {
         var options = BrokerOptions.Load().Sockets;
         _listener = new KafkaListener(

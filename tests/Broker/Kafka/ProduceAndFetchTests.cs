@@ -271,7 +271,8 @@ public sealed class ProduceAndFetchTests : IAsyncLifetime
         Assert.Equal("", Show(await InSessionAsync(client, forget)));
         await ProduceAsync(client, Batch("v", records: 5));
         Assert.Equal("0:None:5", Show(await InSessionAsync(client, In(first, 3))));
-        Assert.Equal("0:None:5", Show(await InSessionAsync(client, In(first, 4)))); // The same records again, because the fetch offset did not change.
+        // The same records again, because the fetch offset did not change.
+        Assert.Equal("0:None:5", Show(await InSessionAsync(client, In(first, 4))));
         Assert.Equal("", Show(await InSessionAsync(client, In(first, 5, (0, 5, 1 << 20)))));
 
         // A request without partitions waits for records of the partitions in its session.

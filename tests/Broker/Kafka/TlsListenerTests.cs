@@ -35,8 +35,10 @@ public sealed class TlsListenerTests : IDisposable
     [Fact]
     public async Task A_client_that_leaves_during_the_handshake_is_no_failure_of_the_broker()
     {
-        var options = BrokerOptions.Load(null, [new("listeners", "SSL://127.0.0.1:0"), new("ssl.keystore.location", _certificates.Issue("broker.pem"))]);
-        var tls = new ListenerTls("SSL", options.Listeners[0].Tls!, TimeSpan.FromMinutes(1), TimeProvider.System, WorkPool.Real, NullLogger.Instance);
+        var options = BrokerOptions.Load(
+            null, [new("listeners", "SSL://127.0.0.1:0"), new("ssl.keystore.location", _certificates.Issue("broker.pem"))]);
+        var tls = new ListenerTls(
+            "SSL", options.Listeners[0].Tls!, TimeSpan.FromMinutes(1), TimeProvider.System, WorkPool.Real, NullLogger.Instance);
         using var port = new TcpListener(IPAddress.Loopback, 0);
         port.Start();
         using (var client = new TcpClient()) await client.ConnectAsync((IPEndPoint)port.LocalEndpoint);
@@ -58,12 +60,14 @@ public sealed class TlsListenerTests : IDisposable
     [Fact]
     public void A_certificate_is_replaced_by_one_whose_file_is_older()
     {
-        var (time, file, other) = (new FakeTimeProvider(), _certificates.Issue("broker.pem", "CN=first"), _certificates.Issue("other.pem", "CN=second"));
+        var (time, file, other) =
+            (new FakeTimeProvider(), _certificates.Issue("broker.pem", "CN=first"), _certificates.Issue("other.pem", "CN=second"));
         var now = DateTime.UtcNow;
         File.SetLastWriteTimeUtc(other, now.AddHours(-2));
         File.SetLastWriteTimeUtc(file, now.AddHours(-1));
         File.SetLastWriteTimeUtc(_certificates.Issuer, now);
-        var certificates = new TlsCertificates(new(new(file, null, null, null), new(_certificates.Issuer, null, null, null), default), time, _ => { });
+        var certificates = new TlsCertificates(
+            new(new(file, null, null, null), new(_certificates.Issuer, null, null, null), default), time, _ => { });
         File.Move(other, file, overwrite: true);
         time.Advance(TimeSpan.FromSeconds(2));
         Assert.Equal("CN=second", certificates.Own?.Subject);
@@ -75,7 +79,8 @@ public sealed class TlsListenerTests : IDisposable
     [InlineData("1.3.6.1.5.5.7.3.2", false)]
     public void A_certificate_only_for_servers_or_only_for_clients_is_not_one_of_a_broker(string? purpose, bool isTrusted)
     {
-        var certificates = new TlsCertificates(new(null, new(_certificates.Issuer, null, null, null), default), TimeProvider.System, _ => { });
+        var certificates = new TlsCertificates(
+            new(null, new(_certificates.Issuer, null, null, null), default), TimeProvider.System, _ => { });
         using var certificate = X509CertificateLoader.LoadCertificateFromFile(_certificates.Issue("client.pem", purpose: purpose));
         Assert.Equal(isTrusted, certificates.Trusts(certificate, null));
     }
@@ -85,7 +90,8 @@ public sealed class TlsListenerTests : IDisposable
     {
         var own = _certificates.Issue("other.pem", hasIntermediate: true);
         var server = new TlsCertificates(new(new(own, null, null, null), null, default), TimeProvider.System, _ => { });
-        var certificates = new TlsCertificates(new(null, new(_certificates.Issuer, null, null, null), default), TimeProvider.System, _ => { });
+        var certificates = new TlsCertificates(
+            new(null, new(_certificates.Issuer, null, null, null), default), TimeProvider.System, _ => { });
         using var port = new TcpListener(IPAddress.Loopback, 0);
         port.Start();
         using var client = new TcpClient();
@@ -103,13 +109,16 @@ public sealed class TlsListenerTests : IDisposable
         var options = BrokerOptions.Load(null,
         [
             new("listeners", "SSL://127.0.0.1:0"), new("ssl.keystore.location", _certificates.Issue("broker.pem")),
-            new("ssl.truststore.location", _certificates.Issuer), new("ssl.client.auth", "requested"), new("ssl.principal.mapping.rules", rules),
+            new("ssl.truststore.location", _certificates.Issuer), new("ssl.client.auth", "requested"),
+            new("ssl.principal.mapping.rules", rules),
         ]);
         var handler = new PrincipalHandler();
         await using var listener = new KafkaListener(
-            "SSL", new(IPAddress.Loopback, 0), options.Sockets, new ApiHandlers(new FakeProduceHandler(), [handler]), TimeProvider.System, NullLogger.Instance)
+            "SSL", new(IPAddress.Loopback, 0), options.Sockets, new ApiHandlers(new FakeProduceHandler(), [handler]), TimeProvider.System,
+            NullLogger.Instance)
         {
-            Tls = new ListenerTls("SSL", options.Listeners[0].Tls!, TimeSpan.FromMinutes(1), TimeProvider.System, WorkPool.Real, NullLogger.Instance),
+            Tls = new ListenerTls(
+                "SSL", options.Listeners[0].Tls!, TimeSpan.FromMinutes(1), TimeProvider.System, WorkPool.Real, NullLogger.Instance),
         };
         listener.Start();
         using var client = new TcpClient();

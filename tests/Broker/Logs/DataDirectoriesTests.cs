@@ -197,7 +197,8 @@ public sealed class DataDirectoriesTests
     private static ReplicaPlan Plan(int partitions, params (string Name, int Id)[] topics)
     {
         var image = topics.Aggregate(MetadataImage.Empty, (image, topic) => image.Apply(new MetadataEvent.TopicCreated(
-            new TopicImage(topic.Name, new TopicId((UInt128)topic.Id), [.. Enumerable.Range(0, partitions).Select(i => PartitionImage.New(i, [Broker]))]))));
+            new TopicImage(topic.Name, new TopicId((UInt128)topic.Id),
+                [.. Enumerable.Range(0, partitions).Select(i => PartitionImage.New(i, [Broker]))]))));
         return ReplicaPlan.Empty.Next(image, Broker, Reference.Settings);
     }
 }

@@ -114,7 +114,8 @@ internal sealed class ReplicationCluster : IController, IAsyncDisposable
     public void Configure(ConfigResource resource, params (string Key, string? Value)[] configs) => Do(new ControllerCommand.ChangeConfigs(
     [
         new ConfigChange(
-            resource, [.. configs.Select(c => new ConfigEdit(c.Key, c.Value is null ? ConfigOperation.Delete : ConfigOperation.Set, c.Value))],
+            resource,
+            [.. configs.Select(c => new ConfigEdit(c.Key, c.Value is null ? ConfigOperation.Delete : ConfigOperation.Set, c.Value))],
             Replace: false),
     ]));
 
@@ -140,7 +141,8 @@ internal sealed class ReplicationCluster : IController, IAsyncDisposable
         await WhenMetadataIsAppliedAsync();
     }
 
-    /// <summary>Waits until all brokers have applied the newest metadata, except brokers with <see cref="ReplicationNode.IsCutOff"/>.</summary>
+    /// <summary>Waits until all brokers have applied the newest metadata, except brokers with
+    /// <see cref="ReplicationNode.IsCutOff"/>.</summary>
     public async Task WhenMetadataIsAppliedAsync()
     {
         foreach (var node in Nodes)

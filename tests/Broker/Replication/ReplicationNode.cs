@@ -22,7 +22,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Tests.Broker.Replication;
 
-/// <summary>A broker without cluster and groups: listener, replicas, fetchers and metadata. The test keeps its disk for the next start.</summary>
+/// <summary>A broker without cluster and groups: listener, replicas, fetchers and metadata. The test keeps its disk for the next
+/// start.</summary>
 internal sealed class ReplicationNode : IAsyncDisposable, IDataDirectories
 {
     private readonly ActorSystem _system;

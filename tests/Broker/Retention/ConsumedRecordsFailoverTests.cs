@@ -15,7 +15,8 @@ public sealed class ConsumedRecordsFailoverTests
             3, ("log.retention.check.interval.ms", "200"), ("offsets.topic.num.partitions", "3"));
         await cluster.UntilAsync(image => ThreeBrokers.Ids.All(id => image.IsServing(new(id))));
         using (var client = await TestKafkaClient.ConnectAsync(cluster[1]))
-            await client.TryCreateAsync(new() { Name = "t", NumPartitions = 1, ReplicationFactor = 3, Configs = [new("retention.consumed", "true")] });
+            await client.TryCreateAsync(
+                new() { Name = "t", NumPartitions = 1, ReplicationFactor = 3, Configs = [new("retention.consumed", "true")] });
         await cluster.UntilAsync(image => image.Topic("t")?.Partitions[0].Isr.Length == 3);
         var first = LeaderOf(cluster);
         using (var leader = await TestKafkaClient.ConnectAsync(cluster[first])) await leader.ProduceAsync("t", 0, "0", "1", "2", "3");

@@ -81,5 +81,6 @@ public sealed class ConsumedRecordsTests : AcceptanceTest
         await UntilStartsAsync(topic, offset);
     }
 
-    private Task UntilStartsAsync(string topic, long offset) => UntilAsync(async () => (await Client.BoundsAsync(topic, 0)).Start == offset);
+    private Task UntilStartsAsync(string topic, long offset) =>
+        UntilAsync(async () => (await Client.BoundsAsync(topic, 0)).Start == offset);
 }

@@ -20,7 +20,10 @@ public sealed class ApiRightsTests : IAsyncLifetime
     {
         _broker = await EmbeddedBroker.StartAsync(new() { Configs = { ["authorizer.class.name"] = "acls" } });
         _client = await BrokerClient.ConnectAsync(_broker);
-        foreach (var type in new[] { AclResourceType.Topic, AclResourceType.Group, AclResourceType.Cluster, AclResourceType.TransactionalId })
+        foreach (var type in new[]
+        {
+            AclResourceType.Topic, AclResourceType.Group, AclResourceType.Cluster, AclResourceType.TransactionalId,
+        })
             await ChangeAsync(AclPermission.Allow, AclOperation.All, type, exists: true);
         await _client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }, new() { Name = "hidden" }]));
         await UntilAsync(async () =>
@@ -55,7 +58,8 @@ public sealed class ApiRightsTests : IAsyncLifetime
                 var before = _broker.Host.Metadata.Current;
                 var error = await SampleRequests.SendAsync(_client, rule.Key, need.Type);
                 if (error != need.Error) wrong.Add($"{rule.Key} without {need.Operation} on {need.Type}: {error}");
-                if (before != _broker.Host.Metadata.Current) wrong.Add($"{rule.Key} changed metadata without {need.Operation} on {need.Type}");
+                if (before != _broker.Host.Metadata.Current)
+                    wrong.Add($"{rule.Key} changed metadata without {need.Operation} on {need.Type}");
                 foreach (var right in missing) await ChangeAsync(AclPermission.Deny, right.Operation, right.Type, exists: false);
             }
         }
@@ -101,9 +105,12 @@ public sealed class ApiRightsTests : IAsyncLifetime
 
         async Task<(ErrorCode, ErrorCode)> ReadAsync()
         {
-            var fetched = await _client.AskAsync(new FetchRequest { Topics = [new("", waiting.Id, [new() { Index = 0, PartitionMaxBytes = 1000 }])] });
-            var shared = await _client.AskAsync(new ShareFetchRequest { GroupId = "g", MemberId = "m", Topics = [new(waiting.Id, [new(0, [])])] });
-            return (fetched.Responses[0].Partitions[0].Head.ErrorCode, shared.Responses.SelectMany(topic => topic.Partitions).FirstOrDefault()?.ErrorCode ?? ErrorCode.None);
+            var fetched = await _client.AskAsync(
+                new FetchRequest { Topics = [new("", waiting.Id, [new() { Index = 0, PartitionMaxBytes = 1000 }])] });
+            var shared = await _client.AskAsync(
+                new ShareFetchRequest { GroupId = "g", MemberId = "m", Topics = [new(waiting.Id, [new(0, [])])] });
+            return (fetched.Responses[0].Partitions[0].Head.ErrorCode,
+                shared.Responses.SelectMany(topic => topic.Partitions).FirstOrDefault()?.ErrorCode ?? ErrorCode.None);
         }
     }
 
@@ -124,7 +131,8 @@ public sealed class ApiRightsTests : IAsyncLifetime
         var filter = AclFilter.All with { PrincipalFilter = "User:bob" };
         var described = Assert.Single((await _client.AskAsync(new DescribeAclsRequest(filter))).Resources);
         Assert.Equal(("team-", AclPatternType.Prefixed), (described.ResourceName, described.PatternType));
-        Assert.Equal(acl, Assert.Single(Assert.Single((await _client.AskAsync(new DeleteAclsRequest([filter]))).FilterResults).MatchingAcls).Acl);
+        Assert.Equal(
+            acl, Assert.Single(Assert.Single((await _client.AskAsync(new DeleteAclsRequest([filter]))).FilterResults).MatchingAcls).Acl);
         Assert.Empty((await _client.AskAsync(new DescribeAclsRequest(filter))).Resources);
     }
 

@@ -57,7 +57,8 @@ public sealed class AuditLogTests
             [new(ConfigResourceType.BrokerLogger, $"{broker.Host.Options.Id}", [new("ActorBroker.Audit", ConfigOperation.Set, "FATAL")])]));
         Assert.Equal(ErrorCode.None, changed.Responses[0].ErrorCode);
         await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]));
-        Assert.EndsWith($"change of ActorBroker.Audit of BrokerLogger {broker.Host.Options.Id}: done", Assert.Single(audit.Lines), StringComparison.Ordinal);
+        Assert.EndsWith($"change of ActorBroker.Audit of BrokerLogger {broker.Host.Options.Id}: done", Assert.Single(audit.Lines),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -68,7 +69,8 @@ public sealed class AuditLogTests
         using var client = await BrokerClient.ConnectAsync(broker);
         await client.AskAsync(new CreateTopicsRequest([new() { Name = "t" }]));
         for (var i = 0; i < 2; i++)
-            await client.AskAsync(new OffsetCommitRequest { GroupId = "g", Topics = [new("t", [new(0, Offset.Zero, Epoch.None, null)])] }, version: 9);
+            await client.AskAsync(
+                new OffsetCommitRequest { GroupId = "g", Topics = [new("t", [new(0, Offset.Zero, Epoch.None, null)])] }, version: 9);
         Assert.Single(audit.Lines, line => line.Contains("change of offsets of group g: ", StringComparison.Ordinal));
     }
 
@@ -76,7 +78,8 @@ public sealed class AuditLogTests
     public async Task A_denial_is_logged_once_for_each_connection()
     {
         var audit = new AuditLines();
-        await using var broker = await EmbeddedBroker.StartAsync(new() { Logging = audit, Configs = { ["authorizer.class.name"] = "acls" } });
+        await using var broker = await EmbeddedBroker.StartAsync(
+            new() { Logging = audit, Configs = { ["authorizer.class.name"] = "acls" } });
         using var client = await BrokerClient.ConnectAsync(broker);
         for (var i = 0; i < 3; i++)
         {

@@ -79,7 +79,8 @@ internal static class SampleRequests
             client, new AlterClientQuotasRequest([new([new("user", "bob")], [new("producer_byte_rate", 1e9, Remove: false)])])),
         ApiKey.DescribeConfigs => FirstError(client, new DescribeConfigsRequest([new(TypeOf(need), NameOf(need), null)])),
         ApiKey.AlterConfigs => FirstError(client, new AlterConfigsRequest([new(
-            TypeOf(need), NameOf(need), need == AclResourceType.Topic ? [new("exchange.type", "fanout"), new("exchange.alternate", "t")] : [])])),
+            TypeOf(need), NameOf(need),
+            need == AclResourceType.Topic ? [new("exchange.type", "fanout"), new("exchange.alternate", "t")] : [])])),
         ApiKey.IncrementalAlterConfigs => FirstError(client, new IncrementalAlterConfigsRequest([new(
             TypeOf(need), NameOf(need), need == AclResourceType.Topic ? [new("exchange.bindings", ConfigOperation.Append, "t")] : [])])),
         ApiKey.AlterReplicaLogDirs => FirstError(client, new AlterReplicaLogDirsRequest([new("/nowhere", [new("t", [0])])])),
@@ -93,7 +94,8 @@ internal static class SampleRequests
         ApiKey.ListPartitionReassignments => FirstError(client, new ListPartitionReassignmentsRequest(null, 10_000)),
         ApiKey.OffsetDelete => FirstError(client, new OffsetDeleteRequest("g", [new("t", [0])])),
         ApiKey.DescribeUserScramCredentials => FirstError(client, new DescribeUserScramCredentialsRequest(null)),
-        ApiKey.AlterUserScramCredentials => FirstError(client, new AlterUserScramCredentialsRequest([new("nobody", ScramMechanism.Sha256)], [])),
+        ApiKey.AlterUserScramCredentials =>
+            FirstError(client, new AlterUserScramCredentialsRequest([new("nobody", ScramMechanism.Sha256)], [])),
         ApiKey.ConsumerGroupHeartbeat => FirstError(client, new ConsumerGroupHeartbeatRequest
         {
             GroupId = "g",

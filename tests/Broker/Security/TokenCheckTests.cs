@@ -16,7 +16,8 @@ public sealed class TokenCheckTests
         using var provider = new TcpListener(IPAddress.Loopback, 0);
         provider.Start();
         var check = new TokenCheck(
-            new(new Uri($"http://{provider.LocalEndpoint}/"), TimeSpan.FromHours(1), [], null, "sub", TimeSpan.Zero), TimeProvider.System, NullLogger.Instance);
+            new(new Uri($"http://{provider.LocalEndpoint}/"), TimeSpan.FromHours(1), [], null, "sub", TimeSpan.Zero), TimeProvider.System,
+            NullLogger.Instance);
         var first = check.PrepareAsync().AsTask();
         using var request = await provider.AcceptTcpClientAsync();
         var second = check.PrepareAsync().AsTask();

@@ -48,12 +48,14 @@ public sealed class ShareFailoverTests
             var found = (await any.AskAsync(new FindCoordinatorRequest(CoordinatorType.Group, ["g"]))).Coordinators[0];
             if (found.ErrorCode is not ErrorCode.None) continue;
             using var coordinator = await TestKafkaClient.ConnectAsync(cluster[found.NodeId.Value]);
-            var joined = await coordinator.AskAsync(new ShareGroupHeartbeatRequest { GroupId = "g", MemberId = "a", SubscribedTopicNames = ["t"] });
+            var joined = await coordinator.AskAsync(
+                new ShareGroupHeartbeatRequest { GroupId = "g", MemberId = "a", SubscribedTopicNames = ["t"] });
             if (joined.ErrorCode is ErrorCode.None) return;
         }
     }
 
-    private static async Task<ShareMember> MemberAsync(TestKafkaClient client, string id) => new(client, id, (await client.DescribeAsync("t")).TopicId);
+    private static async Task<ShareMember> MemberAsync(TestKafkaClient client, string id) =>
+        new(client, id, (await client.DescribeAsync("t")).TopicId);
 
     private static int LeaderOf(BrokerCluster cluster) =>
         cluster.Running.First().Host.Metadata.Current.Topic("t")!.Partitions[0].Leader.Value;

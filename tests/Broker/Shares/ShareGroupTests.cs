@@ -77,13 +77,15 @@ public sealed class ShareGroupTests : AcceptanceTest
     {
         var (a, _) = await TwoMembersAsync("1");
         Assert.Equal(ErrorCode.ShareSessionNotFound, (await a.TryFetchAsync(1)).ErrorCode);
-        Assert.Equal(ErrorCode.InvalidRequest, (await a.TryFetchAsync(0, 0, 1, new AcknowledgementBatch(new(0), new(0), [AcknowledgeType.Accept]))).ErrorCode);
+        Assert.Equal(ErrorCode.InvalidRequest,
+            (await a.TryFetchAsync(0, 0, 1, new AcknowledgementBatch(new(0), new(0), [AcknowledgeType.Accept]))).ErrorCode);
         Assert.Equal(ErrorCode.None, (await a.TryFetchAsync(0)).ErrorCode);
         Assert.Equal(ErrorCode.InvalidShareSessionEpoch, (await a.TryFetchAsync(7)).ErrorCode);
         Assert.Equal(ErrorCode.None, (await a.TryFetchAsync(1)).ErrorCode);
         Assert.Equal(
             ErrorCode.InvalidRequest, (await Client.AskAsync(new ShareFetchRequest { GroupId = "", MemberId = "m" })).ErrorCode);
-        var unknown = await Client.AskAsync(new ShareFetchRequest { GroupId = "g", MemberId = "m", MaxRecords = 1, Topics = [new(new(99), [new(0, [])])] });
+        var unknown = await Client.AskAsync(
+            new ShareFetchRequest { GroupId = "g", MemberId = "m", MaxRecords = 1, Topics = [new(new(99), [new(0, [])])] });
         Assert.Equal(ErrorCode.UnknownTopicId, unknown.Responses[0].Partitions[0].ErrorCode);
     }
 
@@ -166,7 +168,8 @@ public sealed class ShareGroupTests : AcceptanceTest
         await a.FetchAsync();
         await a.AcknowledgeAsync(0, 1, AcknowledgeType.Accept);
         Assert.Equal(2, await StartAsync());
-        Assert.Equal(ErrorCode.NonEmptyGroup, (await Client.AskAsync(new AlterShareGroupOffsetsRequest("g", [new("t", [new(0, Offset.Zero)])]))).ErrorCode);
+        Assert.Equal(ErrorCode.NonEmptyGroup,
+            (await Client.AskAsync(new AlterShareGroupOffsetsRequest("g", [new("t", [new(0, Offset.Zero)])]))).ErrorCode);
         await a.LeaveAsync();
         Assert.Equal(ErrorCode.None, (await b.TryFetchAsync(0)).ErrorCode);
         await b.LeaveAsync();
@@ -191,7 +194,8 @@ public sealed class ShareGroupTests : AcceptanceTest
         Assert.Equal(ErrorCode.None, (await b.TryFetchAsync(0)).ErrorCode);
         await a.LeaveAsync();
         await b.LeaveAsync();
-        Assert.Equal(ErrorCode.None, (await Client.AskAsync(new AlterShareGroupOffsetsRequest("g", [new("t", [new(0, new(99))])]))).ErrorCode);
+        Assert.Equal(
+            ErrorCode.None, (await Client.AskAsync(new AlterShareGroupOffsetsRequest("g", [new("t", [new(0, new(99))])]))).ErrorCode);
         var c = await ShareMember.JoinAsync(Client, "c", "t");
         // The group goes back to the log's end when a fetch waits there, and a short one may be over before the group has started.
         await UntilAsync(async () =>
@@ -230,7 +234,8 @@ public sealed class ShareGroupTests : AcceptanceTest
         var (a, _) = await TwoMembersAsync();
         using var batch = new RecordBatchBuilder(new() { Codec = codec });
         foreach (var time in new[] { "60000", "3600000", "soon", "0" })
-            batch.Append(TestBatch.TimestampMs - 120_000, OptionalBytes.Null, Encoding.UTF8.GetBytes(time), [new("ab-expires-after", Encoding.UTF8.GetBytes(time))]);
+            batch.Append(TestBatch.TimestampMs - 120_000, OptionalBytes.Null, Encoding.UTF8.GetBytes(time),
+                [new("ab-expires-after", Encoding.UTF8.GetBytes(time))]);
         await Client.ProduceAsync("t", 0, batch.Build());
         Assert.Equal(["3600000", "soon"], Values(await a.FetchAsync()));
         Assert.Equal(ErrorCode.None, await a.AcknowledgeAsync(1, 2, AcknowledgeType.Accept));

@@ -24,7 +24,8 @@ internal sealed class ShareMember(TestKafkaClient client, string id, TopicId top
         {
             Assert.False(patience.IsCancellationRequested);
             await client.FindCoordinatorAsync(group);
-            joined = await client.AskAsync(new ShareGroupHeartbeatRequest { GroupId = group, MemberId = id, SubscribedTopicNames = [topic] });
+            joined = await client.AskAsync(
+                new ShareGroupHeartbeatRequest { GroupId = group, MemberId = id, SubscribedTopicNames = [topic] });
         }
         while (joined.ErrorCode is ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator);
         Assert.Equal((ErrorCode.None, null), (joined.ErrorCode, joined.ErrorMessage));
@@ -32,7 +33,8 @@ internal sealed class ShareMember(TestKafkaClient client, string id, TopicId top
         return new(client, id, topicId, group);
     }
 
-    public Task<ShareFetchResponse> TryFetchAsync(int epoch, int waitMs = 0, int maxRecords = 1000, params AcknowledgementBatch[] acknowledged) =>
+    public Task<ShareFetchResponse> TryFetchAsync(
+        int epoch, int waitMs = 0, int maxRecords = 1000, params AcknowledgementBatch[] acknowledged) =>
         client.AskAsync(new ShareFetchRequest
         {
             GroupId = group,
@@ -43,7 +45,8 @@ internal sealed class ShareMember(TestKafkaClient client, string id, TopicId top
             Topics = [new(topic, [new(0, acknowledged)])],
         });
 
-    /// <param name="waitMs">How long to wait for a record; by default only at the first fetch, when the group may still start in the partition.</param>
+    /// <param name="waitMs">How long to wait for a record; by default only at the first fetch, when the group may still start in the
+    /// partition.</param>
     public async Task<List<Received>> FetchAsync(int? waitMs = null, int maxRecords = 1000)
     {
         var response = await TryFetchAsync(_epoch, waitMs ?? (_epoch == 0 ? FirstWaitMs : 0), maxRecords);
@@ -60,7 +63,8 @@ internal sealed class ShareMember(TestKafkaClient client, string id, TopicId top
                 {
                     var offset = record.Offset;
                     var acquired = Array.Find(partition.AcquiredRecords, each => each.FirstOffset <= offset && offset <= each.LastOffset);
-                    if (acquired.DeliveryCount > 0) received.Add(new(offset.Value, Encoding.UTF8.GetString(record.Value), acquired.DeliveryCount));
+                    if (acquired.DeliveryCount > 0)
+                        received.Add(new(offset.Value, Encoding.UTF8.GetString(record.Value), acquired.DeliveryCount));
                 }
             }
         }
@@ -78,6 +82,7 @@ internal sealed class ShareMember(TestKafkaClient client, string id, TopicId top
     public async Task LeaveAsync()
     {
         Assert.Equal(ErrorCode.None, (await client.AskAsync(new ShareAcknowledgeRequest(group, id, -1, []))).ErrorCode);
-        Assert.Equal(-1, (await client.AskAsync(new ShareGroupHeartbeatRequest { GroupId = group, MemberId = id, MemberEpoch = -1 })).MemberEpoch);
+        Assert.Equal(
+            -1, (await client.AskAsync(new ShareGroupHeartbeatRequest { GroupId = group, MemberId = id, MemberEpoch = -1 })).MemberEpoch);
     }
 }

@@ -140,7 +140,8 @@ public sealed class TransactionApisTests : IAsyncLifetime
         await ProduceAsync(1, "a", version: 12);
         var described = await DescribeAsync();
         Assert.Equal(("Ongoing", "t", 1), (described.State, described.Topics[0].Name, described.Topics[0].Partitions[0]));
-        Assert.Equal(Id, Assert.Single((await _client.AskAsync(new ListTransactionsRequest(["Ongoing"], [], -1, "t."))).Transactions).TransactionalId);
+        Assert.Equal(Id,
+            Assert.Single((await _client.AskAsync(new ListTransactionsRequest(["Ongoing"], [], -1, "t."))).Transactions).TransactionalId);
         Assert.Empty((await _client.AskAsync(new ListTransactionsRequest(["Ongoing"], [], 60_000))).Transactions);
         Assert.Equal(["Odd"], (await _client.AskAsync(new ListTransactionsRequest(["Odd"], []))).UnknownStateFilters);
 
@@ -148,7 +149,8 @@ public sealed class TransactionApisTests : IAsyncLifetime
             (await _client.AskAsync(new DescribeProducersRequest([new("t", [1])]))).Topics[0].Partitions[0].ActiveProducers);
         Assert.Equal((_producer.Id, 0L), (producer.ProducerId, producer.OpenTransaction.Value));
         var ended = await _client.AskAsync(
-            new WriteTxnMarkersRequest([new(producer.ProducerId, (short)producer.ProducerEpoch, false, [new("t", [1])], producer.CoordinatorEpoch)]));
+            new WriteTxnMarkersRequest(
+                [new(producer.ProducerId, (short)producer.ProducerEpoch, false, [new("t", [1])], producer.CoordinatorEpoch)]));
         Assert.Equal(ErrorCode.None, ended.Markers[0].Topics[0].Partitions[0].ErrorCode);
         Assert.Equal(2, (await FetchAsync(1, IsolationLevel.ReadCommitted)).Head.LastStableOffset.Value);
     }

@@ -3,11 +3,12 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Tests.Interop.Chaos;
 
-/// <summary>Transfers money between accounts during all faults. Each transfer is a transaction with a record in the partitions of both accounts. After
-/// an error another teller takes over behind the last committed transfer. So in the end there must be each transfer once, and the sum of all accounts
-/// is 0.</summary>
-/// <remarks>The simulation also commits offsets with transfers. Here that would test the client: SendOffsetsToTransaction of librdkafka 2.16 never
-/// returns if the group's coordinator leaves the metadata meanwhile (its issue 5511), also after that broker has restarted.</remarks>
+/// <summary>Transfers money between accounts during all faults. Each transfer is a transaction with a record in the partitions of both
+/// accounts. After an error another teller takes over behind the last committed transfer. So in the end there must be each transfer once,
+/// and the sum of all accounts is 0.</summary>
+/// <remarks>The simulation also commits offsets with transfers. Here that would test the client: SendOffsetsToTransaction of librdkafka
+/// 2.16 never returns if the group's coordinator leaves the metadata meanwhile (its issue 5511), also after that broker has
+/// restarted.</remarks>
 internal sealed class Bank
 {
     private const string Topic = "bank";
@@ -98,7 +99,8 @@ internal sealed class Bank
         var ends = Enumerable.Range(0, Accounts).ToDictionary(a => a, a => consumer.QueryWatermarkOffsets(new(Topic, a), _timeout).High);
         while (ends.Count > 0)
         {
-            var read = consumer.Consume(_timeout) ?? throw new KafkaException(new Error(ErrorCode.Local_TimedOut, "The accounts can't be read."));
+            var read = consumer.Consume(_timeout)
+                ?? throw new KafkaException(new Error(ErrorCode.Local_TimedOut, "The accounts can't be read."));
             if (read.IsPartitionEOF)
             {
                 if (ends.TryGetValue(read.Partition, out var end) && read.Offset >= end) ends.Remove(read.Partition);

@@ -8,9 +8,9 @@ using Xunit.Abstractions;
 namespace ActorBroker.Tests.Interop.Chaos;
 
 /// <summary>
-/// Injects faults into a cluster of three brokers, while idempotent producers write with acks=all, groups read, workers share the records, a bank uses
-/// transactions, and reminders wait in the broker. No acknowledged record may be lost, duplicated or reordered, and all replicas must be in sync at the
-/// end.
+/// Injects faults into a cluster of three brokers, while idempotent producers write with acks=all, groups read, workers share the records,
+/// a bank uses transactions, and reminders wait in the broker. No acknowledged record may be lost, duplicated or reordered, and all
+/// replicas must be in sync at the end.
 /// </summary>
 /// <remarks>
 /// It injects each kind of fault once. <c>ACTORBROKER_CHAOS_SECONDS</c>: it continues for at least this time;

@@ -70,7 +70,8 @@ internal sealed class HistoryClient : IAsyncDisposable
 
     private static HistoryClient Start(ClientKind kind, string verb, string bootstrap, params string[] more) => new(
         ChildProcess.Start(
-            kind switch { ClientKind.Confluent => Python, ClientKind.KafkaJs => Node, _ => DotNet }, [ScriptOf(kind), verb, "--bootstrap", bootstrap, .. more]),
+            kind switch { ClientKind.Confluent => Python, ClientKind.KafkaJs => Node, _ => DotNet },
+            [ScriptOf(kind), verb, "--bootstrap", bootstrap, .. more]),
         $"{kind} {more[^1]}");
 
     private static string ScriptOf(ClientKind kind) => kind switch

@@ -12,7 +12,8 @@ internal sealed class Outages(int partitions)
     /// <param name="led">The partitions that the faulty broker led.</param>
     public void Began(Fault fault, long atNs, IEnumerable<int> led) => _faults.Add((fault, atNs, [.. led]));
 
-    /// <summary>Median and maximum for each kind of fault, separately for the partitions that the faulty broker led and the others.</summary>
+    /// <summary>Median and maximum for each kind of fault, separately for the partitions that the faulty broker led and the
+    /// others.</summary>
     public string Report(IReadOnlyList<ClientEvent> produced, IReadOnlyList<ClientEvent> consumed)
     {
         var acked = produced.Where(e => e.Event == "acked").ToDictionary(e => e.Value!);

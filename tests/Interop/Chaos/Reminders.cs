@@ -5,7 +5,8 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Tests.Interop.Chaos;
 
-/// <summary>Sends records with a time for their delivery during all faults. Each one that was acknowledged must be delivered once, and none early.</summary>
+/// <summary>Sends records with a time for their delivery during all faults. Each one that was acknowledged must be delivered once, and none
+/// early.</summary>
 internal sealed class Reminders
 {
     private const string Topic = "reminders";
@@ -29,7 +30,8 @@ internal sealed class Reminders
     public static async Task<Reminders> StartAsync(string bootstrap)
     {
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = bootstrap }).Build();
-        await admin.CreateTopicsAsync([new() { Name = Topic, NumPartitions = Partitions, Configs = new() { ["delivery.delay.ms"] = "0" } }]);
+        await admin.CreateTopicsAsync(
+            [new() { Name = Topic, NumPartitions = Partitions, Configs = new() { ["delivery.delay.ms"] = "0" } }]);
         return new Reminders(bootstrap);
     }
 
@@ -41,7 +43,8 @@ internal sealed class Reminders
         await _work;
         var delivered = await Task.Run(Read);
         Assert.Empty(delivered.GroupBy(record => record.Value).Where(same => same.Count() > 1).Select(same => same.Key));
-        Assert.Empty(delivered.Where(record => record.Timestamp.UnixTimestampMs < long.Parse(record.Value.Split(' ')[1], CultureInfo.InvariantCulture))
+        Assert.Empty(delivered.Where(
+            record => record.Timestamp.UnixTimestampMs < long.Parse(record.Value.Split(' ')[1], CultureInfo.InvariantCulture))
             .Select(record => record.Value));
         return _acknowledged.Count;
     }
@@ -90,7 +93,8 @@ internal sealed class Reminders
         while (missing.Count > 0 || ended.Count < Partitions)
         {
             var read = consumer.Consume(_timeout);
-            Assert.True(read is not null, $"{missing.Count} of {_acknowledged.Count} records are not delivered, such as {missing.FirstOrDefault()}");
+            Assert.True(read is not null,
+                $"{missing.Count} of {_acknowledged.Count} records are not delivered, such as {missing.FirstOrDefault()}");
             if (read.IsPartitionEOF)
             {
                 ended.Add(read.Partition);

@@ -7,7 +7,8 @@ using ErrorCode = ActorBroker.Protocol.ErrorCode;
 
 namespace ActorBroker.Tests.Interop.Chaos;
 
-/// <summary>Consumers of a share group (KIP-932) that accept or release records during all faults, and are killed again and again.</summary>
+/// <summary>Consumers of a share group (KIP-932) that accept or release records during all faults, and are killed again and
+/// again.</summary>
 internal sealed class Workers
 {
     public const string Group = "workers";
@@ -40,7 +41,8 @@ internal sealed class Workers
     /// <returns>All deliveries.</returns>
     public async Task<IReadOnlyList<Delivery>> EndAsync(IReadOnlyCollection<string> expected)
     {
-        await UntilAsync(() => Left(expected) == 0, () => $"The share group has not accepted {Left(expected)} records. The last error: {_lastError}");
+        await UntilAsync(
+            () => Left(expected) == 0, () => $"The share group has not accepted {Left(expected)} records. The last error: {_lastError}");
         await _ends.CancelAsync();
         await _work;
         return _deliveries;
@@ -55,10 +57,12 @@ internal sealed class Workers
     {
         while (!_ends.IsCancellationRequested)
         {
-            var consumer = new ShareConsumer(_bootstrap, Group, _topic, ("share.acknowledgement.mode", "explicit"), ("max.poll.records", "100"), ("log_level", "0"));
+            var consumer = new ShareConsumer(
+                _bootstrap, Group, _topic, ("share.acknowledgement.mode", "explicit"), ("max.poll.records", "100"), ("log_level", "0"));
             try
             {
-                for (var polls = random.Next(200); polls > 0 && !_ends.IsCancellationRequested; polls--) Handle(consumer, consumer.Poll(), random);
+                for (var polls = random.Next(200); polls > 0 && !_ends.IsCancellationRequested; polls--)
+                    Handle(consumer, consumer.Poll(), random);
             }
             catch (KafkaException e)
             {
@@ -86,7 +90,9 @@ internal sealed class Workers
                 for (var i = 0; i < records.Count; i++)
                 {
                     // Negative codes are librdkafka's own.
-                    ErrorCode? error = results?.TryGetValue(records[i].Record.TopicPartition, out var code) is true && code >= 0 ? (ErrorCode)code : null;
+                    ErrorCode? error = results?.TryGetValue(records[i].Record.TopicPartition, out var code) is true && code >= 0
+                        ? (ErrorCode)code
+                        : null;
                     // The client may have got the record long before, so the start is unknown.
                     _deliveries.Add(new(Group, records[i].Value, $"{consumer.GetHashCode()}", Count: 0, StartedNs: 0, started,
                         new(types[i], error, started, Stopwatch.GetTimestamp())));

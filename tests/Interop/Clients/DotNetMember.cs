@@ -64,8 +64,10 @@ internal sealed class DotNetMember : GroupMember
     private void Read(ConsumerConfig config, string topic)
     {
         using var consumer = new ConsumerBuilder<string?, string?>(config)
-            .SetPartitionsAssignedHandler((_, partitions) => Change(() => _owned.UnionWith(partitions.Select(each => each.Partition.Value))))
-            .SetPartitionsRevokedHandler((_, partitions) => Change(() => _owned.ExceptWith(partitions.Select(each => each.Partition.Value))))
+            .SetPartitionsAssignedHandler(
+                (_, partitions) => Change(() => _owned.UnionWith(partitions.Select(each => each.Partition.Value))))
+            .SetPartitionsRevokedHandler(
+                (_, partitions) => Change(() => _owned.ExceptWith(partitions.Select(each => each.Partition.Value))))
             .SetErrorHandler((_, error) => Report(error))
             .SetLogHandler((_, _) => { })
             .Build();

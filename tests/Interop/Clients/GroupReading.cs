@@ -3,11 +3,11 @@ namespace ActorBroker.Tests.Interop.Clients;
 /// <summary>Checks what the members of a group have read.</summary>
 internal static class GroupReading
 {
-    /// <summary>Fails if a member reads a record again, or after another member has read from the same partition, although the member had no
-    /// rebalance in between. So also the records of a key are read in their order.</summary>
-    /// <remarks>Members with @platformatic/kafka 1.35 are not checked, because the library fetches during its rebalances. It delivers the response
-    /// to a fetch after it has given up the partition. When it gets a partition, it resets all positions to the committed offsets, which are older
-    /// than the positions while a commit is in flight.</remarks>
+    /// <summary>Fails if a member reads a record again, or after another member has read from the same partition, although the member had
+    /// no rebalance in between. So also the records of a key are read in their order.</summary>
+    /// <remarks>Members with @platformatic/kafka 1.35 are not checked, because the library fetches during its rebalances. It delivers the
+    /// response to a fetch after it has given up the partition. When it gets a partition, it resets all positions to the committed offsets,
+    /// which are older than the positions while a commit is in flight.</remarks>
     public static void AssertOneReaderBetweenRebalances(IEnumerable<GroupMember> members)
     {
         var others = members.Where(member => !member.Name.StartsWith(ExternalClient.Platformatic.Name, StringComparison.Ordinal));

@@ -26,7 +26,8 @@ internal sealed class Kcat() : ExternalClient("kcat")
         {
             string[] arguments =
             [
-                "-P", "-m", MetadataSeconds, .. Patient, .. Servers(bootstrap), "-t", topic, "-z", codec, "-K", KeyEnd.ToString(), "-X", "acks=all",
+                "-P", "-m", MetadataSeconds, .. Patient, .. Servers(bootstrap), "-t", topic, "-z", codec, "-K", KeyEnd.ToString(),
+                "-X", "acks=all",
                 .. run.Key.Partition is { } partition ? new[] { "-p", partition.ToString() } : [],
                 .. Flags(run.First().Headers),
             ];
@@ -38,8 +39,10 @@ internal sealed class Kcat() : ExternalClient("kcat")
         string bootstrap, string topic, int count, string? group = null)
     {
         string[] arguments = group is null
-            ? ["-C", "-m", MetadataSeconds, .. Patient, .. Servers(bootstrap), "-t", topic, "-o", "beginning", "-c", count.ToString(), "-J", "-u"]
-            : [.. Patient, .. Servers(bootstrap), "-X", "auto.offset.reset=earliest", "-c", count.ToString(), "-J", "-u", "-G", group, topic];
+            ? ["-C", "-m", MetadataSeconds, .. Patient, .. Servers(bootstrap), "-t", topic, "-o", "beginning", "-c",
+                count.ToString(), "-J", "-u"]
+            : [.. Patient, .. Servers(bootstrap), "-X", "auto.offset.reset=earliest", "-c", count.ToString(), "-J", "-u", "-G",
+                group, topic];
         var lines = await ChildProcess.RunAsync("kcat", arguments);
         return [.. lines.Where(line => line.StartsWith('{')).Select(Parse)];
     }
@@ -48,7 +51,8 @@ internal sealed class Kcat() : ExternalClient("kcat")
         (headers ?? new Dictionary<string, string>()).SelectMany(header => new[] { "-H", $"{header.Key}={header.Value}" });
 
     /// <summary><c>USER:PASSWORD@HOST:PORT</c> logs in by SCRAM.</summary>
-    private static string[] Servers(string bootstrap) => bootstrap.Split('@') is [var login, var servers] && login.Split(':') is [var user, var password]
+    private static string[] Servers(string bootstrap) =>
+        bootstrap.Split('@') is [var login, var servers] && login.Split(':') is [var user, var password]
         ?
         [
             "-b", servers, "-X", "security.protocol=SASL_PLAINTEXT", "-X", "sasl.mechanism=SCRAM-SHA-256",

@@ -49,7 +49,8 @@ public sealed partial class ReadmeTests : IDisposable
         var versions = Versions();
 
         // Those that only use the client have no other package of this repository.
-        var clients = texts.Where(p => p.Text.StartsWith("using ActorBroker.Client;", StringComparison.Ordinal)).Select(p => p.Name).ToArray();
+        var clients = texts.Where(p => p.Text.StartsWith("using ActorBroker.Client;", StringComparison.Ordinal))
+            .Select(p => p.Name).ToArray();
         await BuildAsync("clients", ["ActorBroker.Client"], clients, versions);
         var remote = texts.Where(p => p.Text.StartsWith("using ActorBroker.Messages;", StringComparison.Ordinal))
             .Select(p => p.Name).ToArray();
@@ -62,7 +63,8 @@ public sealed partial class ReadmeTests : IDisposable
         using var broker = _feed.Start("dotnet", "bin/Broker.dll");
         Assert.Equal("ready", await broker.StandardOutput.ReadLineAsync());
         await Parallel.ForEachAsync(
-            names.SkipLast(1), new ParallelOptions { MaxDegreeOfParallelism = 2 }, async (name, _) => await _feed.RunAsync("dotnet", $"bin/{name}.dll"));
+            names.SkipLast(1), new ParallelOptions { MaxDegreeOfParallelism = 2 },
+            async (name, _) => await _feed.RunAsync("dotnet", $"bin/{name}.dll"));
         broker.StandardInput.Close();
         await broker.WaitForExitAsync();
     }

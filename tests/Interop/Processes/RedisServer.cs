@@ -10,14 +10,16 @@ internal sealed class RedisServer : IDisposable
     private RedisServer(Process process, int port) => (_process, Address) = (process, $"127.0.0.1:{port}");
 
     public static bool IsInstalled { get; } =
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Any(folder => File.Exists(Path.Combine(folder, "redis-server")));
+        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Any(folder => File.Exists(Path.Combine(folder, "redis-server")));
 
     public string Address { get; }
 
     public static async Task<RedisServer> StartAsync(CancellationToken cancellation)
     {
         var port = Ports.Free();
-        var process = Process.Start(new ProcessStartInfo("redis-server", ["--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"])
+        var process = Process.Start(
+            new ProcessStartInfo("redis-server", ["--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"])
         {
             RedirectStandardOutput = true,
             WorkingDirectory = Path.GetTempPath(),

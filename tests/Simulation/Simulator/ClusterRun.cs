@@ -141,7 +141,8 @@ internal sealed partial class ClusterRun : IDisposable
     {
         foreach (var broker in Brokers) broker.Start();
         StartClients();
-        if (!RunUntil(() => IsHealthy() && _recorder.ConsumedCount > 0, SettleLimit)) return Failed($"the cluster did not start: {Unhealthy()}");
+        if (!RunUntil(() => IsHealthy() && _recorder.ConsumedCount > 0, SettleLimit))
+            return Failed($"the cluster did not start: {Unhealthy()}");
         _recorder.HasBegun = true;
         return null;
     }

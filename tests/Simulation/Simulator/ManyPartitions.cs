@@ -33,7 +33,8 @@ internal sealed class ManyPartitions(ClusterRun run)
         return many.Step("create", link => CreateAsync(link, topics), () => run.Brokers.All(b => Led(b, topics, by: null)))
             && many.Step("fail over", null, () => run.Brokers[..2].All(b => Led(b, topics, by: victim)), victim.Crash)
             && many.Step("restart", null, () => victim.IsRunning && run.Brokers.All(b => InSync(b, topics)), victim.Start)
-            && many.Step("delete", link => DeleteAsync(link, topics), () => run.Brokers.All(b => topics.All(t => b.Metadata.Topic(t) is null)));
+            && many.Step(
+                "delete", link => DeleteAsync(link, topics), () => run.Brokers.All(b => topics.All(t => b.Metadata.Topic(t) is null)));
     }
 
     private bool Step(string what, Func<Link, Task>? ask, Func<bool> isDone, Action? act = null)
@@ -43,7 +44,8 @@ internal sealed class ManyPartitions(ClusterRun run)
         Task? asked = null;
         if (ask is not null) run.World.StartProcess(what, node => asked = AskAsync(new ClusterClient(node, ClusterRun.Hosts), ask));
         bool done;
-        while (!(done = (ask is null || asked is { IsCompleted: true }) && isDone()) && run.World.Now - began < Limit) run.World.RunFor(Look);
+        while (!(done = (ask is null || asked is { IsCompleted: true }) && isDone()) && run.World.Now - began < Limit)
+            run.World.RunFor(Look);
         var error = asked?.Exception?.GetBaseException().Message;
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,

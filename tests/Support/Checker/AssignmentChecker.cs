@@ -15,7 +15,8 @@ internal static class AssignmentChecker
         var plans = planned.ToLookup(plan => (plan.Group, plan.Generation));
         var led = planned.Select(plan => plan.Group).ToHashSet();
         return received.GroupBy(a => (a.Group, a.Generation)).SelectMany(generation =>
-            Twice([.. generation]).Concat(led.Contains(generation.Key.Group) ? NotPlanned([.. generation], [.. plans[generation.Key]]) : []));
+            Twice([.. generation])
+                .Concat(led.Contains(generation.Key.Group) ? NotPlanned([.. generation], [.. plans[generation.Key]]) : []));
     }
 
     /// <summary>A partition has one owner at a time.</summary>

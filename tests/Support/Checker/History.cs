@@ -54,7 +54,8 @@ internal sealed record Subscription(string Group, string Topic);
 /// <param name="Discarded">The values of the records in its dead-letter topic.</param>
 internal sealed record SharedTopic(string Group, string Topic, ImmutableHashSet<string> Discarded)
 {
-    /// <summary>An administrator has asked to delete the records before these offsets. After an error too, the group may have skipped them.</summary>
+    /// <summary>An administrator has asked to delete the records before these offsets. After an error too, the group may have skipped
+    /// them.</summary>
     public IReadOnlyDictionary<TopicPartition, Offset> MayBeDeleted { get; init; } = ImmutableDictionary<TopicPartition, Offset>.Empty;
 }
 

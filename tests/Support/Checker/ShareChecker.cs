@@ -46,7 +46,8 @@ internal static class ShareChecker
         {
             if (sent.Acknowledged is not { } ack || ack.Partition.Topic != shared.Topic) continue;
             var isDiscarded = shared.Discarded.Contains(sent.Value);
-            if (isDiscarded && accepted[sent.Value].Contains(ErrorCode.None)) yield return new AcceptedAndDiscarded(shared.Group, sent.Value);
+            if (isDiscarded && accepted[sent.Value].Contains(ErrorCode.None))
+                yield return new AcceptedAndDiscarded(shared.Group, sent.Value);
             // Without an offset the record may have been deleted.
             var start = Offset.Max(starts.GetValueOrDefault(ack.Partition), shared.MayBeDeleted.GetValueOrDefault(ack.Partition));
             var mayBeDeleted = start > Offset.Max(ack.Offset, Offset.Zero);

@@ -17,7 +17,8 @@ internal static class Producing
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1.0 / rate));
         for (var number = 0; !ended.IsCompleted; number++)
         {
-            var record = new Record<string>(topic, $"{name}-{number % (2 * partitions)}", $"{name}:{number}") { Partition = number % partitions };
+            var record = new Record<string>(
+                topic, $"{name}-{number % (2 * partitions)}", $"{name}:{number}") { Partition = number % partitions };
             var sentAt = Events.Now;
             Events.Print(new { @event = "sent", key = record.Key?.Text, value = record.Value, at = sentAt });
             _ = ReportAsync(record, await producer.EnqueueAsync(record), sentAt);
@@ -32,11 +33,20 @@ internal static class Producing
         try
         {
             var stored = await delivery.StoredAsync();
-            Events.Print(new { @event = "acked", value = record.Value, partition = stored.Partition, offset = stored.Offset, sentAt, at = Events.Now });
+            Events.Print(new
+            {
+                @event = "acked",
+                value = record.Value,
+                partition = stored.Partition,
+                offset = stored.Offset,
+                sentAt,
+                at = Events.Now,
+            });
         }
         catch (Exception e) // The checker accepts that a record without an acknowledgement is missing.
         {
-            Events.Print(new { @event = "refused", value = record.Value, partition = record.Partition, error = e.Message, sentAt, at = Events.Now });
+            Events.Print(
+                new { @event = "refused", value = record.Value, partition = record.Partition, error = e.Message, sentAt, at = Events.Now });
         }
     }
 }

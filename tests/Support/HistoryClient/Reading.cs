@@ -10,7 +10,8 @@ internal static class Reading
 
     public static async Task RunAsync(Dictionary<string, string> options, CancellationToken ended)
     {
-        await using var client = await ActorBrokerClient.ConnectAsync(options["bootstrap"], new() { ["request.timeout.ms"] = "10000" }, cancellation: ended);
+        await using var client = await ActorBrokerClient.ConnectAsync(
+            options["bootstrap"], new() { ["request.timeout.ms"] = "10000" }, cancellation: ended);
         await using (var consumer = client.CreateConsumer<string>(
             options["group"], defaults => defaults with { OffsetReset = OffsetReset.Earliest, AutoCommit = false }))
         {
@@ -30,7 +31,8 @@ internal static class Reading
             var last = new Dictionary<int, Record<string>>(); // Of each partition.
             await foreach (var record in consumer.ReadAsync(ended))
             {
-                Events.Print(new { @event = "record", partition = record.Partition, offset = record.Offset, value = record.Value, at = Events.Now });
+                Events.Print(
+                    new { @event = "record", partition = record.Partition, offset = record.Offset, value = record.Value, at = Events.Now });
                 last[record.Partition!.Value] = record;
                 if (Events.Now - committedAt < CommitInterval.TotalNanoseconds) continue;
                 foreach (var each in last.Values) await CommitAsync(consumer, each);

@@ -6,7 +6,8 @@ internal sealed partial class ShareConsumer
 {
     private const string Library = "librdkafka";
 
-    /// <summary>The package has several builds for Linux. As Confluent.Kafka does, this takes the first whose dependencies are installed.</summary>
+    /// <summary>The package has several builds for Linux. As Confluent.Kafka does, this takes the first whose dependencies are
+    /// installed.</summary>
     private static readonly string[] Builds = ["librdkafka", "centos8-librdkafka", "alpine-librdkafka"];
 
     static ShareConsumer() => NativeLibrary.SetDllImportResolver(typeof(ShareConsumer).Assembly, static (name, assembly, path) =>

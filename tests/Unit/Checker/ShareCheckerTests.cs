@@ -32,11 +32,13 @@ public class ShareCheckerTests
 
     [Fact]
     public void A_record_with_two_holders() =>
-        Finds(Good with { Deliveries = Good.Deliveries.Add(Got("a", "m3", 0, 12) with { EndedNs = 13 }) }, new HeldByTwo("group", "a", "m1", "m3", 13));
+        Finds(Good with { Deliveries = Good.Deliveries.Add(Got("a", "m3", 0, 12) with { EndedNs = 13 }) },
+            new HeldByTwo("group", "a", "m1", "m3", 13));
 
     [Fact]
     public void A_delivery_that_is_not_counted() => Finds(
-        Good with { Deliveries = Good.Deliveries.SetItem(1, Good.Deliveries[1] with { Count = 1 }) }, new DeliveryNotCounted("group", "a", 1, 1));
+        Good with { Deliveries = Good.Deliveries.SetItem(1, Good.Deliveries[1] with { Count = 1 }) },
+        new DeliveryNotCounted("group", "a", 1, 1));
 
     [Fact]
     public void A_record_that_the_group_has_lost() =>

@@ -38,7 +38,8 @@ public sealed class ClientSettingsTests
     [InlineData("auto.offset.reset", "middle",
         "auto.offset.reset = 'middle' is not allowed. Allowed: latest, earliest, none, largest, smallest, end, beginning, error.")]
     [InlineData("bootstrap.servers", "a b", "bootstrap.servers = 'a b' is not allowed. Allowed: HOST:PORT, separated by commas.")]
-    [InlineData("sasl.kerberos.service.name", "k", "sasl.kerberos.service.name asks for a setting of authentication, which ActorBroker does not have yet.")]
+    [InlineData("sasl.kerberos.service.name", "k",
+        "sasl.kerberos.service.name asks for a setting of authentication, which ActorBroker does not have yet.")]
     [InlineData("security.protocol", "SASL_PLAINTEXT", "A login needs sasl.username and sasl.password, or sasl.jaas.config.")]
     [InlineData("security.protocol", "TLS", "security.protocol = 'TLS' is not allowed. Allowed: PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL.")]
     public void An_error_names_the_key_the_value_and_what_is_allowed(string key, string value, string message)
@@ -66,7 +67,8 @@ public sealed class ClientSettingsTests
     [InlineData("client.rack", "a")]
     [InlineData("compression.zstd.level", "3")]
     [InlineData("metadata.recovery.strategy", "rebootstrap")]
-    public void Keys_that_only_Kafka_clients_need_have_no_effect(string key, string value) => Assert.Null(new ClientSettings { [key] = value }[key]);
+    public void Keys_that_only_Kafka_clients_need_have_no_effect(string key, string value) =>
+        Assert.Null(new ClientSettings { [key] = value }[key]);
 
     [Theory]
     [InlineData("queue.buffering.max.ms", "linger.ms")]

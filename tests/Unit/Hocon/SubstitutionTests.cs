@@ -50,7 +50,8 @@ public class SubstitutionTests
     public void Environment_variables_are_used_for_missing_keys()
     {
         var map = (Map)DocumentParser.Parse(
-            "port = 1\nport = ${?BROKER_PORT}\nhome = ${BROKER_HOME}/data\nown = ${BROKER_OWN}\nBROKER_OWN = here\nlist = [${?BROKER_PORT}]",
+            "port = 1\nport = ${?BROKER_PORT}\nhome = ${BROKER_HOME}/data\nown = ${BROKER_OWN}\nBROKER_OWN = here\nlist = "
+            + "[${?BROKER_PORT}]",
             _ => null,
             name => name switch { "BROKER_PORT" => "9092", "BROKER_HOME" => "/srv", "BROKER_OWN" => "there", _ => null });
         Assert.Equal(["9092", "/srv/data", "here"], new[] { "port", "home", "own" }.Select(key => ((Scalar)map[key]!).Text));

@@ -107,7 +107,8 @@ public class SyntaxTests
         Assert.Equal("a \\n \"b\"\n ${c} #", Text("x = \"\"\"a \\n \"b\"\n ${c} #\"\"\"", "x"));
 
     [Fact]
-    public void Additional_quotes_before_the_closing_three_belong_to_the_text() => Assert.Equal("a\"\"", Text("x = \"\"\"a\"\"\"\"\"", "x"));
+    public void Additional_quotes_before_the_closing_three_belong_to_the_text() =>
+        Assert.Equal("a\"\"", Text("x = \"\"\"a\"\"\"\"\"", "x"));
 
     [Fact]
     public void Keys_are_split_at_dots_outside_quotes()

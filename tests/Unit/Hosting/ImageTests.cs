@@ -23,8 +23,10 @@ public sealed partial class ImageTests
     [Fact]
     public void The_image_has_the_frameworks_of_the_executable()
     {
-        Assert.Contains("Microsoft.AspNetCore.App", File.ReadAllText(Repository.PathOf("src", "ActorBroker.Server", "ActorBroker.Server.csproj")), StringComparison.Ordinal);
-        Assert.Contains("\nFROM mcr.microsoft.com/dotnet/aspnet:", File.ReadAllText(Repository.PathOf("ops", "Dockerfile")), StringComparison.Ordinal);
+        Assert.Contains("Microsoft.AspNetCore.App",
+            File.ReadAllText(Repository.PathOf("src", "ActorBroker.Server", "ActorBroker.Server.csproj")), StringComparison.Ordinal);
+        Assert.Contains(
+            "\nFROM mcr.microsoft.com/dotnet/aspnet:", File.ReadAllText(Repository.PathOf("ops", "Dockerfile")), StringComparison.Ordinal);
     }
 
     [GeneratedRegex(@"\bactorbroker:(\d+\.\d[\w.-]*)")]

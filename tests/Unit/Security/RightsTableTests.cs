@@ -43,7 +43,8 @@ public class RightsTableTests
                 AclResourceType.Topic, acl.Item1, AclPatternType.Literal, "User:ANONYMOUS", "*", acl.Item2, AclPermission.Allow)));
         var rights = new ClientRights(new(FrozenSet<string>.Empty, false), KafkaPrincipal.Anonymous, "10.0.0.1", () => acls);
         var result = ApiRights.Of<IncrementalAlterConfigsHandler>().Check(
-            new([new(ConfigResourceType.Topic, "payroll", [new(config, ConfigOperation.Set, "own")])]), new(rights, MetadataImage.Empty, false));
+            new([new(ConfigResourceType.Topic, "payroll", [new(config, ConfigOperation.Set, "own")])]),
+            new(rights, MetadataImage.Empty, false));
         Assert.Equal(changed, result.Request.Resources.Length);
     }
 

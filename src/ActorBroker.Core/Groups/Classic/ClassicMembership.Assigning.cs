@@ -11,8 +11,8 @@ internal sealed partial class ClassicMembership
     /// <summary>Computes this generation's assignment. Null: the client that leads the group does.</summary>
     private IAssignor? _assignor;
 
-    /// <summary>The topics to which members subscribe, if the coordinator assigns them. Most changes of topics concern other groups, which then
-    /// need not read their subscriptions.</summary>
+    /// <summary>The topics to which members subscribe, if the coordinator assigns them. Most changes of topics concern other groups, which
+    /// then need not read their subscriptions.</summary>
     private Subscriptions _subscribed = Groups.Subscriptions.None;
 
     /// <summary>Topics that have changed since the assignment that is being stored was computed.</summary>

@@ -3,8 +3,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Classic;
 
-/// <content>Rebalancing: all members join, the assignment is stored when the first member or the leader syncs, and each member gets its part
-/// when the log has it.</content>
+/// <content>Rebalancing: all members join, the assignment is stored when the first member or the leader syncs, and each member gets its
+/// part when the log has it.</content>
 internal sealed partial class ClassicMembership
 {
     /// <summary>Set while an empty group waits for more members than the first. Without this wait, n consumers that start together would
@@ -178,7 +178,8 @@ internal sealed partial class ClassicMembership
             if (error is GroupContext.TooLarge)
             {
                 // The group has one record for all members. Without the largest member, the others can go on.
-                var largest = _members.MaxBy(member => member.MetadataFor(_protocol).Length + byMember.GetValueOrDefault(member.Id).Length)!;
+                var largest = _members.MaxBy(
+                    member => member.MetadataFor(_protocol).Length + byMember.GetValueOrDefault(member.Id).Length)!;
                 Remove(largest, error, "needed too much space in the log");
                 error = ErrorCode.RebalanceInProgress;
             }

@@ -70,7 +70,8 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
             _members.Add(member);
             RenewSession(member);
         }
-        if (protocol is not null) SetAssignor(FindAssignor(protocol)); // Otherwise the next coordinator would expect an assignment from a client.
+        // Otherwise the next coordinator would expect an assignment from a client.
+        if (protocol is not null) SetAssignor(FindAssignor(protocol));
         Enter(GroupState.Stable);
         Store(static _ => { });
         Context.History.Because("the group", "has changed to the classic protocol");
@@ -137,8 +138,8 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
         if (State is GroupState.Empty && Context.Generation == 0) return ErrorCode.IllegalGeneration;
         var error = Check(commit.MemberId, commit.InstanceId, commit.Generation);
         if (error is not ErrorCode.None) return error;
-        // While members join, they may still commit for the partitions that they had. Then the partitions may get other owners. A transactional
-        // producer could not try again, and the next owner waits for the end of its transaction.
+        // While members join, they may still commit for the partitions that they had. Then the partitions may get other owners. A
+        // transactional producer could not try again, and the next owner waits for the end of its transaction.
         if (State is GroupState.CompletingRebalance && commit.Transaction is null) return ErrorCode.RebalanceInProgress;
         RenewSession(_members[commit.MemberId]);
         return ErrorCode.None;
@@ -219,7 +220,9 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
     {
         var error = Check(memberId, instanceId);
         if (error is not ErrorCode.None) return error;
-        return generation == Context.Generation || generation == _members[memberId].FormerGeneration ? ErrorCode.None : ErrorCode.IllegalGeneration;
+        return generation == Context.Generation || generation == _members[memberId].FormerGeneration
+            ? ErrorCode.None
+            : ErrorCode.IllegalGeneration;
     }
 
     /// <summary>A member that waits for an answer sends no heartbeats, so its session does not run.</summary>

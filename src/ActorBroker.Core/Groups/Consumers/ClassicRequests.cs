@@ -25,13 +25,15 @@ internal sealed class ClassicRequests(GroupContext context, ConsumerMembers memb
         if (error is ErrorCode.None) members.RenewSession(member!);
         if (error is ErrorCode.None && !IsConsistent(sync, member!)) error = ErrorCode.InconsistentGroupProtocol;
         // A member that must give up partitions has joined already. This response has the partitions that it keeps.
-        if (error is ErrorCode.None && member!.Revoking.Count == 0 && members.Owners.CanAdvance(member)) error = ErrorCode.RebalanceInProgress;
+        if (error is ErrorCode.None && member!.Revoking.Count == 0 && members.Owners.CanAdvance(member))
+            error = ErrorCode.RebalanceInProgress;
         if (error is not ErrorCode.None) context.Reply(sync.ReplyTo, GroupReply.Synced.Failed(error));
         else
         {
             members.Journal.Reply(
                 sync.ReplyTo,
-                new GroupReply.Synced(ErrorCode.None, ConsumerProtocol.Type, ProtocolOf(member!).Name, member!.AssignmentBytes(context.Metadata)),
+                new GroupReply.Synced(
+                    ErrorCode.None, ConsumerProtocol.Type, ProtocolOf(member!).Name, member!.AssignmentBytes(context.Metadata)),
                 GroupReply.Synced.Failed);
         }
     }
@@ -85,9 +87,11 @@ internal sealed class ClassicRequests(GroupContext context, ConsumerMembers memb
         if (!known && members.Count >= context.Settings.Consumers.MaxSize) return ErrorCode.GroupMaxSizeReached;
         if (join is { InstanceId: not null, MemberId.Length: > 0 } && member?.Id != join.MemberId)
             return known ? ErrorCode.FencedInstanceId : ErrorCode.UnknownMemberId;
-        if (join.ProtocolType != ConsumerProtocol.Type || ProtocolOf(join.Protocols) is not { } protocol) return ErrorCode.InconsistentGroupProtocol;
+        if (join.ProtocolType != ConsumerProtocol.Type || ProtocolOf(join.Protocols) is not { } protocol)
+            return ErrorCode.InconsistentGroupProtocol;
         // The record has all protocols, and the topics once more.
-        if (join.Protocols.Sum(protocol => (long)protocol.Metadata.Length) > ConsumerJournal.MaxSubscriptionBytes / 2) return GroupContext.TooLarge;
+        if (join.Protocols.Sum(protocol => (long)protocol.Metadata.Length) > ConsumerJournal.MaxSubscriptionBytes / 2)
+            return GroupContext.TooLarge;
         try
         {
             subscription = ConsumerProtocol.ReadSubscription(join.MemberId, join.InstanceId, protocol.Metadata, isCooperative: true);
@@ -126,7 +130,8 @@ internal sealed class ClassicRequests(GroupContext context, ConsumerMembers memb
         members.Journal.Reply(
             join.ReplyTo,
             new GroupReply.Joined(
-                ErrorCode.None, member.Epoch, ConsumerProtocol.Type, ProtocolOf(member).Name, Leader: "", member.Id, SkipAssignment: false, []),
+                ErrorCode.None, member.Epoch, ConsumerProtocol.Type, ProtocolOf(member).Name, Leader: "", member.Id,
+                SkipAssignment: false, []),
             error => GroupReply.Joined.Failed(error, member.Id));
     }
 

@@ -4,8 +4,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
-/// <summary>Answers the heartbeats of KIP-848. By this one request a member joins, subscribes, receives its partitions, says which it still has,
-/// and leaves.</summary>
+/// <summary>Answers the heartbeats of KIP-848. By this one request a member joins, subscribes, receives its partitions, says which it still
+/// has, and leaves.</summary>
 internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers members, TargetAssigner assigner)
 {
     /// <summary>The heartbeat interval of a member that has partitions to give or to get, so that these move soon.</summary>
@@ -19,7 +19,8 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
         else Beat(member!, request);
     }
 
-    public static GroupReply.Heartbeat? CheckSubscription(GroupInput.ConsumerHeartbeat request, GroupContext context, TopicPatterns patterns)
+    public static GroupReply.Heartbeat? CheckSubscription(
+        GroupInput.ConsumerHeartbeat request, GroupContext context, TopicPatterns patterns)
     {
         const int max = ConsumerJournal.MaxSubscriptionBytes;
         if (request.Topics?.Sum(topic => (long)Encoding.UTF8.GetByteCount(topic)) > max)
@@ -38,10 +39,12 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
         var isMember = members.TryGet(request.MemberId, out member);
         if (isMember && member!.InstanceId != request.InstanceId)
             return GroupReply.Heartbeat.Failed(ErrorCode.InvalidRequest, "A member can't change its instance id.");
-        if (!isMember && request.InstanceId is { } instance && members.TryGetInstance(instance, out member) && !member.IsAway && !member.IsClassic)
+        if (!isMember && request.InstanceId is { } instance && members.TryGetInstance(instance, out member) && !member.IsAway
+            && !member.IsClassic)
             return GroupReply.Heartbeat.Failed(ErrorCode.UnreleasedInstanceId, "Another member has this instance id.");
         if (member is null && members.Count >= context.Settings.Consumers.MaxSize)
-            return GroupReply.Heartbeat.Failed(ErrorCode.GroupMaxSizeReached, $"The group has {members.Count} members, as many as it may have.");
+            return GroupReply.Heartbeat.Failed(
+                ErrorCode.GroupMaxSizeReached, $"The group has {members.Count} members, as many as it may have.");
         if (CheckSubscription(request, context, assigner.Patterns) is { } refusal) return refusal;
         if (member is null) member = members.AddNew(request.MemberId, request.InstanceId);
         else if (isMember) members.Restart(member);
@@ -55,7 +58,8 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
         if (error is not ErrorCode.None) return GroupReply.Heartbeat.Failed(error);
         // The member may not have got the response with its last epoch. Then it can only have partitions that it still should have.
         var isKnown = request.MemberEpoch == member!.Epoch
-            || (request.MemberEpoch == member.PreviousEpoch && request.Owned is { } owned && owned.ToSet().All(member.Assigned.ContainsKey));
+            || (request.MemberEpoch == member.PreviousEpoch && request.Owned is { } owned
+                && owned.ToSet().All(member.Assigned.ContainsKey));
         return isKnown ? CheckSubscription(request, context, assigner.Patterns) : GroupReply.Heartbeat.Failed(ErrorCode.FencedMemberEpoch,
             $"The member is in epoch {member.Epoch}, not {request.MemberEpoch}. It must join again without partitions.");
     }
@@ -69,8 +73,8 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
         members.RenewSession(member);
         // A request with all fields comes from a member that joins, or that does not know whether its last request was answered.
         var wantsAll = request.MemberEpoch != member.Epoch || request is { RebalanceTimeout: not null, Topics: not null, Owned: not null };
-        // librdkafka may ignore an assignment that it gets while it applies the last one. It would then keep the partitions that another member
-        // waits for, so each response names those that it keeps, until it has given up the others.
+        // librdkafka may ignore an assignment that it gets while it applies the last one. It would then keep the partitions that another
+        // member waits for, so each response names those that it keeps, until it has given up the others.
         var mustRevoke = member.State is ConsumerMemberState.UnrevokedPartitions;
         members.Journal.Reply(
             request.ReplyTo,
@@ -88,8 +92,8 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
         return (awaitsAssignment || members.Owners.IsBehind(member)) && interval > RebalancingInterval ? RebalancingInterval : interval;
     }
 
-    /// <summary>Fields that the request leaves out have not changed. Equal topics keep their array, so that records of the same subscription are
-    /// equal.</summary>
+    /// <summary>Fields that the request leaves out have not changed. Equal topics keep their array, so that records of the same
+    /// subscription are equal.</summary>
     private ConsumerMemberMetadata MetadataOf(GroupInput.ConsumerHeartbeat request, ConsumerMemberMetadata last)
     {
         var regex = request.TopicRegex is { } changed ? changed.Length == 0 ? null : changed : last.TopicRegex;
@@ -124,7 +128,8 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
             failure => GroupReply.Heartbeat.Failed(failure));
     }
 
-    /// <summary>A static member keeps its partitions until its session ends, so that its process can be restarted without a rebalance.</summary>
+    /// <summary>A static member keeps its partitions until its session ends, so that its process can be restarted without a
+    /// rebalance.</summary>
     private void GoAway(ConsumerMember member)
     {
         member.Epoch = ConsumerMember.AwayEpoch;

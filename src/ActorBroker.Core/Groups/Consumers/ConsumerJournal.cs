@@ -6,7 +6,8 @@ namespace ActorBroker.Core.Groups.Consumers;
 
 /// <summary>Writes a group of consumers to the log, and answers its members when the log has what the answers tell.</summary>
 /// <remarks>It appends one batch at a time. What changes meanwhile is in the next one, so many members that join at the same time need few
-/// appends. Records are made from the group's state when they are written; after a failure they are therefore simply written again.</remarks>
+/// appends. Records are made from the group's state when they are written; after a failure they are therefore simply written
+/// again.</remarks>
 internal sealed class ConsumerJournal(GroupContext context, IReadOnlyDictionary<string, ConsumerMember> members)
 {
     /// <summary>A larger subscription could not be written to the log, which would block the whole group.</summary>

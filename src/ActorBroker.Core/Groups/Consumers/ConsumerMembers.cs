@@ -5,8 +5,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
-/// <summary>The members of a group of consumers, by member id and by instance id. A change of a member is made here, with all that follows from
-/// it: timers, records, and the next assignment.</summary>
+/// <summary>The members of a group of consumers, by member id and by instance id. A change of a member is made here, with all that follows
+/// from it: timers, records, and the next assignment.</summary>
 internal sealed class ConsumerMembers : IReadOnlyCollection<ConsumerMember>
 {
     private readonly GroupContext _context;

@@ -6,13 +6,13 @@ using ActorBroker.Protocol.Assignors;
 namespace ActorBroker.Core.Groups.Consumers;
 
 /// <summary>
-/// The members of a group by KIP-848: the coordinator assigns the partitions, and each member reaches its part step by step, while the others
-/// go on. Members with the classic protocol can be in the same group.
+/// The members of a group by KIP-848: the coordinator assigns the partitions, and each member reaches its part step by step, while the
+/// others go on. Members with the classic protocol can be in the same group.
 /// </summary>
 /// <remarks>
 /// The generation is the group's epoch: each assignment has a higher one (<see cref="TargetAssigner"/>). A partition has one owner
-/// (<see cref="PartitionOwners"/>). A member receives only what the log has (<see cref="ConsumerJournal"/>). Each member has a running session
-/// timer.
+/// (<see cref="PartitionOwners"/>). A member receives only what the log has (<see cref="ConsumerJournal"/>). Each member has a running
+/// session timer.
 /// </remarks>
 internal sealed class ConsumerMembership : Membership
 {
@@ -99,8 +99,11 @@ internal sealed class ConsumerMembership : Membership
     /// <summary>Like a classic group, in the clients' encoding, because many tools know only that one.</summary>
     public override GroupDescription Describe() => new(Context.GroupId, State, ProtocolType, _assigner.ChooseAssignor(),
     [
-        .. Members.Select(member => new MemberDescription(member.Id, member.InstanceId, member.Metadata.ClientId, member.Metadata.ClientHost,
-            member.IsClassic ? ClassicRequests.ProtocolOf(member).Metadata : ConsumerProtocol.WriteSubscription(_assigner.TopicsOf(member), [], member.Epoch),
+        .. Members.Select(
+            member => new MemberDescription(member.Id, member.InstanceId, member.Metadata.ClientId, member.Metadata.ClientHost,
+            member.IsClassic
+                ? ClassicRequests.ProtocolOf(member).Metadata
+                : ConsumerProtocol.WriteSubscription(_assigner.TopicsOf(member), [], member.Epoch),
             member.AssignmentBytes(Context.Metadata))),
     ]);
 

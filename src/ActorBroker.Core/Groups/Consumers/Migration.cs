@@ -5,8 +5,8 @@ using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
-/// <summary>Changes the protocol of a group while its members go on (KIP-848). The first member with the new protocol changes the group, and when
-/// the last one has left, the group is a classic one again.</summary>
+/// <summary>Changes the protocol of a group while its members go on (KIP-848). The first member with the new protocol changes the group,
+/// and when the last one has left, the group is a classic one again.</summary>
 internal sealed class Migration(GroupContext context)
 {
     /// <returns>Why the client can't join the classic group, or null if it can.</returns>
@@ -19,7 +19,8 @@ internal sealed class Migration(GroupContext context)
         if (!classic.IsOfConsumers || !settings.CanUpgrade || classic is { State: GroupState.Stable, CanMigrate: false })
         {
             return GroupReply.Heartbeat.Failed(
-                ErrorCode.GroupIdNotFound, "The group uses the classic protocol, and its members can't be in a group with the consumer protocol.");
+                ErrorCode.GroupIdNotFound,
+                "The group uses the classic protocol, and its members can't be in a group with the consumer protocol.");
         }
         // While a group rebalances, the coordinator does not know which partitions its members still have.
         if (classic.State is not GroupState.Stable) return GroupReply.Heartbeat.Failed(ErrorCode.CoordinatorLoadInProgress);
@@ -59,11 +60,13 @@ internal sealed class Migration(GroupContext context)
     /// <returns>The new member, and what it had when it joined the last generation.</returns>
     private (ConsumerMember Member, HashSet<TopicIdPartition> Owned) Add(ClassicMember classic, string protocol, ConsumerMembers members)
     {
-        var subscription = ConsumerProtocol.ReadSubscription(classic.Id, classic.InstanceId, classic.MetadataFor(protocol), isCooperative: true);
+        var subscription = ConsumerProtocol.ReadSubscription(
+            classic.Id, classic.InstanceId, classic.MetadataFor(protocol), isCooperative: true);
         var assigned = ConsumerProtocol.ReadAssignment(classic.Assignment).WithIds(context.Metadata);
         var member = new ConsumerMember(classic.Id, classic.InstanceId)
         {
-            Metadata = new(classic.InstanceId, subscription.Rack, classic.ClientId, classic.ClientHost, [.. subscription.Topics], TopicRegex: null,
+            Metadata = new(
+                classic.InstanceId, subscription.Rack, classic.ClientId, classic.ClientHost, [.. subscription.Topics], TopicRegex: null,
                 classic.RebalanceTimeout, Assignor: null, new ClassicMemberMetadata(classic.SessionTimeout, classic.Protocols))
             {
                 Principal = classic.Principal,
@@ -87,7 +90,8 @@ internal sealed class Migration(GroupContext context)
             Principal = member.Metadata.Principal,
         };
         var metadata = member.Metadata;
-        classic.Update(metadata.ClientId, metadata.ClientHost, metadata.Classic!.SessionTimeout, metadata.RebalanceTimeout, metadata.Classic.Protocols);
+        classic.Update(metadata.ClientId, metadata.ClientHost, metadata.Classic!.SessionTimeout, metadata.RebalanceTimeout,
+            metadata.Classic.Protocols);
         return classic;
     }
 

@@ -23,12 +23,14 @@ internal static class PartitionConversions
 
     /// <summary>Each partition with the epoch since when a member has it.</summary>
     /// <param name="unknown">The epoch if a record does not say.</param>
-    public static IEnumerable<(TopicIdPartition Partition, int Since)> WithEpochs(this ImmutableArray<TopicPartitions> topics, int unknown) =>
+    public static IEnumerable<(TopicIdPartition Partition, int Since)> WithEpochs(
+        this ImmutableArray<TopicPartitions> topics, int unknown) =>
         topics.SelectMany(topic => topic.Partitions.Select((partition, i) => (
             new TopicIdPartition(topic.Topic, partition), topic.AssignmentEpochs.IsDefault ? unknown : topic.AssignmentEpochs[i])));
 
     public static ImmutableArray<TopicPartitions> ToTopics(this IEnumerable<TopicIdPartition> partitions) =>
-        [.. partitions.GroupBy(each => each.Topic, each => each.Partition).Select(topic => new TopicPartitions(topic.Key, [.. topic.Order()]))];
+        [.. partitions.GroupBy(each => each.Topic, each => each.Partition)
+            .Select(topic => new TopicPartitions(topic.Key, [.. topic.Order()]))];
 
     /// <param name="assigned">Each with the epoch since when the member has it.</param>
     public static ImmutableArray<TopicPartitions> ToTopics(this Dictionary<TopicIdPartition, int> assigned) =>

@@ -3,8 +3,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
-/// <summary>Which member has each partition, and how partitions move to the members that should have them. A partition has one owner until that
-/// member has given it up, so no two members consume it at the same time.</summary>
+/// <summary>Which member has each partition, and how partitions move to the members that should have them. A partition has one owner until
+/// that member has given it up, so no two members consume it at the same time.</summary>
 internal sealed class PartitionOwners(GroupContext context, ConsumerJournal journal)
 {
     private readonly Dictionary<TopicIdPartition, ConsumerMember> _owners = [];
@@ -19,7 +19,8 @@ internal sealed class PartitionOwners(GroupContext context, ConsumerJournal jour
 
     /// <summary>Restores what the member has. A partition that another member has already is left out.</summary>
     /// <param name="assigned">Each with the epoch since when.</param>
-    public void Restore(ConsumerMember member, IEnumerable<(TopicIdPartition Partition, int Since)> assigned, IEnumerable<TopicIdPartition> revoking)
+    public void Restore(
+        ConsumerMember member, IEnumerable<(TopicIdPartition Partition, int Since)> assigned, IEnumerable<TopicIdPartition> revoking)
     {
         foreach (var (partition, since) in assigned)
             if (_owners.TryAdd(partition, member)) member.Assigned.Add(partition, since);
@@ -65,8 +66,8 @@ internal sealed class PartitionOwners(GroupContext context, ConsumerJournal jour
         Track(member);
     }
 
-    /// <summary>Brings a member closer to its target: first it gives up partitions, then it enters the group's epoch and gets the partitions that
-    /// no other member has (KIP-848).</summary>
+    /// <summary>Brings a member closer to its target: first it gives up partitions, then it enters the group's epoch and gets the
+    /// partitions that no other member has (KIP-848).</summary>
     /// <param name="owned">The partitions that the member still has; null if it does not say.</param>
     /// <returns><c>false</c>: the member waits for other members, or has all.</returns>
     public bool Advance(ConsumerMember member, HashSet<TopicIdPartition>? owned)
@@ -75,7 +76,8 @@ internal sealed class PartitionOwners(GroupContext context, ConsumerJournal jour
         if (hasAdvanced)
         {
             journal.Changed(ConsumerRecordKind.CurrentAssignment, member.Id);
-            if (member.State is ConsumerMemberState.UnrevokedPartitions) context.Arm(member.RebalanceTimer, member.Metadata.RebalanceTimeout);
+            if (member.State is ConsumerMemberState.UnrevokedPartitions)
+                context.Arm(member.RebalanceTimer, member.Metadata.RebalanceTimeout);
             else context.Cancel(member.RebalanceTimer);
         }
         Track(member);

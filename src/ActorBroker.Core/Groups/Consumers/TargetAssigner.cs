@@ -20,7 +20,8 @@ internal sealed class TargetAssigner(GroupContext context, ConsumerMembers membe
     /// <returns><c>false</c>: the change does not concern the group.</returns>
     public bool TopicsChanged(ImmutableArray<string> topics)
     {
-        ImmutableArray<string> subscribed = [.. topics.Where(topic => _subscribed.Contains(topic) || Patterns.IsMatch(topic, context.Metadata))];
+        ImmutableArray<string> subscribed =
+            [.. topics.Where(topic => _subscribed.Contains(topic) || Patterns.IsMatch(topic, context.Metadata))];
         if (subscribed.IsEmpty || members.Count == 0 || (!members.IsAssignmentDue && HasRightPartitions())) return false;
         context.BecauseOf(subscribed);
         return members.IsAssignmentDue = true;

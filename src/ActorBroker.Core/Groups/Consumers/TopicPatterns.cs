@@ -4,8 +4,8 @@ using ActorBroker.Core.Patterns;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
-/// <summary>The regular expressions by which members of a group subscribe to topics (KIP-848). An expression must match a topic's whole name.
-/// Internal topics never match.</summary>
+/// <summary>The regular expressions by which members of a group subscribe to topics (KIP-848). An expression must match a topic's whole
+/// name. Internal topics never match.</summary>
 /// <remarks>A <see cref="Pattern"/> limits the time and memory of each use. Only the matching topics are kept.</remarks>
 internal sealed class TopicPatterns
 {
@@ -52,7 +52,8 @@ internal sealed class TopicPatterns
     }
 
     /// <summary>Does any expression match the name?</summary>
-    public bool IsMatch(string topic, MetadataImage image) => _matches.Keys.ToList().Any(expression => Match(expression, image).Contains(topic));
+    public bool IsMatch(string topic, MetadataImage image) =>
+        _matches.Keys.ToList().Any(expression => Match(expression, image).Contains(topic));
 
     /// <summary>Forgets all other expressions.</summary>
     public void Keep(IReadOnlySet<string> used)

@@ -8,8 +8,8 @@ namespace ActorBroker.Core.Groups.Records;
 /// Reads and writes the records of <c>__consumer_offsets</c> in Kafka's format. A key starts with the type of the record, a value with its
 /// version. A record without a value is a tombstone.
 /// </summary>
-/// <remarks>Reads key types 0 and 1 (offset), 2 (classic group), 3 and 5 to 8 (consumer group), 11 (share group), with all versions of their values. Writes
-/// offsets and classic groups in versions that each Kafka since 2.1 reads. The
+/// <remarks>Reads key types 0 and 1 (offset), 2 (classic group), 3 and 5 to 8 (consumer group), 11 (share group), with all versions of
+/// their values. Writes offsets and classic groups in versions that each Kafka since 2.1 reads. The
 /// last rebalances of a group have a key type of our own. Other types are ignored. Two of them belong to consumer groups,
 /// 4 (the topics' metadata) and 16 (the topics of an expression): the broker computes both from the cluster's metadata.</remarks>
 internal static class OffsetsRecordCodec

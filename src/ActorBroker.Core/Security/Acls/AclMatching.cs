@@ -33,8 +33,8 @@ internal static class AclMatching
         : address.IsIPv4MappedToIPv6 ? address.MapToIPv4()
         : new IPAddress(address.GetAddressBytes());
 
-    /// <summary>Does the ACL decide about this operation? To allow Read, Write, Delete or Alter also allows Describe, and to allow AlterConfigs
-    /// also allows DescribeConfigs. To deny an operation denies no other.</summary>
+    /// <summary>Does the ACL decide about this operation? To allow Read, Write, Delete or Alter also allows Describe, and to allow
+    /// AlterConfigs also allows DescribeConfigs. To deny an operation denies no other.</summary>
     public static bool MatchesOperation(this Acl acl, AclOperation operation) =>
         acl.Operation == operation || acl.Operation == AclOperation.All
         || (acl.PermissionType == AclPermission.Allow && operation switch

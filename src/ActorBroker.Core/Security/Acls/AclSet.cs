@@ -3,8 +3,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Security.Acls;
 
-/// <summary>All ACLs of a cluster. Immutable. The time to decide grows with the ACLs that match a resource, and only with the logarithm of all
-/// others.</summary>
+/// <summary>All ACLs of a cluster. Immutable. The time to decide grows with the ACLs that match a resource, and only with the logarithm of
+/// all others.</summary>
 internal sealed class AclSet
 {
     public static readonly AclSet Empty = new(ImmutableSortedSet.Create<Acl>(PatternOrder.Instance));

@@ -23,8 +23,8 @@ internal readonly record struct Right(AclOperation Operation, AclResourceType Ty
     public static Right ClusterAction => new(AclOperation.ClusterAction, AclResourceType.Cluster);
 }
 
-/// <summary>The rights of one client. Remembers what is allowed until the ACLs change, so that the repeated check of a topic neither allocates
-/// nor locks. Not thread-safe: a connection handles one request at a time.</summary>
+/// <summary>The rights of one client. Remembers what is allowed until the ACLs change, so that the repeated check of a topic neither
+/// allocates nor locks. Not thread-safe: a connection handles one request at a time.</summary>
 /// <param name="host">The client's address.</param>
 /// <param name="acls">Returns the present ACLs.</param>
 /// <param name="denied">Reports a refusal: once for each right and resource, until the ACLs change.</param>

@@ -53,7 +53,8 @@ internal static class QuotaConfigs
         MetadataImage image, string key, QuotaEntity sharing, params ReadOnlySpan<QuotaEntity> candidates)
     {
         foreach (var entity in candidates)
-            if (image.ConfigsOf(entity.Resource).TryGetValue(key, out var rate)) return (double.Parse(rate, CultureInfo.InvariantCulture), sharing);
+            if (image.ConfigsOf(entity.Resource).TryGetValue(key, out var rate))
+                return (double.Parse(rate, CultureInfo.InvariantCulture), sharing);
         return null;
     }
 }

@@ -3,8 +3,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Security.Quotas;
 
-/// <summary>The clients that a quota is for: a user, a client id, both, or an address. A part that is null does not matter. <see cref="Default"/>
-/// means each one without a quota of its own.</summary>
+/// <summary>The clients that a quota is for: a user, a client id, both, or an address. A part that is null does not matter.
+/// <see cref="Default"/> means each one without a quota of its own.</summary>
 /// <remarks>The quotas are configs of the entity, so that the controller keeps them as those of topics.</remarks>
 internal readonly record struct QuotaEntity(string? User, string? ClientId, string? Ip = null)
 {
@@ -48,6 +48,7 @@ internal readonly record struct QuotaEntity(string? User, string? ClientId, stri
 
     /// <summary>The entity of a <see cref="Resource"/>.</summary>
     public static QuotaEntity? Of(ConfigResource resource) => Of(
-        [.. resource.Name.Split(',').Select(part => part.Split('=', 2)).Select(part => (part[0], Uri.UnescapeDataString(part.Length > 1 ? part[1] : "")))])
+        [.. resource.Name.Split(',').Select(part => part.Split('=', 2))
+            .Select(part => (part[0], Uri.UnescapeDataString(part.Length > 1 ? part[1] : "")))])
         is { } entity && entity.Resource == resource ? entity : null;
 }

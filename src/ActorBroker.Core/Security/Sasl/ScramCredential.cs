@@ -7,7 +7,8 @@ using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Core.Security.Sasl;
 
-/// <summary>What a broker stores of a user's password for one mechanism (RFC 5802, section 3). The password can't be computed from it.</summary>
+/// <summary>What a broker stores of a user's password for one mechanism (RFC 5802, section 3). The password can't be computed from
+/// it.</summary>
 internal sealed record ScramCredential(
     ScramMechanism Mechanism, int Iterations, ImmutableArray<byte> Salt, ImmutableArray<byte> StoredKey, ImmutableArray<byte> ServerKey)
 {
@@ -29,10 +30,11 @@ internal sealed record ScramCredential(
     public override string ToString() => $"{ScramHash.NameOf(Mechanism)}, {Iterations} iterations";
 }
 
-/// <summary>Credentials of users that do not exist. Each looks the same every time and like that of a real user, and no password matches it.
-/// So a client can't find out which users exist.</summary>
+/// <summary>Credentials of users that do not exist. Each looks the same every time and like that of a real user, and no password matches
+/// it. So a client can't find out which users exist.</summary>
 /// <param name="secret">Only the brokers know it.</param>
-/// <param name="real">The credentials of all users. Decoys have the same numbers of iterations and kinds of salt, in the same proportions.</param>
+/// <param name="real">The credentials of all users. Decoys have the same numbers of iterations and kinds of salt, in the same
+/// proportions.</param>
 internal sealed class DecoyCredentials(byte[] secret, IEnumerable<ScramCredential> real)
 {
     /// <summary>The key of a random credential in the metadata. Its <see cref="ScramCredential.StoredKey"/> is the secret that all brokers

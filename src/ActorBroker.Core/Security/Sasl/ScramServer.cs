@@ -6,8 +6,8 @@ using ActorBroker.Protocol.Sasl;
 namespace ActorBroker.Core.Security.Sasl;
 
 /// <summary>
-/// SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, RFC 7677) without channel binding. The client proves that it knows the password, and the server
-/// that it has the user's credential; neither sends it.
+/// SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, RFC 7677) without channel binding. The client proves that it knows the password, and the
+/// server that it has the user's credential; neither sends it.
 /// </summary>
 /// <param name="find">Returns the credential of a user; of an unknown user one of <see cref="DecoyCredentials"/>. So a client gets the same
 /// answers for an unknown user and a wrong password.</param>

@@ -12,8 +12,8 @@ namespace ActorBroker.Appending.Handlers;
 /// replica answers each part exactly once.
 /// </summary>
 /// <remarks>
-/// The connection's thread fills it, the threads of replicas answer it, and the thread that drains the <see cref="ProducePipeline"/> writes the
-/// response.
+/// The connection's thread fills it, the threads of replicas answer it, and the thread that drains the <see cref="ProducePipeline"/> writes
+/// the response.
 /// </remarks>
 internal sealed class PendingProduce(WorkPool pool)
 {

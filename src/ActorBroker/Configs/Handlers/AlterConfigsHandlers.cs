@@ -74,7 +74,10 @@ internal sealed class IncrementalAlterConfigsHandler(IController controller, Bro
         var verdict = loggers.Check(resource);
         if (validateOnly) return verdict;
         // Before the change, because it can switch off the audit log.
-        AuditLog.Changed(context, $"change of {string.Join(", ", resource.Configs.Select(c => c.Name))} of {resource.ResourceType} {resource.ResourceName}", verdict.Error);
+        AuditLog.Changed(
+            context,
+            $"change of {string.Join(", ", resource.Configs.Select(c => c.Name))} of {resource.ResourceType} {resource.ResourceName}",
+            verdict.Error);
         if (verdict.IsOk) loggers.Change(resource);
         return verdict;
     }

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Configs.Handlers;
 
-/// <summary>The loggers of this broker as a config resource (BROKER_LOGGER, KIP-412) with a key for each logger, whose value is its level. A
-/// restart resets the levels.</summary>
+/// <summary>The loggers of this broker as a config resource (BROKER_LOGGER, KIP-412) with a key for each logger, whose value is its level.
+/// A restart resets the levels.</summary>
 internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
 {
     /// <summary>Kafka's names of the values of <see cref="LogLevel"/>. Clients can't set the last one.</summary>
@@ -52,7 +52,8 @@ internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
             ConfigOperation.Delete when edit.Name == LoggerLevels.RootName =>
                 new Verdict(ErrorCode.InvalidRequest, "The root logger must have a level."),
             ConfigOperation.Set or ConfigOperation.Delete => Verdict.Ok,
-            _ => new Verdict(ErrorCode.InvalidRequest, $"The level of the logger {edit.Name} is not a list: it can only be set and deleted."),
+            _ => new Verdict(
+                ErrorCode.InvalidRequest, $"The level of the logger {edit.Name} is not a list: it can only be set and deleted."),
         };
     }
 

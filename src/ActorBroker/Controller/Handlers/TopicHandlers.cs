@@ -172,7 +172,8 @@ internal sealed class DeleteTopicsHandler(MetadataCache metadata, IController co
         [
             .. answer.Topics.Select(r => new DeleteTopicsResponse.Topic(r.Name, r.Id, r.Verdict.Error, r.Verdict.Message)),
             .. request.Topics.Zip(verdicts).Where(pair => !pair.Second.IsOk)
-                .Select(pair => new DeleteTopicsResponse.Topic(pair.First.Name, pair.First.TopicId, pair.Second.Error, pair.Second.Message)),
+                .Select(
+                    pair => new DeleteTopicsResponse.Topic(pair.First.Name, pair.First.TopicId, pair.Second.Error, pair.Second.Message)),
         ]);
     }
 }

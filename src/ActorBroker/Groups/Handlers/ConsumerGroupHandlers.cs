@@ -31,8 +31,8 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Gu
         var reply = await groups.CallAsync(
             request.GroupId,
             ticket => new GroupInput.ConsumerHeartbeat(ticket, memberId, request.MemberEpoch, request.InstanceId, request.RackId,
-                request.RebalanceTimeoutMs < 0 ? null : TimeSpan.FromMilliseconds(request.RebalanceTimeoutMs), clientId, context.Client.Host,
-                request.SubscribedTopicNames?.ToImmutableArray(), request.SubscribedTopicRegex, request.ServerAssignor,
+                request.RebalanceTimeoutMs < 0 ? null : TimeSpan.FromMilliseconds(request.RebalanceTimeoutMs), clientId,
+                context.Client.Host, request.SubscribedTopicNames?.ToImmutableArray(), request.SubscribedTopicRegex, request.ServerAssignor,
                 request.TopicPartitions?.Select(topic => new TopicPartitions(topic.TopicId, [.. topic.Partitions])).ToImmutableArray())
             {
                 Principal = principal,
@@ -91,8 +91,8 @@ internal sealed class ConsumerGroupDescribeHandler(GroupGateway groups)
         ConsumerGroupDescribeRequest request, RequestContext context)
     {
         return new(await groups.DescribeAsync(
-            request.GroupIds, request.IncludeAuthorizedOperations, "group with the consumer protocol", static group => group.DescribeConsumers(),
-            MemberOf, context.Closed).ConfigureAwait(false));
+            request.GroupIds, request.IncludeAuthorizedOperations, "group with the consumer protocol",
+            static group => group.DescribeConsumers(), MemberOf, context.Closed).ConfigureAwait(false));
     }
 
     private ConsumerGroupDescribeResponse.Member MemberOf(ConsumerDescription member) => new()

@@ -91,7 +91,8 @@ internal sealed class DescribeGroupHistoryHandler(GroupGateway groups)
             ? new(ErrorCode.None,
             [
                 .. rebalances.Select(each =>
-                    new DescribeGroupHistoryResponse.Rebalance(each.At.ToUnixTimeMilliseconds(), each.Generation, each.Members, [.. each.Reasons])),
+                    new DescribeGroupHistoryResponse.Rebalance(
+                        each.At.ToUnixTimeMilliseconds(), each.Generation, each.Members, [.. each.Reasons])),
             ])
             : new(error is ErrorCode.None ? ErrorCode.GroupIdNotFound : error, []);
     }
@@ -120,7 +121,8 @@ internal sealed class ListGroupsHandler(GroupGateway groups) : ApiHandler<ListGr
     private static bool Matches(HashSet<string> filter, string value) => filter.Count == 0 || filter.Contains(value);
 }
 
-internal sealed class DeleteGroupsHandler(GroupGateway groups, ShareOffsets shareOffsets) : ApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>
+internal sealed class DeleteGroupsHandler(GroupGateway groups, ShareOffsets shareOffsets)
+    : ApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
     /// <summary>Each deletion starts an actor, also for a name that no group has.</summary>
     private const int MaxAtOnce = 100;
@@ -140,7 +142,8 @@ internal sealed class DeleteGroupsHandler(GroupGateway groups, ShareOffsets shar
         List<GroupReply> replies = [];
         foreach (var some in request.GroupsNames.Chunk(MaxAtOnce))
             replies.AddRange(await Task.WhenAll(some.Select(group => DeleteAsync(group, context.Closed))).ConfigureAwait(false));
-        foreach (var (group, reply) in request.GroupsNames.Zip(replies)) AuditLog.Changed(context, $"deletion of group {group}", reply.Error);
+        foreach (var (group, reply) in request.GroupsNames.Zip(replies))
+            AuditLog.Changed(context, $"deletion of group {group}", reply.Error);
         return new([.. request.GroupsNames.Zip(replies, (group, reply) => new DeleteGroupsResponse.Result(group, reply.Error))]);
     }
 

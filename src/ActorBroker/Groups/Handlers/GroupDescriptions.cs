@@ -20,7 +20,8 @@ internal static class GroupDescriptions
         var answers = new DescribedGroup<TMember>[ids.Length];
         for (var i = 0; i < answers.Length; i++)
         {
-            var (error, group) = await groups.ReadAsync(ids[i], found => found is null ? null : describe(found), closed).ConfigureAwait(false);
+            var (error, group) = await groups.ReadAsync(ids[i], found => found is null ? null : describe(found), closed)
+                .ConfigureAwait(false);
             answers[i] = group is null && error is not ErrorCode.None ? Failed<TMember>(ids[i], error, null)
                 : group is null ? Failed<TMember>(ids[i], ErrorCode.GroupIdNotFound, $"There is no {kind} {ids[i]}.")
                 : new()
@@ -49,7 +50,8 @@ internal static class GroupDescriptions
             : Failed<TMember>(
                 group.GroupId, ErrorCode.TopicAuthorizationFailed, "The client lacks the right Describe for a topic of this group."));
 
-    private static DescribedGroup<TMember> Failed<TMember>(string group, ErrorCode error, string? message) => new() { GroupId = group, ErrorCode = error, ErrorMessage = message };
+    private static DescribedGroup<TMember> Failed<TMember>(string group, ErrorCode error, string? message) =>
+        new() { GroupId = group, ErrorCode = error, ErrorMessage = message };
 
     public static ConsumerGroupDescribeResponse.Topic[] TopicsOf(this GroupGateway groups, ImmutableArray<TopicPartition> partitions) =>
     [

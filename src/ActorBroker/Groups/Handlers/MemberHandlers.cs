@@ -45,8 +45,8 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
         return ticket => new GroupInput.Join(ticket, request.MemberId, request.GroupInstanceId, clientId, context.Client.Host,
             session, rebalance, request.ProtocolType,
             [.. request.Protocols.Select(each => new MemberProtocol(each.Name, each.Metadata))],
-            newMemberId, RequiresKnownMemberId: version >= FirstVersionWithKnownMemberId, SupportsSkippingAssignment: version >= FirstVersionWithSkipAssignment,
-            request.Reason)
+            newMemberId, RequiresKnownMemberId: version >= FirstVersionWithKnownMemberId,
+            SupportsSkippingAssignment: version >= FirstVersionWithSkipAssignment, request.Reason)
         {
             Principal = principal,
         };

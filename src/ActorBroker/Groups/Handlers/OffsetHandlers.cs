@@ -28,7 +28,8 @@ internal sealed class OffsetCommitHandler(GroupGateway groups) : ApiHandler<Offs
     {
         var isById = context.Version >= FirstVersionWithTopicIds;
         if (isById)
-            request = request with { Topics = Array.ConvertAll(request.Topics, topic => topic with { Name = groups.NameOf(topic.TopicId) }) };
+            request =
+                request with { Topics = Array.ConvertAll(request.Topics, topic => topic with { Name = groups.NameOf(topic.TopicId) }) };
         var commits = new List<OffsetToCommit>();
         foreach (var topic in request.Topics)
         {
@@ -49,8 +50,8 @@ internal sealed class OffsetCommitHandler(GroupGateway groups) : ApiHandler<Offs
         return ResponseOf(request, isById, commits, reply);
     }
 
-    /// <summary>Logs that a client changes the offsets of a group without being a member. That is a reset, or a consumer that chooses its partitions itself. Such
-    /// a consumer may commit each record, so a connection has one line for a group.</summary>
+    /// <summary>Logs that a client changes the offsets of a group without being a member. That is a reset, or a consumer that chooses its
+    /// partitions itself. Such a consumer may commit each record, so a connection has one line for a group.</summary>
     private static void Audit(string group, ErrorCode error, RequestContext context)
     {
         if (context.ChangedGroup == group) return;
@@ -145,7 +146,8 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
         {
             Topics = topics is null
                 ? [.. answer.Topics.Select(topic => topic with { TopicId = groups.IdOf(topic.Name) }).Where(topic => !topic.TopicId.IsNone)]
-                : [.. answer.Topics.Zip(topics, (found, topic) => topic.Name.Length == 0 ? Refused(topic, ErrorCode.UnknownTopicId) : found)],
+                : [.. answer.Topics.Zip(
+                    topics, (found, topic) => topic.Name.Length == 0 ? Refused(topic, ErrorCode.UnknownTopicId) : found)],
         };
     }
 

@@ -12,7 +12,8 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
 {
     private const string HttpName = "HTTP";
 
-    private static readonly ImmutableArray<string> Allowed = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL", "AKKA", "AKKA_SSL", "SASL_AKKA", "SASL_AKKA_SSL"];
+    private static readonly ImmutableArray<string> Allowed =
+        ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL", "AKKA", "AKKA_SSL", "SASL_AKKA", "SASL_AKKA_SSL"];
 
     /// <summary>It is for clients over Akka.Remote, not for Kafka clients.</summary>
     public bool IsAkka { get; init; }
@@ -44,7 +45,8 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
             if (!Allowed.Contains(protocol))
                 problem(
                     "listeners",
-                    $"'{name}' speaks {protocol}: allowed are {string.Join(", ", Allowed)}, or what listener.security.protocol.map maps to them.");
+                    $"'{name}' speaks {protocol}: allowed are {string.Join(", ", Allowed)}, or what listener.security.protocol.map maps "
+                    + "to them.");
             var own = settings.OfListener(name);
             if (listeners.Any(l => l.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))
                 problem("listeners", $"'{name}' is there twice. Each listener needs its own name.");
@@ -94,7 +96,8 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
         if (sasl?.Mechanisms is [OAuthBearerClient.Mechanism])
             problem(
                 "sasl.enabled.mechanisms",
-                "HTTP has no logins by token. If users may log in by a password there, set listener.name.http.sasl.enabled.mechanisms=PLAIN.");
+                "HTTP has no logins by token. If users may log in by a password there, "
+                + "set listener.name.http.sasl.enabled.mechanisms=PLAIN.");
         return new(HttpName, "", 0, null)
         {
             Sasl = sasl,

@@ -73,7 +73,8 @@ internal sealed class OptionsLoader
             else
             {
                 var advice = SimilarNames.Suggest(name, BrokerConfigs.All.Select(k => k.Name)) ?? "Allowed are the keys of reference.conf.";
-                _problems.Add($"{given.Where}: unknown key {name}{(BrokerConfigs.IsSecret(name) ? "" : $" (value '{given.Value}')")}. {advice}");
+                _problems.Add(
+                    $"{given.Where}: unknown key {name}{(BrokerConfigs.IsSecret(name) ? "" : $" (value '{given.Value}')")}. {advice}");
             }
             return;
         }

@@ -25,8 +25,8 @@ internal sealed class AsyncSignal(WorkPool? afterMailbox = null) : IValueTaskSou
         if (Interlocked.CompareExchange(ref _state, Unset, Signaled) == Signaled) return ValueTask.CompletedTask;
         _core.Reset();
         if (Interlocked.CompareExchange(ref _state, Waiting, Unset) == Unset) return new ValueTask(this, _core.Version);
-        // The signal was set since the first check. A plain write would not do: the waiter could check its condition before other threads see
-        // the write, and a Set in between would find the old signal and be lost.
+        // The signal was set since the first check. A plain write would not do: the waiter could check its condition before other threads
+        // see the write, and a Set in between would find the old signal and be lost.
         Interlocked.Exchange(ref _state, Unset);
         return ValueTask.CompletedTask;
     }

@@ -7,9 +7,9 @@ namespace ActorBroker.Kafka.Sockets;
 /// Receives frames (a 4-byte size, then that many bytes) without copying them. Not thread-safe.
 /// </summary>
 /// <remarks>
-/// Many small frames are received at once, into a buffer that is large while many arrive. Idle connections have small buffers, because there
-/// may be thousands. A large frame gets its own buffer, into which exactly the rest of the frame is received. This buffer grows in steps of
-/// <see cref="GrowthStep"/> with the received bytes, so that a client can't take memory by a large size alone.
+/// Many small frames are received at once, into a buffer that is large while many arrive. Idle connections have small buffers, because
+/// there may be thousands. A large frame gets its own buffer, into which exactly the rest of the frame is received. This buffer grows in
+/// steps of <see cref="GrowthStep"/> with the received bytes, so that a client can't take memory by a large size alone.
 /// </remarks>
 internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, int maxFrameBytes, IdleClock idle) : IDisposable
 {
@@ -37,8 +37,8 @@ internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, in
     private int _end; // Of the received bytes.
     private bool _isBusy;
 
-    /// <summary>The largest frame of a client that has not logged in. Its frames do not count in <c>queued.max.request.bytes</c>, so that strangers do not
-    /// delay the requests of others. Null: the client has logged in.</summary>
+    /// <summary>The largest frame of a client that has not logged in. Its frames do not count in <c>queued.max.request.bytes</c>, so that
+    /// strangers do not delay the requests of others. Null: the client has logged in.</summary>
     public int? LoginFrameBytes { get; set; }
 
     private int MaxFrameBytes => Math.Min(LoginFrameBytes ?? maxFrameBytes, maxFrameBytes);

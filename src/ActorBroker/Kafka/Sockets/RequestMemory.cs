@@ -1,8 +1,8 @@
 namespace ActorBroker.Kafka.Sockets;
 
 /// <summary>
-/// Limits the bytes of large requests in memory (<c>queued.max.request.bytes</c>). Above the limit, requests stay in their sockets. The last
-/// admitted request may exceed the limit. Small requests do not count, because the buffer of each connection limits them.
+/// Limits the bytes of large requests in memory (<c>queued.max.request.bytes</c>). Above the limit, requests stay in their sockets. The
+/// last admitted request may exceed the limit. Small requests do not count, because the buffer of each connection limits them.
 /// </summary>
 /// <param name="maxBytes"><see cref="long.MaxValue"/>: no limit.</param>
 internal sealed class RequestMemory(long maxBytes)

@@ -55,7 +55,8 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
     /// the same broker again after any answer, but turn to another one if the connection ends.</exception>
     protected override async ValueTask<MetadataResponse> HandleAsync(MetadataRequest request, RequestContext context)
     {
-        if (!metadata.Lease.IsHeld) throw new OperationCanceledException("the broker is cut off from the others, which have newer metadata");
+        if (!metadata.Lease.IsHeld)
+            throw new OperationCanceledException("the broker is cut off from the others, which have newer metadata");
         var image = metadata.Shown;
         var failed = ImmutableDictionary<string, ErrorCode>.Empty;
         if (request is { Topics: not null, AllowAutoTopicCreation: true } && BrokerConfigs.AutoCreateTopicsEnable.Of(options.Settings))

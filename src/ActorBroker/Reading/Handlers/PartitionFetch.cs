@@ -34,7 +34,9 @@ internal sealed class PartitionFetch(PendingFetch fetch, int index, LocalReplica
         LastStableOffset = LastStable,
         LogStartOffset = LogStart,
         AbortedTransactions =
-            OnlyCommitted ? [.. Aborted.Select(static each => new FetchResponse.AbortedTransaction(each.ProducerId, each.FirstOffset))] : null,
+            OnlyCommitted
+                ? [.. Aborted.Select(static each => new FetchResponse.AbortedTransaction(each.ProducerId, each.FirstOffset))]
+                : null,
         PreferredReadReplica = Preferred,
         DivergingEpoch = Diverging is { } end ? new(end.Epoch, end.EndOffset) : null,
         Compaction = Compaction,

@@ -10,8 +10,8 @@ using Akka.Actor;
 namespace ActorBroker.Reading.Handlers;
 
 /// <summary>
-/// Reads all partitions of a Fetch request once, and waits for more records. It is not reused, because replicas may report progress after the
-/// response.
+/// Reads all partitions of a Fetch request once, and waits for more records. It is not reused, because replicas may report progress after
+/// the response.
 /// </summary>
 internal sealed class PendingFetch
 {

@@ -211,7 +211,8 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
                 return;
             }
             On(new IOException(response.ErrorCode is ErrorCode.ClusterAuthorizationFailed
-                ? "By the ACLs this broker's user may not replicate. It must be one of super.users there, or have ClusterAction for the cluster"
+                ? "By the ACLs this broker's user may not replicate. It must be one of super.users there, "
+                    + "or have ClusterAction for the cluster"
                 : $"Broker {_leader} refused the request: {response.ErrorCode}"));
             return;
         }

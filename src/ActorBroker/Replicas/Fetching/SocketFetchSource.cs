@@ -84,10 +84,12 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
             // A broker that listens on all interfaces and advertises no host is on this machine.
             var host = broker.Host.Length > 0 ? broker.Host : "localhost";
             socket = _socket;
-            if (socket is null) (socket, _loginEnds) = (_socket = await dial(host, broker.Port, either.Token).ConfigureAwait(false), TimeSpan.Zero);
+            if (socket is null)
+                (socket, _loginEnds) = (_socket = await dial(host, broker.Port, either.Token).ConfigureAwait(false), TimeSpan.Zero);
             using (either.Token.UnsafeRegister(static socket => ((ClientSocket)socket!).Dispose(), socket))
             {
-                if (options.Others.User is { } user && time.GetElapsedTime(0) >= _loginEnds) await LogInAsync(socket, user).ConfigureAwait(false);
+                if (options.Others.User is { } user && time.GetElapsedTime(0) >= _loginEnds)
+                    await LogInAsync(socket, user).ConfigureAwait(false);
                 await SendAsync<FetchRequest, FetchResponse>(socket, request, Version).ConfigureAwait(false);
                 return await ReceiveAsync(socket).ConfigureAwait(false);
             }

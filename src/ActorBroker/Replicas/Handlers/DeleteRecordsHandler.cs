@@ -38,7 +38,8 @@ internal sealed class DeleteRecordsHandler(LocalReplicas replicas) : ApiHandler<
             ? new Replica.RecordsDeleted(refusal, Offset.None)
             : await replicas.AskAsync(topic, requested.Index, new Replica.DeleteRecords(requested.Offset),
                 static error => new Replica.RecordsDeleted(error, Offset.None), timeoutMs).ConfigureAwait(false);
-        AuditLog.Changed(context, $"deletion of records of {new TopicPartition(topic, requested.Index)} below {requested.Offset}", deleted.Error);
+        AuditLog.Changed(
+            context, $"deletion of records of {new TopicPartition(topic, requested.Index)} below {requested.Offset}", deleted.Error);
         return new(requested.Index, deleted.LogStart, deleted.Error);
     }
 }

@@ -76,7 +76,8 @@ internal sealed record Access(ClientRights Rights, MetadataImage Image, bool Cre
     public static bool MayRead(ClientRights rights, MetadataImage image, string topic) => rights.Check(Right.ReadTopic, topic)
         && (!ScheduledTopic.TryParse(topic, out var id) || (image.Topic(id) is { } target && rights.Check(Right.ReadTopic, target.Name)));
 
-    /// <summary>An exchange sends the records of its topic to others. So a client that changes one must have the right to read the topic.</summary>
+    /// <summary>An exchange sends the records of its topic to others. So a client that changes one must have the right to read the
+    /// topic.</summary>
     /// <returns>Null: the configs are not those of an exchange.</returns>
     public static string? ExchangeOf(string topic, IEnumerable<(string Key, string? Value)> configs) =>
         configs.Any(config => Exchange.IsConfig(config.Key)) ? topic : null;
@@ -84,7 +85,8 @@ internal sealed record Access(ClientRights Rights, MetadataImage Image, bool Cre
     /// <summary>The client may write to all topics to which these configs bind an exchange. Otherwise it could write to any topic by an
     /// exchange.</summary>
     public bool MayBind(IEnumerable<(string Key, string? Value)> configs) => configs
-        .Where(config => config.Key is Exchange.BindingsKey or Exchange.AlternateKey).SelectMany(config => ConfigRule.Elements(config.Value ?? ""))
+        .Where(config => config.Key is Exchange.BindingsKey or Exchange.AlternateKey)
+        .SelectMany(config => ConfigRule.Elements(config.Value ?? ""))
         .All(binding => Rights.Check(Right.WriteTopic, binding.Split('?')[0]));
 
     /// <summary>The allowed operations among those that the handler found possible.</summary>

@@ -27,7 +27,8 @@ internal sealed class DescribeAclsHandler(MetadataCache metadata) : ApiHandler<D
         {
             Resources = [.. found.Select(static acls => new DescribeAclsResponse.Resource(
                 acls.Key.ResourceType, acls.Key.ResourceName, acls.Key.PatternType,
-                [.. acls.Select(static acl => new DescribeAclsResponse.Description(acl.Principal, acl.Host, acl.Operation, acl.PermissionType))]))],
+                [.. acls.Select(
+                    static acl => new DescribeAclsResponse.Description(acl.Principal, acl.Host, acl.Operation, acl.PermissionType))]))],
         });
     }
 }
@@ -41,7 +42,8 @@ internal sealed class CreateAclsHandler(IController controller) : ApiHandler<Cre
     {
         var answer = context.Rights is null
             ? All(Authorizer.None)
-            : await controller.AskAsync(context, new ControllerCommand.CreateAcls([.. request.Creations]), timeoutMs: 0, All).ConfigureAwait(false);
+            : await controller.AskAsync(context, new ControllerCommand.CreateAcls([.. request.Creations]), timeoutMs: 0, All)
+                .ConfigureAwait(false);
         return new([.. answer.Verdicts.Select(static verdict => new CreateAclsResponse.Result(verdict.Error, verdict.Message))]);
 
         ControllerCommand.CreateAcls.Answer All(Verdict verdict) => new([.. request.Creations.Select(_ => verdict)]);
@@ -57,7 +59,8 @@ internal sealed class DeleteAclsHandler(IController controller) : ApiHandler<Del
     {
         var answer = context.Rights is null
             ? All(Authorizer.None)
-            : await controller.AskAsync(context, new ControllerCommand.DeleteAcls([.. request.Filters]), timeoutMs: 0, All).ConfigureAwait(false);
+            : await controller.AskAsync(context, new ControllerCommand.DeleteAcls([.. request.Filters]), timeoutMs: 0, All)
+                .ConfigureAwait(false);
         return new([.. answer.Results.Select(static result => new DeleteAclsResponse.FilterResult(
             result.Verdict.Error, result.Verdict.Message,
             [.. result.Acls.Select(static acl => new DeleteAclsResponse.MatchingAcl(ErrorCode.None, null, acl))]))]);

@@ -29,7 +29,8 @@ internal sealed class DescribeClientQuotasHandler(MetadataCache metadata)
                         && (!request.Strict || parts.Length == request.Components.Length)
                     orderby configs.Key.Name
                     select new DescribeClientQuotasResponse.Entry(
-                        Array.ConvertAll(parts, part => new QuotaEntityPart(part.Type, part.Name == QuotaEntity.Default ? null : part.Name)),
+                        Array.ConvertAll(
+                            parts, part => new QuotaEntityPart(part.Type, part.Name == QuotaEntity.Default ? null : part.Name)),
                         [.. configs.Value.Select(config => new DescribeClientQuotasResponse.QuotaValue(
                             config.Key, double.Parse(config.Value, CultureInfo.InvariantCulture)))]);
         return new(new DescribeClientQuotasResponse { Entries = [.. found] });
@@ -75,7 +76,8 @@ internal sealed class AlterClientQuotasHandler(IController controller) : ApiHand
         : value.ToString(CultureInfo.InvariantCulture);
 
     private static QuotaEntity? EntityOf(QuotaEntityPart[] parts) =>
-        Array.Exists(parts, part => part.EntityName == "" || (part is { EntityType: "ip", EntityName: { } ip } && !IPAddress.TryParse(ip, out _)))
+        Array.Exists(
+            parts, part => part.EntityName == "" || (part is { EntityType: "ip", EntityName: { } ip } && !IPAddress.TryParse(ip, out _)))
         ? null
         : QuotaEntity.Of(Array.ConvertAll(parts, part => (part.EntityType, NameOf(part))));
 

@@ -24,13 +24,15 @@ internal sealed class ConnectionQuotas(ClientQuotas quotas)
     private long _worked;
 
     /// <summary>Bytes that a Fetch response should have at most, so that the client need not wait for longer than the burst.</summary>
-    public int MaxFetchBytes => _consumer is null ? int.MaxValue : (int)Math.Min(_consumer.PerSecond * ClientQuotas.Burst.TotalSeconds, int.MaxValue);
+    public int MaxFetchBytes =>
+        _consumer is null ? int.MaxValue : (int)Math.Min(_consumer.PerSecond * ClientQuotas.Burst.TotalSeconds, int.MaxValue);
 
     /// <summary>Finds the quotas again if they, the user or the client id have changed.</summary>
     public void Identify(KafkaPrincipal principal, string clientId)
     {
         MetadataImage image = quotas.Image;
-        if (ReferenceEquals(_configs, image.Configs) && ReferenceEquals(_principal, principal) && ReferenceEquals(_clientId, clientId)) return;
+        if (ReferenceEquals(_configs, image.Configs) && ReferenceEquals(_principal, principal) && ReferenceEquals(_clientId, clientId))
+            return;
         (_configs, _principal, _clientId) = (image.Configs, principal, clientId);
         _producer = quotas.Find(QuotaConfigs.Producer, principal.Name, clientId);
         _consumer = quotas.Find(QuotaConfigs.Consumer, principal.Name, clientId);

@@ -33,7 +33,8 @@ internal sealed class ShareAcknowledgeHandler(ShareSessions sessions, ShareAckno
         return new()
         {
             AcquisitionLockTimeoutMs = acknowledgements.LockTimeoutMsOf(session.Group),
-            Responses = [.. partitions.GroupBy(each => each.Topic, each => each.Answer).Select(topic => new ShareAcknowledgeResponse.Topic(topic.Key, [.. topic]))],
+            Responses = [.. partitions.GroupBy(each => each.Topic, each => each.Answer)
+                .Select(topic => new ShareAcknowledgeResponse.Topic(topic.Key, [.. topic]))],
             NodeEndpoints = acknowledgements.AddressesOf(partitions.Select(each => each.Answer.CurrentLeader), context.Client),
         };
     }

@@ -11,8 +11,8 @@ namespace ActorBroker.Shares.Handlers;
 /// <summary>Sends the acknowledgements of a request to their partitions, and finds the leaders for clients that use a wrong one.</summary>
 internal sealed class ShareAcknowledgements(LocalShares shares, MetadataCache metadata, BrokerSettings settings, WorkPool? pool = null)
 {
-    /// <summary>Waits until the acknowledgements are stored, or until the client closes its connection: after an error the client would think that
-    /// they do not count.</summary>
+    /// <summary>Waits until the acknowledgements are stored, or until the client closes its connection: after an error the client would
+    /// think that they do not count.</summary>
     /// <returns>The result of each partition with acknowledgements.</returns>
     public async Task<List<(TopicIdPartition Partition, ErrorCode Error)>> SendAsync(
         ShareSession session, ShareAcknowledgeRequest.Topic[] topics, CancellationToken closed)
@@ -40,11 +40,14 @@ internal sealed class ShareAcknowledgements(LocalShares shares, MetadataCache me
 
     /// <summary>The present leader, if the error says that this broker does not lead the partition.</summary>
     public LeaderIdAndEpoch LeaderOf(TopicIdPartition partition, ErrorCode error) =>
-        error is ErrorCode.NotLeaderOrFollower && ImageOf(partition) is { } image ? new(image.Leader, image.LeaderEpoch) : new(BrokerId.None, Epoch.None);
+        error is ErrorCode.NotLeaderOrFollower && ImageOf(partition) is { } image
+            ? new(image.Leader, image.LeaderEpoch)
+            : new(BrokerId.None, Epoch.None);
 
     public NodeEndpoint[] AddressesOf(IEnumerable<LeaderIdAndEpoch> leaders, ClientConnection client) =>
     [
-        .. leaders.Select(leader => leader.LeaderId).Where(id => !id.IsNone && metadata.Shown.Brokers.ContainsKey(id)).Distinct().Select(id =>
+        .. leaders.Select(leader => leader.LeaderId).Where(id => !id.IsNone && metadata.Shown.Brokers.ContainsKey(id))
+            .Distinct().Select(id =>
         {
             var broker = metadata.Shown.Brokers[id];
             var (host, port) = BrokerAddresses.Of(broker, client);

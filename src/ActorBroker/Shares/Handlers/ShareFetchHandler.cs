@@ -11,7 +11,8 @@ namespace ActorBroker.Shares.Handlers;
 /// <summary>Known gap: the handler answers as soon as there are any records, whatever MinBytes says.</summary>
 /// <param name="maxBytes"><c>fetch.max.bytes</c>.</param>
 internal sealed class ShareFetchHandler(
-    ShareSessions sessions, ShareAcknowledgements acknowledgements, LocalShares shares, MetadataCache metadata, int maxBytes, TimeProvider time,
+    ShareSessions sessions, ShareAcknowledgements acknowledgements, LocalShares shares, MetadataCache metadata, int maxBytes,
+    TimeProvider time,
     WorkPool? pool = null) : ApiHandler<ShareFetchRequest, ShareFetchResponse>
 {
     /// <summary>Limit of MaxWaitMs.</summary>
@@ -35,7 +36,8 @@ internal sealed class ShareFetchHandler(
 
     protected override async ValueTask<ShareFetchResponse> HandleAsync(ShareFetchRequest request, RequestContext context)
     {
-        if (request.ShareSessionEpoch == 0 && request.Topics.Any(topic => topic.Partitions.Any(each => each.AcknowledgementBatches.Length > 0)))
+        if (request.ShareSessionEpoch == 0
+            && request.Topics.Any(topic => topic.Partitions.Any(each => each.AcknowledgementBatches.Length > 0)))
             return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = "The first fetch of a session can't acknowledge records." };
         if (request is { IsRenewAck: true } and not { MaxWaitMs: 0, MinBytes: 0, MaxBytes: 0, MaxRecords: 0 })
             return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = "A request that renews locks can't fetch records." };
@@ -44,7 +46,8 @@ internal sealed class ShareFetchHandler(
         session.Update(request);
         var acknowledged = acknowledgements.SendAsync(session, request.Topics, context.Closed);
         var partitions = new Dictionary<TopicIdPartition, ShareFetchResponse.Partition>();
-        if (request.ShareSessionEpoch >= 0 && request.MaxRecords > 0) await AcquireAsync(session, request, partitions, context).ConfigureAwait(false);
+        if (request.ShareSessionEpoch >= 0 && request.MaxRecords > 0)
+            await AcquireAsync(session, request, partitions, context).ConfigureAwait(false);
         foreach (var (partition, result) in await acknowledged.ConfigureAwait(false))
         {
             var answer = partitions.GetValueOrDefault(partition) ?? new() { PartitionIndex = partition.Partition };
@@ -59,14 +62,16 @@ internal sealed class ShareFetchHandler(
         return new()
         {
             AcquisitionLockTimeoutMs = acknowledgements.LockTimeoutMsOf(session.Group),
-            Responses = [.. partitions.GroupBy(each => each.Key.Topic, each => each.Value).Select(topic => new ShareFetchResponse.Topic(topic.Key, [.. topic]))],
+            Responses = [.. partitions.GroupBy(each => each.Key.Topic, each => each.Value)
+                .Select(topic => new ShareFetchResponse.Topic(topic.Key, [.. topic]))],
             NodeEndpoints = acknowledgements.AddressesOf(partitions.Values.Select(each => each.CurrentLeader), context.Client),
         };
     }
 
     /// <summary>Acquires records from the session's partitions, or waits until there are some.</summary>
     private async Task AcquireAsync(
-        ShareSession session, ShareFetchRequest request, Dictionary<TopicIdPartition, ShareFetchResponse.Partition> found, RequestContext context)
+        ShareSession session, ShareFetchRequest request, Dictionary<TopicIdPartition, ShareFetchResponse.Partition> found,
+        RequestContext context)
     {
         var wait = TimeSpan.FromMilliseconds(Math.Clamp(request.MaxWaitMs, 0, LongestWait.TotalMilliseconds));
         var started = time.GetTimestamp();

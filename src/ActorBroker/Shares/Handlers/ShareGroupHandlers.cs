@@ -33,7 +33,8 @@ internal sealed class ShareGroupHeartbeatHandler(
         var (clientId, principal) = (context.ClientId, context.Principal); // The connection uses the context again.
         var reply = await groups.CallAsync(
             request.GroupId,
-            ticket => new GroupInput.ShareHeartbeat(ticket, request.MemberId, request.MemberEpoch, request.RackId, clientId, context.Client.Host,
+            ticket =>
+                new GroupInput.ShareHeartbeat(ticket, request.MemberId, request.MemberEpoch, request.RackId, clientId, context.Client.Host,
                 request.SubscribedTopicNames?.ToImmutableArray())
             {
                 Principal = principal,
@@ -84,7 +85,8 @@ internal sealed class ShareGroupDescribeHandler(GroupGateway groups) : ApiHandle
 
     protected override async ValueTask<ShareGroupDescribeResponse> HandleAsync(ShareGroupDescribeRequest request, RequestContext context) =>
         new(await groups.DescribeAsync(
-            request.GroupIds, request.IncludeAuthorizedOperations, "share group", static group => group.DescribeShares(), MemberOf, context.Closed)
+            request.GroupIds, request.IncludeAuthorizedOperations, "share group", static group => group.DescribeShares(), MemberOf,
+            context.Closed)
             .ConfigureAwait(false));
 
     private ShareGroupDescribeResponse.Member MemberOf(ConsumerDescription member) => new()

@@ -21,7 +21,8 @@ internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, Meta
     public Task<StatesListed> ListAsync(string group) =>
         shares.AskAsync(new ListStates(group), static error => new StatesListed(error, []));
 
-    /// <summary>Only the offsets of a share group without members can be changed: members would still get records from the old ones.</summary>
+    /// <summary>Only the offsets of a share group without members can be changed: members would still get records from the old
+    /// ones.</summary>
     public async Task<ErrorCode> CheckEmptyAsync(string group, CancellationToken closed)
     {
         var (error, found) = await groups.ReadAsync(group, each => each?.DescribeShares(), closed).ConfigureAwait(false);
@@ -38,11 +39,13 @@ internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, Meta
     /// <summary>Deletes what the group has read, if it is an empty share group.</summary>
     public async Task<ErrorCode> DeleteAllAsync(string group, CancellationToken closed)
     {
-        if (await CheckEmptyAsync(group, closed).ConfigureAwait(false) is not ErrorCode.None) return ErrorCode.None; // The group itself refuses.
+        // The group itself refuses.
+        if (await CheckEmptyAsync(group, closed).ConfigureAwait(false) is not ErrorCode.None) return ErrorCode.None;
         var listed = await ListAsync(group).ConfigureAwait(false);
         return listed.Error is not ErrorCode.None
             ? listed.Error
-            : await ReplaceAsync(group, [.. listed.States.Select(state => new NewStart(state.Topic, state.Partition, Offset.None))]).ConfigureAwait(false);
+            : await ReplaceAsync(group, [.. listed.States.Select(state => new NewStart(state.Topic, state.Partition, Offset.None))])
+                .ConfigureAwait(false);
     }
 }
 
@@ -93,7 +96,8 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
     {
         var image = offsets.Image;
         var known = states.ToDictionary(state => (state.Topic, state.Partition));
-        requested ??= [.. states.Where(state => image.Topic(state.Topic) is not null).GroupBy(state => state.Topic, state => state.Partition)
+        requested ??= [.. states.Where(state => image.Topic(state.Topic) is not null)
+            .GroupBy(state => state.Topic, state => state.Partition)
             .Select(topic => new DescribeShareGroupOffsetsRequest.Topic(image.Topic(topic.Key)!.Name, [.. topic.Order()]))];
         return Array.ConvertAll(requested, topic =>
         {
@@ -108,7 +112,8 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
     }
 }
 
-internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets) : ApiHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>
+internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets)
+    : ApiHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>
 {
     protected override Rule Rights => new Rule(none: new(ErrorCode.None, null, []))
         .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new(need.Error, need.Message, []))
@@ -122,7 +127,8 @@ internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets) : ApiH
                         topic.Partitions, p => new AlterShareGroupOffsetsResponse.Partition(p.PartitionIndex, need.Error, need.Message))))],
             });
 
-    protected override async ValueTask<AlterShareGroupOffsetsResponse> HandleAsync(AlterShareGroupOffsetsRequest request, RequestContext context)
+    protected override async ValueTask<AlterShareGroupOffsetsResponse> HandleAsync(
+        AlterShareGroupOffsetsRequest request, RequestContext context)
     {
         var image = offsets.Image;
         var error = await offsets.CheckEmptyAsync(request.GroupId, context.Closed).ConfigureAwait(false);
@@ -132,13 +138,17 @@ internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets) : ApiH
             [
                 .. request.Topics.SelectMany(topic => topic.Partitions, (topic, partition) => (topic.TopicName, partition))
                     .Where(each => ErrorOf(image, each.TopicName, each.partition) is ErrorCode.None)
-                    .Select(each => new NewStart(image.Topic(each.TopicName)!.Id, each.partition.PartitionIndex, each.partition.StartOffset)),
+                    .Select(
+                        each => new NewStart(image.Topic(each.TopicName)!.Id, each.partition.PartitionIndex, each.partition.StartOffset)),
             ]).ConfigureAwait(false);
         }
         AuditLog.Changed(context, $"offsets of share group {request.GroupId}", error);
-        return new(error, null, error is not ErrorCode.None ? [] : Array.ConvertAll(request.Topics, topic => new AlterShareGroupOffsetsResponse.Topic(
+        return new(error, null, error is not ErrorCode.None
+            ? []
+            : Array.ConvertAll(request.Topics, topic => new AlterShareGroupOffsetsResponse.Topic(
             topic.TopicName, image.Topic(topic.TopicName)?.Id ?? TopicId.None, Array.ConvertAll(topic.Partitions, partition =>
-                new AlterShareGroupOffsetsResponse.Partition(partition.PartitionIndex, ErrorOf(image, topic.TopicName, partition), null)))));
+                new AlterShareGroupOffsetsResponse.Partition(
+                    partition.PartitionIndex, ErrorOf(image, topic.TopicName, partition), null)))));
     }
 
     private static ErrorCode ErrorOf(MetadataImage image, string topic, AlterShareGroupOffsetsRequest.Partition partition) =>
@@ -161,7 +171,8 @@ internal sealed class DeleteShareGroupOffsetsHandler(ShareOffsets offsets)
                     new DeleteShareGroupOffsetsResponse.Topic(topic.TopicName, TopicId.None, need.Error, need.Message))],
             });
 
-    protected override async ValueTask<DeleteShareGroupOffsetsResponse> HandleAsync(DeleteShareGroupOffsetsRequest request, RequestContext context)
+    protected override async ValueTask<DeleteShareGroupOffsetsResponse> HandleAsync(
+        DeleteShareGroupOffsetsRequest request, RequestContext context)
     {
         var image = offsets.Image;
         var error = await offsets.CheckEmptyAsync(request.GroupId, context.Closed).ConfigureAwait(false);
@@ -171,7 +182,8 @@ internal sealed class DeleteShareGroupOffsetsHandler(ShareOffsets offsets)
         if (error is ErrorCode.None)
             error = await offsets.ReplaceAsync(request.GroupId,
             [
-                .. listed.States.Where(state => topics.Contains(state.Topic)).Select(state => new NewStart(state.Topic, state.Partition, Offset.None)),
+                .. listed.States.Where(state => topics.Contains(state.Topic))
+                    .Select(state => new NewStart(state.Topic, state.Partition, Offset.None)),
             ]).ConfigureAwait(false);
         AuditLog.Changed(context, $"deletion of offsets of share group {request.GroupId}", error);
         return new(error, null, error is not ErrorCode.None ? [] : Array.ConvertAll(request.Topics, topic =>

@@ -51,7 +51,8 @@ internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions,
         var error = transaction.TransactionalId.Length == 0 ? ErrorCode.InvalidRequest
             : !isComplete ? ErrorCode.OperationNotAttempted
             : TransactionErrors.For(
-                await SendAsync(transaction, partitions, context).ConfigureAwait(false), knowsFenced: version >= 2, knowsAbortable: version >= 5);
+                await SendAsync(transaction, partitions, context).ConfigureAwait(false), knowsFenced: version >= 2,
+                knowsAbortable: version >= 5);
         return ResultOf(transaction, partition => image.Partition(partition) is null ? ErrorCode.UnknownTopicOrPartition : error);
     }
 
@@ -88,8 +89,10 @@ internal sealed class AddOffsetsToTxnHandler(TransactionGateway transactions, Me
     protected override async ValueTask<AddOffsetsToTxnResponse> HandleAsync(AddOffsetsToTxnRequest request, RequestContext context)
     {
         if (request.TransactionalId.Length == 0) return new(ErrorCode.InvalidRequest);
-        await internalTopics.EnsureAsync(TopicImage.ConsumerOffsets).ConfigureAwait(false); // The producer looks for the group's coordinator later.
-        if (metadata.Current.Topic(TopicImage.ConsumerOffsets)?.Partitions is not { } offsets) return new(ErrorCode.CoordinatorNotAvailable);
+        // The producer looks for the group's coordinator later.
+        await internalTopics.EnsureAsync(TopicImage.ConsumerOffsets).ConfigureAwait(false);
+        if (metadata.Current.Topic(TopicImage.ConsumerOffsets)?.Partitions is not { } offsets)
+            return new(ErrorCode.CoordinatorNotAvailable);
         var partition = new TopicPartition(TopicImage.ConsumerOffsets, JavaStringHash.PartitionOf(request.GroupId, offsets.Length));
         var version = context.Version;
         var reply = await transactions.CallAsync(

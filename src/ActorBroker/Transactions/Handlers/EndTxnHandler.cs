@@ -33,6 +33,7 @@ internal sealed class EndTxnHandler(TransactionGateway transactions, ProducerIds
             ticket => new TransactionInput.End(ticket, producer, request.Committed, (short)(hasEpochs ? 2 : 0), newId),
             context.Closed).ConfigureAwait(false);
         return new(
-            TransactionErrors.For(reply.Error, knowsFenced: version >= 2, knowsAbortable: version >= 4), reply.Producer.Id, reply.Producer.Epoch);
+            TransactionErrors.For(reply.Error, knowsFenced: version >= 2, knowsAbortable: version >= 4), reply.Producer.Id,
+            reply.Producer.Epoch);
     }
 }

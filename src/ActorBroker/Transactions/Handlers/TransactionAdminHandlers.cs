@@ -35,7 +35,8 @@ internal sealed class ListTransactionsHandler(TransactionGateway transactions, T
                         && (request.DurationFilterMs < 0 || IsOpenFor(each.State, now, request.DurationFilterMs))
                         && pattern?.IsMatch(each.Id) is not false)
                     .OrderBy(each => each.Id, StringComparer.Ordinal)
-                    .Select(each => new ListTransactionsResponse.Transaction(each.Id, each.State.Producer.Id, each.State.Status.ToString())),
+                    .Select(
+                        each => new ListTransactionsResponse.Transaction(each.Id, each.State.Producer.Id, each.State.Status.ToString())),
             ]);
         }
         catch (PatternException)
@@ -110,13 +111,15 @@ internal sealed class DescribeProducersHandler(LocalReplicas replicas) : ApiHand
     private async Task<DescribeProducersResponse.Partition> DescribeAsync(string topic, int index)
     {
         var described = await replicas.AskAsync(
-            topic, index, Replica.DescribeProducers.Instance, static error => new Replica.ProducersDescribed(error, [])).ConfigureAwait(false);
+            topic, index, Replica.DescribeProducers.Instance, static error => new Replica.ProducersDescribed(error, []))
+                .ConfigureAwait(false);
         // Of several entries of a producer, the last one has its newest batch.
         var newest = described.Producers.GroupBy(entry => entry.ProducerId).Select(entries => entries.Last());
         return new(index, described.Error, null,
         [
             .. newest.Select(entry => new DescribeProducersResponse.Producer(
-                entry.ProducerId, entry.ProducerEpoch, entry.LastSequence, entry.TimestampMs, entry.CoordinatorEpoch, entry.OpenTransaction)),
+                entry.ProducerId, entry.ProducerEpoch, entry.LastSequence, entry.TimestampMs, entry.CoordinatorEpoch,
+                entry.OpenTransaction)),
         ]);
     }
 }

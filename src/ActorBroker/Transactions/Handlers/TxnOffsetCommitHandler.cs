@@ -29,11 +29,13 @@ internal sealed class TxnOffsetCommitHandler(GroupGateway groups) : ApiHandler<T
             foreach (var each in topic.Partitions)
             {
                 var partition = new TopicPartition(topic.Name, each.Index);
-                if (groups.Exists(partition)) commits.Add(new(partition, each.CommittedOffset, each.CommittedLeaderEpoch, each.CommittedMetadata));
+                if (groups.Exists(partition))
+                    commits.Add(new(partition, each.CommittedOffset, each.CommittedLeaderEpoch, each.CommittedMetadata));
             }
         }
         var transaction = new OffsetTransaction(
-            request.TransactionalId, new(request.ProducerId, request.ProducerEpoch), AddsPartition: version >= FirstVersionThatAddsPartition);
+            request.TransactionalId, new(request.ProducerId, request.ProducerEpoch),
+            AddsPartition: version >= FirstVersionThatAddsPartition);
         var reply = commits.Count == 0 ? new GroupReply.Committed(ErrorCode.None, []) : await groups.CallAsync(
             request.GroupId,
             ticket => new GroupInput.CommitOffsets(

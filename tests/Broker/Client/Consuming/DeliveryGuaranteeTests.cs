@@ -60,7 +60,8 @@ public sealed class DeliveryGuaranteeTests(ConsumerBroker broker) : IClassFixtur
     {
         await broker.ProduceAsync("once", [0]);
         var options = ConsumerOptions.AtMostOnce;
-        await foreach (var record in Crashing("once", o => o with { CommitsOnReceipt = options.CommitsOnReceipt, AutoCommit = options.AutoCommit })
+        await foreach (var record in Crashing(
+            "once", o => o with { CommitsOnReceipt = options.CommitsOnReceipt, AutoCommit = options.AutoCommit })
             .ReadAsync(_limit))
         {
             Assert.Equal("0", record.Value);

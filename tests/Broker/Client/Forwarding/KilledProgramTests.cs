@@ -10,7 +10,8 @@ namespace ActorBroker.Tests.Broker.Client.Forwarding;
 public sealed class KilledProgramTests : IDisposable
 {
     private static readonly TimeSpan Duration =
-        TimeSpan.FromSeconds(int.Parse(Environment.GetEnvironmentVariable("ACTORBROKER_STORE_SECONDS") ?? "10", CultureInfo.InvariantCulture));
+        TimeSpan.FromSeconds(
+            int.Parse(Environment.GetEnvironmentVariable("ACTORBROKER_STORE_SECONDS") ?? "10", CultureInfo.InvariantCulture));
 
     private readonly string _directory = Directory.CreateTempSubdirectory("store").FullName;
     private readonly int _port = Ports.Free();

@@ -341,7 +341,12 @@ public sealed class LocalStoreTests : IAsyncLifetime
         await using var broker = new StoringBroker(partitions: 3);
         broker.Refuse = _ => errors.Next(8) == 0 ? ErrorCode.NotLeaderOrFollower : ErrorCode.None;
         await using var client = new KafkaClient(
-            _client.Options with { BootstrapServers = [broker.Address], RetryBackoff = TimeSpan.FromMilliseconds(1), MaxRetryBackoff = TimeSpan.FromMilliseconds(4) });
+            _client.Options with
+            {
+                BootstrapServers = [broker.Address],
+                RetryBackoff = TimeSpan.FromMilliseconds(1),
+                MaxRetryBackoff = TimeSpan.FromMilliseconds(4),
+            });
         var sent = new List<string>();
         for (var run = 0; run < 5; run++)
         {

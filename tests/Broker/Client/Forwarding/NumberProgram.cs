@@ -4,7 +4,8 @@ using ActorBroker.Client.Connections;
 
 namespace ActorBroker.Tests.Broker.Client.Forwarding;
 
-/// <summary>A program for <see cref="KilledProgramTests"/>: stores numbers until it is killed, and prints each one that is stored.</summary>
+/// <summary>A program for <see cref="KilledProgramTests"/>: stores numbers until it is killed, and prints each one that is
+/// stored.</summary>
 internal static class NumberProgram
 {
     public const string Topic = "numbers";

@@ -35,7 +35,8 @@ public sealed class HostingTests
     {
         await using var broker = await EmbeddedBroker.StartAsync();
         using (var host = Build(services => services
-            .AddAkka("shop", akka => akka.AddHocon(PatientShutdown, HoconAddMode.Prepend).WithActorBroker(_ => broker.Gateway, new() { ["linger.ms"] = "60000" }))
+            .AddAkka("shop", akka => akka.AddHocon(PatientShutdown, HoconAddMode.Prepend)
+                .WithActorBroker(_ => broker.Gateway, new() { ["linger.ms"] = "60000" }))
             .AddActorBrokerClient()))
         {
             await host.StartAsync(_limit);
@@ -78,13 +79,15 @@ public sealed class HostingTests
     public async Task A_program_starts_without_a_broker_and_its_records_wait()
     {
         var port = Ports.Free();
-        using var host = Build(services => services.AddActorBrokerClient($"kafka://127.0.0.1:{port}").AddHealthChecks().AddCheck<ActorBrokerHealthCheck>("b"));
+        using var host = Build(
+            services => services.AddActorBrokerClient($"kafka://127.0.0.1:{port}").AddHealthChecks().AddCheck<ActorBrokerHealthCheck>("b"));
         await host.StartAsync(_limit);
         var health = host.Services.GetRequiredService<HealthCheckService>();
         var report = (await health.CheckHealthAsync(_limit)).Entries["b"];
         Assert.Equal((HealthStatus.Unhealthy, true), (report.Status, report.Description!.Contains($"127.0.0.1:{port}")));
 
-        var sending = host.Services.GetRequiredService<ActorBrokerClient>().CreateProducer<string>().SendAsync(new("greetings", null, "hello"), _limit);
+        var sending = host.Services.GetRequiredService<ActorBrokerClient>().CreateProducer<string>()
+            .SendAsync(new("greetings", null, "hello"), _limit);
         await using var broker = await EmbeddedBroker.StartAsync(new() { Port = port });
         Assert.Equal(0, (await sending).Offset);
         Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync(_limit)).Status);
@@ -123,7 +126,8 @@ public sealed class HostingTests
     public async Task ConnectAsync_fails_if_no_broker_answers()
     {
         var port = Ports.Free();
-        var error = await Assert.ThrowsAnyAsync<IOException>(() => ActorBrokerClient.ConnectAsync($"127.0.0.1:{port}", cancellation: _limit));
+        var error = await Assert.ThrowsAnyAsync<IOException>(
+            () => ActorBrokerClient.ConnectAsync($"127.0.0.1:{port}", cancellation: _limit));
         Assert.Contains($"127.0.0.1:{port}", error.Message);
     }
 

@@ -22,7 +22,8 @@ public sealed class BrokenConnectionsTests
         {
             BootstrapServers = [address],
             Connect = async (to, cancellation) => new FragileTransport(
-                await TcpTransport.ConnectAsync(to, cancellation), Random.Shared.Next(200, 20_000), () => Interlocked.Increment(ref breaks)),
+                await TcpTransport.ConnectAsync(to, cancellation), Random.Shared.Next(200, 20_000),
+                () => Interlocked.Increment(ref breaks)),
         });
         var producer = client.CreateProducer<string>();
 

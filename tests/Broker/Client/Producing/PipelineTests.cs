@@ -39,7 +39,8 @@ public sealed class PipelineTests : IAsyncLifetime
         Assert.Equal(2, (await producer.SendAsync(new("t", "ab", "v"))).Partition);
         await Assert.ThrowsAsync<NotSupportedException>(() => producer.SendAsync(new("t", null, "v")));
         Assert.Equal(
-            ErrorCode.UnknownTopicOrPartition, (await Assert.ThrowsAsync<KafkaException>(() => producer.SendAsync(new("t", "abcd", "v")))).Code);
+            ErrorCode.UnknownTopicOrPartition,
+            (await Assert.ThrowsAsync<KafkaException>(() => producer.SendAsync(new("t", "abcd", "v")))).Code);
         Assert.Equal(1, (await producer.SendAsync(new("t", "a", "v"))).Partition);
     }
 
@@ -102,11 +103,13 @@ public sealed class PipelineTests : IAsyncLifetime
         var headers = _broker.HeadersOf("v");
         Assert.Equal(["other", "traceparent"], headers.Select(h => h.Key));
         var id = Encoding.ASCII.GetString(headers[1].Value!);
-        await UntilAsync(() => ended.Any(a => a.Id == id && a.DisplayName == "send t" && Equals(a.GetTagItem("messaging.kafka.offset"), 0L)));
+        await UntilAsync(
+            () => ended.Any(a => a.Id == id && a.DisplayName == "send t" && Equals(a.GetTagItem("messaging.kafka.offset"), 0L)));
         await UntilAsync(() => measured.ContainsKey("messaging.client.operation.duration")); // The last measurement.
         Assert.Equal(1, measured["messaging.client.sent.messages"]);
         Assert.All(
-            ["messaging.client.operation.duration", "batch-size-avg", "record-queue-time-avg", "buffer-available-bytes", "requests-in-flight"],
+            ["messaging.client.operation.duration", "batch-size-avg", "record-queue-time-avg", "buffer-available-bytes",
+                "requests-in-flight"],
             name => Assert.Contains(name, measured));
 
         void Add(Instrument instrument, double value, ReadOnlySpan<KeyValuePair<string, object?>> tags)

@@ -125,11 +125,13 @@ public sealed class ProducerFaultTests : IAsyncLifetime
     public async Task Of_a_batch_that_is_too_large_for_the_broker_only_the_large_record_fails(string compression)
     {
         _broker.Refuse = batch => batch.RecordCount > 4 || batch.MaxTimestampMs == 7 ? ErrorCode.MessageTooLarge : ErrorCode.None;
-        await using var client = Connect(new() { ["linger.ms"] = "600000", ["delivery.timeout.ms"] = "700000", ["compression.type"] = compression });
+        await using var client = Connect(
+            new() { ["linger.ms"] = "600000", ["delivery.timeout.ms"] = "700000", ["compression.type"] = compression });
         var producer = client.CreateProducer<string>();
         var deliveries = new List<Delivery>();
         for (var i = 0; i < 50; i++)
-            deliveries.Add(await producer.EnqueueAsync(new("t", null, $"{i}") { Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(i == 20 ? 7 : 0) }));
+            deliveries.Add(await producer.EnqueueAsync(
+                new("t", null, $"{i}") { Timestamp = DateTimeOffset.FromUnixTimeMilliseconds(i == 20 ? 7 : 0) }));
         await producer.FlushAsync();
         for (var i = 0; i < 50; i++)
             if (i == 20) await Assert.ThrowsAsync<KafkaException>(deliveries[i].StoredAsync);

@@ -43,7 +43,8 @@ public sealed class ConsumerBroker : IAsyncLifetime
     internal async Task CreateTopicAsync(string topic, int partitions = 1)
     {
         await using var client = new KafkaClient(Options);
-        await new TopicAdmin(client).CreateAsync(new() { Name = topic, NumPartitions = partitions, ReplicationFactor = 1 }, CancellationToken.None);
+        await new TopicAdmin(client)
+            .CreateAsync(new() { Name = topic, NumPartitions = partitions, ReplicationFactor = 1 }, CancellationToken.None);
     }
 
     /// <summary>Stores numbers as values, with themselves as keys.</summary>

@@ -86,7 +86,8 @@ internal sealed class FakeBroker : IAsyncDisposable
             ],
         });
 
-        MetadataResponse.Partition Partition(int index) => new() { Index = index, LeaderId = isLed && index != leaderless ? new(1) : BrokerId.None };
+        MetadataResponse.Partition Partition(int index) =>
+            new() { Index = index, LeaderId = isLed && index != leaderless ? new(1) : BrokerId.None };
     }
 
     public async ValueTask DisposeAsync()

@@ -25,7 +25,8 @@ internal static class StoredTopic
                 var request = new FetchRequest
                 {
                     MaxBytes = 1 << 30,
-                    Topics = [new(topic, TopicId.None, [new() { Index = partition.Index, FetchOffset = next, PartitionMaxBytes = 16 << 20 }])],
+                    Topics =
+                        [new(topic, TopicId.None, [new() { Index = partition.Index, FetchOffset = next, PartitionMaxBytes = 16 << 20 }])],
                 };
                 var answer = (await connection.SendAsync(request, CancellationToken.None, LastVersionWithNames)).Responses[0].Partitions[0];
                 KafkaException.ThrowIfError(answer.Head.ErrorCode);

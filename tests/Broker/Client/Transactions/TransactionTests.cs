@@ -64,7 +64,8 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
     [Fact]
     public async Task A_producer_continues_after_a_transaction_that_was_open_for_too_long()
     {
-        await using var client = await ActorBrokerClient.ConnectAsync($"kafka://{broker.Address}", new() { ["transaction.timeout.ms"] = "1000" });
+        await using var client = await ActorBrokerClient.ConnectAsync(
+            $"kafka://{broker.Address}", new() { ["transaction.timeout.ms"] = "1000" });
         await using var connection = new KafkaClient(new([HostAndPort.TryParse(broker.Address, out var address) ? address : default]));
         var transactions = new TransactionAdmin(connection);
         await using var producer = client.CreateTransactionalProducer("late");
@@ -84,7 +85,8 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
         await using var producer = Client.CreateTransactionalProducer("abandoned");
         Task sending;
         await using (var abandoned = await producer.BeginAsync(_limit))
-            sending = abandoned.SendAsync(new Record<string>("abandoned", "k", "aborted"), cancellation: _limit).AsTask(); // Waits for the topic's metadata.
+            // Waits for the topic's metadata.
+            sending = abandoned.SendAsync(new Record<string>("abandoned", "k", "aborted"), cancellation: _limit).AsTask();
         await using (var next = await producer.BeginAsync(_limit))
         {
             await next.SendAsync(new Record<string>("abandoned", "k", "committed"), cancellation: _limit);
@@ -158,7 +160,8 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
             {
                 try
                 {
-                    await Client.TransformAsync<int>("numbers", "squares", TransformAsync, $"squares-{instance}", cancellation: stopping.Token);
+                    await Client.TransformAsync<int>(
+                        "numbers", "squares", TransformAsync, $"squares-{instance}", cancellation: stopping.Token);
                 }
                 catch (Exception e) when (e is InvalidOperationException or OperationCanceledException)
                 {
@@ -180,7 +183,8 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
 
         async Task TransformAsync(Record<int> record, Transaction transaction)
         {
-            if (record.Value % 50 == 7 && Interlocked.Increment(ref failures) <= 6) throw new InvalidOperationException("before it is sent");
+            if (record.Value % 50 == 7 && Interlocked.Increment(ref failures) <= 6)
+                throw new InvalidOperationException("before it is sent");
             await transaction.SendAsync(record.To("squares", record.Key, (long)record.Value * record.Value), cancellation: _limit);
             if (record.Value % 50 == 9 && Interlocked.Increment(ref failures) <= 6) throw new InvalidOperationException("after it is sent");
         }
@@ -225,7 +229,8 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
         {
             while (!stopping.IsCancellationRequested)
             {
-                var (stop, done) = Topics.CommittableSource<int>(system, "orders", "billing", o => o with { OffsetReset = OffsetReset.Earliest })
+                var (stop, done) = Topics.CommittableSource<int>(
+                    system, "orders", "billing", o => o with { OffsetReset = OffsetReset.Earliest })
                     .SelectAsync(8, async record =>
                     {
                         await Task.Yield();
@@ -253,7 +258,8 @@ public sealed class TransactionTests(TransactionTests.Broker broker) : IClassFix
         var data = Directory.CreateTempSubdirectory("actorbroker-").FullName;
         var options = new EmbeddedBrokerOptions { DataDirectory = data, Port = Ports.Free() };
         var first = await EmbeddedBroker.StartAsync(options);
-        await using (var client = await ActorBrokerClient.ConnectAsync($"kafka://{first.BootstrapServers}", new() { ["auto.offset.reset"] = "earliest" }))
+        await using (var client = await ActorBrokerClient.ConnectAsync(
+            $"kafka://{first.BootstrapServers}", new() { ["auto.offset.reset"] = "earliest" }))
         await using (var producer = client.CreateTransactionalProducer("restart"))
         await using (var transaction = await producer.BeginAsync(_limit))
         {

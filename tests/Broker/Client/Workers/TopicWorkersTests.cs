@@ -14,7 +14,8 @@ using Akka.TestKit.Xunit2;
 namespace ActorBroker.Tests.Broker.Client.Workers;
 
 /// <summary>The actor that gives records to workers, message by message and in virtual time. The test is the only worker.</summary>
-public sealed class TopicWorkersTests() : Akka.TestKit.Xunit2.TestKit("""akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" """)
+public sealed class TopicWorkersTests()
+    : Akka.TestKit.Xunit2.TestKit("""akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit" """)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
@@ -270,7 +271,8 @@ public sealed class TopicWorkersTests() : Akka.TestKit.Xunit2.TestKit("""akka.sc
         return delivery;
     }
 
-    private static void Confirm(ConsumerController.Delivery<string> delivery) => delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance);
+    private static void Confirm(ConsumerController.Delivery<string> delivery) =>
+        delivery.ConfirmTo.Tell(ConsumerController.Confirmed.Instance);
 
     private async Task<ConsumerController.Delivery<string>> LaterAsync(string message)
     {

@@ -43,7 +43,8 @@ public sealed class WorkerProgramTests : IAsyncLifetime
         Assert.Equal((Poison, -1), (dead.Key?.Text, dead.Value));
         var reasons = dead.Headers.ToDictionary(h => h.Key, h => Encoding.UTF8.GetString(h.Value!));
         Assert.Equal(("numbers", "3"), (reasons[DeadLetterHeaders.Topic], reasons[DeadLetterHeaders.Attempts]));
-        Assert.Equal(("System.FormatException", "below zero"), (reasons[DeadLetterHeaders.ExceptionType], reasons[DeadLetterHeaders.ExceptionMessage]));
+        Assert.Equal(("System.FormatException", "below zero"),
+            (reasons[DeadLetterHeaders.ExceptionType], reasons[DeadLetterHeaders.ExceptionMessage]));
         await program.StopAsync(_limit);
     }
 
@@ -90,7 +91,8 @@ public sealed class WorkerProgramTests : IAsyncLifetime
         await _broker.DisposeAsync();
     }
 
-    private async Task SendAsync(string key, int value) => await _client.CreateProducer<int>().SendAsync(new("numbers", key, value), _limit);
+    private async Task SendAsync(string key, int value) =>
+        await _client.CreateProducer<int>().SendAsync(new("numbers", key, value), _limit);
 
     private IEnumerable<int> Values(string key) => _processed.Where(p => p.Key == key).Select(p => p.Value);
 

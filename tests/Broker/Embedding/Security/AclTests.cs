@@ -42,7 +42,8 @@ public sealed class AclTests : IAsyncLifetime
 
         using var producer = new ProducerBuilder<Null, string>(ConfigOf("alice")).Build();
         await producer.ProduceAsync("orders", new() { Value = "one" });
-        var refused = await Assert.ThrowsAsync<ProduceException<Null, string>>(() => producer.ProduceAsync("salaries", new() { Value = "more" }));
+        var refused = await Assert.ThrowsAsync<ProduceException<Null, string>>(
+            () => producer.ProduceAsync("salaries", new() { Value = "more" }));
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, refused.Error.Code);
 
         Assert.Equal("one", Consume("mails", "orders"));

@@ -106,7 +106,9 @@ public sealed class SaslTests
             await client.SendAsync(Request(17, (short)(i % 2), mechanism));
             Assert.True(await AnswersAsync(client));
             // After version 0 a token has no header.
-            await client.SendAsync(i % 2 == 0 ? Framed(garbage) : Request(36, 0, [.. BitConverter.GetBytes(IPAddress.HostToNetworkOrder(garbage.Length)), .. garbage]));
+            await client.SendAsync(i % 2 == 0
+                ? Framed(garbage)
+                : Request(36, 0, [.. BitConverter.GetBytes(IPAddress.HostToNetworkOrder(garbage.Length)), .. garbage]));
             client.Shutdown(SocketShutdown.Send);
             while (await AnswersAsync(client))
             {

@@ -27,7 +27,8 @@ public sealed class TlsTests : IDisposable
         Random.Shared.NextBytes(large);
         for (var i = 0; i < 5; i++) await producer.ProduceAsync("t", new Message<Null, byte[]> { Value = large });
 
-        using var consumer = new ConsumerBuilder<Ignore, byte[]>(new ConsumerConfig(config) { GroupId = "g", AutoOffsetReset = AutoOffsetReset.Earliest }).Build();
+        using var consumer = new ConsumerBuilder<Ignore, byte[]>(
+            new ConsumerConfig(config) { GroupId = "g", AutoOffsetReset = AutoOffsetReset.Earliest }).Build();
         consumer.Subscribe("t");
         for (var i = 0; i < 5; i++) Assert.Equal(large, consumer.Consume(Clients.Patience).Message.Value);
     }
@@ -128,9 +129,11 @@ public sealed class TlsTests : IDisposable
         }
     }
 
-    private static Task<EmbeddedBroker> StartAsync(string protocol, params (string Key, string? Value)[] configs) => EmbeddedBroker.StartAsync(new()
+    private static Task<EmbeddedBroker> StartAsync(string protocol,
+        params (string Key, string? Value)[] configs) => EmbeddedBroker.StartAsync(new()
     {
-        Configs = new Dictionary<string, string?>(configs.Select(c => KeyValuePair.Create(c.Key, c.Value))) { ["listeners"] = $"{protocol}://127.0.0.1:0" },
+        Configs = new Dictionary<string, string?>(
+            configs.Select(c => KeyValuePair.Create(c.Key, c.Value))) { ["listeners"] = $"{protocol}://127.0.0.1:0" },
     });
 
     private ClientConfig ConfigOf(EmbeddedBroker broker) => new()
@@ -146,7 +149,8 @@ public sealed class TlsTests : IDisposable
         using var client = new TcpClient();
         await client.ConnectAsync(IPEndPoint.Parse(broker.BootstrapServers));
         await using var tls = new SslStream(client.GetStream());
-        await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = _certificates.Trust })
+        await tls.AuthenticateAsClientAsync(
+            new SslClientAuthenticationOptions { TargetHost = "localhost", CertificateChainPolicy = _certificates.Trust })
             .WaitAsync(Clients.Patience);
         return ((X509Certificate2)tls.RemoteCertificate!).Subject;
     }

@@ -148,7 +148,8 @@ public sealed class CommandLineTests
         var partitions = new string('1', 20_000);
         new Output(new(Stream.Null, output, TextWriter.Null, InIsTerminal: false, ErrorIsTerminal: false), json: false)
             .Table(["ID", "PARTITIONS", "HOST"], [["member", partitions, null]]);
-        Assert.Equal(["member", partitions, "-"], Encoding.UTF8.GetString(output.ToArray()).Split('\n')[1].Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        Assert.Equal(["member", partitions, "-"],
+            Encoding.UTF8.GetString(output.ToArray()).Split('\n')[1].Split(' ', StringSplitOptions.RemoveEmptyEntries));
     }
 
     [Theory]
@@ -169,7 +170,8 @@ public sealed class CommandLineTests
         "transactions abort --bootstrap-server b:1 --topic t --partition 0 --start-offset 7")]
     [InlineData("kafka-topics --list --bootstrap-server h:1", "topics list --bootstrap-server h:1")]
     [InlineData("kafka-topics --describe --topic t", "topics describe --kafka-lines --topic t")]
-    [InlineData("kafka-configs --describe --entity-type topics --entity-name users", "configs describe --kafka-lines --entity-type topics --entity-name users")]
+    [InlineData("kafka-configs --describe --entity-type topics --entity-name users",
+        "configs describe --kafka-lines --entity-type topics --entity-name users")]
     [InlineData("configs describe group clients", "configs describe group clients")]
     [InlineData("configs --describe --entity-type users --entity-name ips", "quotas describe --user ips")]
     [InlineData("kafka-server-start s.properties --override a=b", "serve --config=s.properties --override a=b")]

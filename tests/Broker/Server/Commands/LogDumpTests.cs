@@ -87,7 +87,8 @@ public sealed class LogDumpTests : IDisposable
             new OffsetsRecord.TargetEpochStored("g", 7), new OffsetsRecord.TargetStored("g", "m", [new(topic, [0])]),
             new OffsetsRecord.CurrentAssignmentStored("g", "m", current),
             new OffsetsRecord.ConsumerRecordDeleted("g", ConsumerRecordKind.Member, "m"),
-            new OffsetsRecord.HistoryStored("g", [new(DateTimeOffset.UnixEpoch, 7, 2, ["a joined", "b left"])]), new OffsetsRecord.HistoryDeleted("g"),
+            new OffsetsRecord.HistoryStored("g", [new(DateTimeOffset.UnixEpoch, 7, 2, ["a joined", "b left"])]),
+            new OffsetsRecord.HistoryDeleted("g"),
         ];
         foreach (var record in records)
         {
@@ -102,7 +103,8 @@ public sealed class LogDumpTests : IDisposable
             "key: consumer_group_member::group=g,member=m payload: instance=,rack=r,clientId=c,clientHost=/h,topics=[t,u]",
             "key: consumer_group_target_epoch::group=g payload: epoch=7",
             $"key: consumer_group_target::group=g,member=m payload: [{topic}:0]",
-            $"key: consumer_group_current_assignment::group=g,member=m payload: epoch=7,previousEpoch=6,state=Stable,assigned=[{topic}:0+2]",
+            $"key: consumer_group_current_assignment::group=g,member=m "
+            + $"payload: epoch=7,previousEpoch=6,state=Stable,assigned=[{topic}:0+2]",
             "key: consumer_group_member::group=g,member=m payload: <DELETE>",
             "key: group_history::group=g payload: [at=1970-01-01T00:00:00.0000000+00:00,generation=7,members=2,reasons=[a joined; b left]]",
             "key: group_history::group=g payload: <DELETE>",

@@ -22,7 +22,8 @@ public sealed class AclCommandsTests : IAsyncLifetime
         await RunAsync("acls add --deny-principal User:* --operation delete --topic ord --resource-pattern-type prefixed");
 
         var match = (await RunAsync("acls list --topic orders --resource-pattern-type match --json")).Json.EnumerateArray()
-            .Select(acl => $"{acl.GetProperty("principal")} {acl.GetProperty("permission")} {acl.GetProperty("operation")} {acl.GetProperty("host")}");
+            .Select(acl =>
+                $"{acl.GetProperty("principal")} {acl.GetProperty("permission")} {acl.GetProperty("operation")} {acl.GetProperty("host")}");
         Assert.Equal(
             [
                 "User:* Deny Delete *", "User:alice Allow Create *", "User:alice Allow Describe *", "User:alice Allow Write *",

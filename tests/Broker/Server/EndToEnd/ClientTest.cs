@@ -110,7 +110,8 @@ public abstract class ClientTest : IAsyncLifetime
 
     /// <summary>All consumers poll until the condition holds. They poll in parallel, because a rebalance waits for the polls of all
     /// members.</summary>
-    private protected Task UntilAsync(Func<bool> condition, params RecordConsumer[] consumers) => Task.WhenAll(consumers.Select(async consumer =>
+    private protected Task UntilAsync(Func<bool> condition,
+        params RecordConsumer[] consumers) => Task.WhenAll(consumers.Select(async consumer =>
     {
         while (!condition()) await PollAsync(consumer);
     }));

@@ -249,7 +249,8 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     public async Task Consuming_a_topic_that_does_not_exist_prints_a_warning(string group)
     {
         var consumed = await broker.RunAsync($"consume --topic misspelt{group.Length} --timeout-ms 100{group}");
-        Assert.Contains($"warning: Topic misspelt{group.Length} did not exist. The broker has created it.", consumed.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"warning: Topic misspelt{group.Length} did not exist. The broker has created it.", consumed.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -297,7 +298,8 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
         var topic = $"short{offset}";
         await broker.RunAsync($"produce --topic {topic}", "a\nb\nc\n");
         await broker.DeleteRecordsAsync(new(topic, 0), before: 1);
-        Assert.Equal("b\nc\n", (await broker.RunAsync($"consume --topic {topic} --offset {offset} --max-messages 2 --timeout-ms 30000")).Out);
+        Assert.Equal(
+            "b\nc\n", (await broker.RunAsync($"consume --topic {topic} --offset {offset} --max-messages 2 --timeout-ms 30000")).Out);
     }
 
     [Theory]
@@ -314,7 +316,8 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
 
     [Fact]
     public void The_executable_does_not_depend_on_librdkafka() =>
-        Assert.DoesNotContain(typeof(ActorBroker.Server.Commands.Cli).Assembly.GetReferencedAssemblies(), used => used.Name == "Confluent.Kafka");
+        Assert.DoesNotContain(
+            typeof(ActorBroker.Server.Commands.Cli).Assembly.GetReferencedAssemblies(), used => used.Name == "Confluent.Kafka");
 
     [Fact]
     [Trait("Category", "Process")]
@@ -334,8 +337,11 @@ public sealed class CommandsTests(RunningBroker broker) : IClassFixture<RunningB
     private async Task<string> OutputAsync(string command, string rest)
     {
         var folder = AppContext.BaseDirectory;
-        var line = $"dotnet exec --depsfile {folder}ActorBroker.Tests.Broker.deps.json {folder}actorbroker.dll {command} -b {broker.Servers} {rest}";
-        using var shell = Process.Start(new ProcessStartInfo("sh", ["-c", line]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        var line =
+            $"dotnet exec --depsfile {folder}ActorBroker.Tests.Broker.deps.json "
+            + $"{folder}actorbroker.dll {command} -b {broker.Servers} {rest}";
+        using var shell = Process.Start(
+            new ProcessStartInfo("sh", ["-c", line]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         try
         {
             var output = await shell.StandardOutput.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(60));

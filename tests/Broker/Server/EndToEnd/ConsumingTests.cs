@@ -119,7 +119,8 @@ public sealed class ConsumingTests : ClientTest
         var consumer = Open(From(policy, "g"));
         consumer.Subscribe(["t"]);
         await UntilAsync(() => consumer.Assigned.Count == 1, consumer);
-        if (policy == OffsetReset.Latest) await UntilAsync(() => consumer.Lags().Count == 1, consumer); // The lag is known when the position is.
+        // The lag is known when the position is.
+        if (policy == OffsetReset.Latest) await UntilAsync(() => consumer.Lags().Count == 1, consumer);
         else consumer.Seek(T0, Offset.Zero); // The polls above have read the record.
         await ProduceAsync("t", "new");
         Assert.Equal(first, (await TakeAsync(consumer, 1))[0]);

@@ -11,14 +11,16 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         await broker.RunAsync("topics create jobs --partitions 1");
         await broker.RunAsync(
             "produce dead --property parse.headers=true",
-            "__dlq.errors.topic:jobs,__dlq.errors.partition:0,__dlq.errors.offset:7,__dlq.errors.group:workers,ab-deliver-after:60000,own:1\tbroken\n");
+            "__dlq.errors.topic:jobs,__dlq.errors.partition:0,__dlq.errors.offset:7,__dlq.errors.group:workers,"
+            + "ab-deliver-after:60000,own:1\tbroken\n");
         await broker.RunAsync("produce dead --property parse.headers=true", "own:1\tnot a dead letter\n");
 
         Assert.Equal(["dead", "2", "0"], Words((await broker.RunAsync("dlq list")).Lines[1]));
         Assert.Equal(["0", "0", "jobs-0@7", "workers"], Words((await broker.RunAsync("dlq show dead --group workers")).Lines[1])[..4]);
         Assert.Single((await broker.RunAsync("dlq show dead --group others")).Lines);
 
-        Assert.Contains("1 records of dead would be sent back", (await broker.RunAsync("dlq redrive dead --dry-run")).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "1 records of dead would be sent back", (await broker.RunAsync("dlq redrive dead --dry-run")).Error, StringComparison.Ordinal);
         Assert.Contains("1 records of dead were sent back", (await broker.RunAsync("dlq redrive dead")).Error, StringComparison.Ordinal);
         Assert.Contains("0 records of dead were sent back", (await broker.RunAsync("dlq redrive dead")).Error, StringComparison.Ordinal);
         Assert.Equal(["dead", "2", "2"], Words((await broker.RunAsync("dlq list")).Lines[1]));
@@ -48,7 +50,8 @@ public sealed class DlqCommandsTests(RunningBroker broker) : IClassFixture<Runni
         await broker.RunAsync("topics create old --partitions 1 --config errors.deadletterqueue.group.enable=true");
         await broker.RunAsync("topics create kept --partitions 1");
         await broker.RunAsync(
-            "produce old --property parse.headers=true", "__dlq.errors.topic:deleted\t1\n__dlq.errors.topic:kept\t2\n__dlq.errors.topic:no/name\t3\n");
+            "produce old --property parse.headers=true",
+            "__dlq.errors.topic:deleted\t1\n__dlq.errors.topic:kept\t2\n__dlq.errors.topic:no/name\t3\n");
         var error = (await broker.RunAsync("dlq redrive old")).Error;
         Assert.Contains("old-0@0 came from deleted, which does not exist, and is skipped", error, StringComparison.Ordinal);
         Assert.Contains("1 records of old were sent back", error, StringComparison.Ordinal);

@@ -14,13 +14,16 @@ public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture
         await broker.RunAsync("exchanges bind files reports --header format=pdf --header urgent --any");
         Assert.Equal(
             [
-                ["EXCHANGE", "TYPE", "TOPIC", "RECORDS"], ["files", "headers", "reports", "any&format=pdf&urgent"], ["orders", "topic", "invoices", "*.paid"],
+                ["EXCHANGE", "TYPE", "TOPIC", "RECORDS"], ["files", "headers", "reports", "any&format=pdf&urgent"],
+                ["orders", "topic", "invoices", "*.paid"],
                 ["orders", "topic", "rest", "others"],
             ],
             await ListAsync());
 
-        Assert.Contains("retention.ms=-1", (await broker.RunAsync("kafka-topics.sh --describe --topic orders")).Out, StringComparison.Ordinal);
-        Assert.DoesNotContain("retention.ms", (await broker.RunAsync("kafka-topics.sh --describe --topic files")).Out, StringComparison.Ordinal);
+        Assert.Contains(
+            "retention.ms=-1", (await broker.RunAsync("kafka-topics.sh --describe --topic orders")).Out, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "retention.ms", (await broker.RunAsync("kafka-topics.sh --describe --topic files")).Out, StringComparison.Ordinal);
 
         await broker.RunAsync("produce orders --key-separator :", "eu.paid:1\neu.open:2\n");
         Assert.Equal(["1"], (await broker.RunAsync("consume invoices --from-beginning --max-messages 1")).Lines);
@@ -31,7 +34,8 @@ public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture
         Assert.Empty((await broker.RunAsync("groups describe exchange-orders")).Error);
 
         // As in Kafka's script, brackets keep a list together.
-        await broker.RunAsync("configs alter topic files --add exchange.bindings=[reports?all&format=pdf,rest?any&urgent=1],retention.ms=1000");
+        await broker.RunAsync(
+            "configs alter topic files --add exchange.bindings=[reports?all&format=pdf,rest?any&urgent=1],retention.ms=1000");
         Assert.Equal(["all&format=pdf", "any&urgent=1"], (await ListAsync()).Where(row => row[0] == "files").Select(row => row[3]));
         await broker.RunAsync("exchanges unbind orders invoices --key *.paid");
         await broker.RunAsync("exchanges delete orders");
@@ -56,10 +60,12 @@ public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture
     public async Task A_binding_to_an_actor_warns_that_the_exchange_waits_for_it()
     {
         await broker.RunAsync("topics create direct --partitions 1 --config exchange.type=direct --if-not-exists");
-        Assert.Contains("direct sends no records", (await broker.RunAsync("exchanges bind direct /user/mailer --key 2")).Error, StringComparison.Ordinal);
+        Assert.Contains("direct sends no records", (await broker.RunAsync("exchanges bind direct /user/mailer --key 2")).Error,
+            StringComparison.Ordinal);
     }
 
     /// <summary>The table without the exchange of the other tests.</summary>
     private async Task<IEnumerable<string[]>> ListAsync() =>
-        (await broker.RunAsync("exchanges list")).Lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Where(row => row[0] != "direct");
+        (await broker.RunAsync("exchanges list")).Lines.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .Where(row => row[0] != "direct");
 }

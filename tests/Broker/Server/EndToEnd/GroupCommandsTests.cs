@@ -204,18 +204,21 @@ public sealed class GroupCommandsTests(RunningBroker broker) : IClassFixture<Run
         await CommitAsync("plain", new("new-1", 0), 0);
 
         Assert.Equal(["upgraded", "consumer"], Cells((await broker.RunAsync("groups list --type consumer")).Lines[1]));
-        Assert.Equal(["upgraded", "consumer", "Stable"], Cells((await broker.RunAsync("groups list --type consumer --state stable,empty")).Lines[1]));
+        Assert.Equal(["upgraded", "consumer", "Stable"],
+            Cells((await broker.RunAsync("groups list --type consumer --state stable,empty")).Lines[1]));
         var empty = await broker.RunAsync("groups list --state empty");
         Assert.Contains("plain", empty.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("upgraded", empty.Out, StringComparison.Ordinal);
 
         var members = await broker.RunAsync("groups describe upgraded --members --verbose");
         Assert.Equal(
-            ["GROUP", "CONSUMER-ID", "HOST", "CLIENT-ID", "#PARTITIONS", "CURRENT-EPOCH", "CURRENT-ASSIGNMENT", "TARGET-EPOCH", "TARGET-ASSIGNMENT",
+            ["GROUP", "CONSUMER-ID", "HOST", "CLIENT-ID", "#PARTITIONS", "CURRENT-EPOCH", "CURRENT-ASSIGNMENT", "TARGET-EPOCH",
+                "TARGET-ASSIGNMENT",
                 "UPGRADED", "SUBSCRIPTION"],
             Cells(members.Lines[0]));
         Assert.Equal(
-            ["upgraded", "m1", "/127.0.0.1", "actorbroker", "2", "1", "new-1(0,1)", "1", "new-1(0,1)", "true", "new-1,/new-.*/"], Cells(members.Lines[1]));
+            ["upgraded", "m1", "/127.0.0.1", "actorbroker", "2", "1", "new-1(0,1)", "1", "new-1(0,1)", "true", "new-1,/new-.*/"],
+            Cells(members.Lines[1]));
         var state = Cells((await broker.RunAsync("groups describe upgraded --state --verbose")).Lines[1]);
         Assert.Equal(["uniform", "Stable", "1", "-", "-", "consumer", "1", "1", "-"], state[2..]);
 
@@ -224,7 +227,8 @@ public sealed class GroupCommandsTests(RunningBroker broker) : IClassFixture<Run
         Assert.Equal(["TIME", "GENERATION", "#MEMBERS", "REASONS"], Cells(history.Lines[0]));
         Assert.Equal(["1", "1", "actorbroker-m1", "joined"], Cells(history.Lines[1])[1..]);
         Assert.Equal(["2", "0", "actorbroker-m1", "left"], Cells(history.Lines[2])[1..]);
-        Assert.Equal("actorbroker-m1 left", (await broker.RunAsync("groups history upgraded --json")).Json[1].GetProperty("reasons")[0].GetString());
+        Assert.Equal(
+            "actorbroker-m1 left", (await broker.RunAsync("groups history upgraded --json")).Json[1].GetProperty("reasons")[0].GetString());
         Assert.Contains("There is no such group", await broker.FailAsync("groups history nobody"), StringComparison.Ordinal);
 
         Task<ConsumerGroupHeartbeatResponse> BeatAsync(ConsumerGroupHeartbeatRequest request) =>

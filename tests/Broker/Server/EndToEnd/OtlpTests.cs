@@ -43,8 +43,8 @@ public sealed class OtlpTests : IAsyncLifetime
     public async Task The_environment_variables_of_OpenTelemetry_name_the_collector()
     {
         var broker = await BrokerProcess.StartAsync(
-            _folder, Ports.Free(), ("OTEL_EXPORTER_OTLP_ENDPOINT", _collector.Urls.First()), ("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf"),
-            ("OTEL_METRIC_EXPORT_INTERVAL", "200"));
+            _folder, Ports.Free(), ("OTEL_EXPORTER_OTLP_ENDPOINT", _collector.Urls.First()),
+            ("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf"), ("OTEL_METRIC_EXPORT_INTERVAL", "200"));
         try
         {
             await RunAsync("a\nb\nc\n", "produce", "orders", "--partition", "0");
@@ -78,8 +78,10 @@ public sealed class OtlpTests : IAsyncLifetime
         from metric in Fields(scope, 2)
         from data in Fields(metric, 5).Concat(Fields(metric, 7)) // Gauge and Sum.
         from point in Fields(data, 1)
-        let attributes = Fields(point, 7).Select(a => $" {Text(Fields(a, 1))}={Text(Fields(Fields(a, 2).Single(), 1))}").Order(StringComparer.Ordinal)
-        select (Name: Text(Fields(metric, 1)) + string.Concat(attributes), Value: ValueOf(point))).ToDictionary(each => each.Name, each => each.Value);
+        let attributes = Fields(point, 7).Select(a => $" {Text(Fields(a, 1))}={Text(Fields(Fields(a, 2).Single(), 1))}")
+            .Order(StringComparer.Ordinal)
+        select (Name: Text(Fields(metric, 1)) + string.Concat(attributes), Value: ValueOf(point)))
+            .ToDictionary(each => each.Name, each => each.Value);
 
     /// <summary>A double is field 4 of a NumberDataPoint, an integer field 6.</summary>
     private static double ValueOf(byte[] point) => Fields(point, 4).SingleOrDefault() is { } number

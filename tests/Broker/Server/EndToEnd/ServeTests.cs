@@ -39,7 +39,8 @@ public sealed class ServeTests : IDisposable
     public async Task A_data_directory_in_use_exits_with_1_and_is_named()
     {
         await using var broker = await ServingAsync();
-        var (exit, io) = await TestIo.RunAsync("", "serve", "--no-http", "--data", _folder, "--listen", "127.0.0.1:0", "--log-level", "None");
+        var (exit, io) = await TestIo.RunAsync(
+            "", "serve", "--no-http", "--data", _folder, "--listen", "127.0.0.1:0", "--log-level", "None");
         Assert.Equal(ExitCode.Failed, exit);
         Assert.Contains(_folder, io.Error, StringComparison.Ordinal);
     }
@@ -99,7 +100,8 @@ public sealed class ServeTests : IDisposable
         var (port, unused) = (Ports.Free(), Ports.Free());
         using var stop = new CancellationTokenSource();
         var serving = Cli.RunAsync(
-            ["serve", "--no-http", "--log-level", "None", "--data", _folder, "--listen", "127.0.0.1:0", "--set", "akka.actor.provider=cluster",
+            ["serve", "--no-http", "--log-level", "None", "--data", _folder, "--listen", "127.0.0.1:0", "--set",
+                "akka.actor.provider=cluster",
                 "--set", "akka.remote.dot-netty.tcp.hostname=\"127.0.0.1\"", "--set", $"akka.remote.dot-netty.tcp.port={port}",
                 "--set", $"akka.cluster.seed-nodes=[\"akka.tcp://actorbroker@127.0.0.1:{unused}\"]",
                 "--set", $"controller.quorum.voters=1@127.0.0.1:{unused}"],

@@ -23,7 +23,8 @@ public sealed class ShareGroupCommandTests(RunningBroker broker) : IClassFixture
         await broker.RunAsync("groups alter singles --config share.auto.offset.reset=earliest --config share.delivery.count.limit=2");
         await broker.RunAsync("produce batch", "1\n2\n3\n4\n5\n");
         for (var i = 1; i <= 5; i++)
-            Assert.Equal([$"{i}"], (await broker.RunAsync("consume batch --share-group singles --max-messages 1 --timeout-ms 60000")).Lines);
+            Assert.Equal(
+                [$"{i}"], (await broker.RunAsync("consume batch --share-group singles --max-messages 1 --timeout-ms 60000")).Lines);
     }
 
     [Theory]
@@ -45,10 +46,12 @@ public sealed class ShareGroupCommandTests(RunningBroker broker) : IClassFixture
         await broker.RunAsync("consume both --group readers --from-beginning --max-messages 1");
 
         Assert.Contains("sharers is a share group", await broker.FailAsync("consume both --group sharers"), StringComparison.Ordinal);
-        Assert.Contains("readers is a consumer group", await broker.FailAsync("consume both --share-group readers"), StringComparison.Ordinal);
+        Assert.Contains(
+            "readers is a consumer group", await broker.FailAsync("consume both --share-group readers"), StringComparison.Ordinal);
         Assert.Equal(["readers"], (await broker.RunAsync("kafka-consumer-groups.sh --list")).Lines);
         Assert.DoesNotContain("readers", (await broker.RunAsync("kafka-share-groups.sh --list")).Lines);
     }
 
-    private async Task<string[]> ConsumeAsync(string flags) => [.. (await broker.RunAsync($"consume tasks --share-group team {flags}")).Lines];
+    private async Task<string[]> ConsumeAsync(string flags) =>
+        [.. (await broker.RunAsync($"consume tasks --share-group team {flags}")).Lines];
 }

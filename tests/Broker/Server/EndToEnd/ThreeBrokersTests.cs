@@ -139,7 +139,8 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
         await RunAsync($"cluster status --can-stop 1 --bootstrap-server {one}");
         await _brokers[2].DisposeAsync();
         _brokers.RemoveAt(2);
-        await UntilAsync(async () => (await TestIo.RunAsync("", "cluster", "status", "--can-stop", "1", "--bootstrap-server", one)).Exit == 1);
+        await UntilAsync(
+            async () => (await TestIo.RunAsync("", "cluster", "status", "--can-stop", "1", "--bootstrap-server", one)).Exit == 1);
     }
 
     [Fact]

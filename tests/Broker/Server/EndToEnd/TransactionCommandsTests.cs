@@ -31,8 +31,10 @@ public sealed class TransactionCommandsTests : IDisposable
 
         Assert.Single((await RunAsync(broker, "transactions find-hanging --max-transaction-timeout 0")).Lines);
         Assert.Contains(
-            "not hanging", await FailAsync(broker, "transactions abort --topic orders --partition 0 --start-offset 0"), StringComparison.Ordinal);
-        Assert.Contains("There is no such transactional id", await FailAsync(broker, "transactions abort biling"), StringComparison.Ordinal);
+            "not hanging", await FailAsync(broker, "transactions abort --topic orders --partition 0 --start-offset 0"),
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "There is no such transactional id", await FailAsync(broker, "transactions abort biling"), StringComparison.Ordinal);
 
         await RunAsync(broker, "transactions abort billing");
         await Assert.ThrowsAsync<KafkaException>(() => transaction.CommitAsync());

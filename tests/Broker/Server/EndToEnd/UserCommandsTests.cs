@@ -32,10 +32,12 @@ public sealed class UserCommandsTests : IAsyncLifetime
         await OkAsync("admin", "first", "users set alice --iterations 5000", "secret\n");
         Assert.Equal(
             ["USER MECHANISM ITERATIONS", "alice SCRAM-SHA-256 5000", "alice SCRAM-SHA-512 5000"],
-            (await OkAsync("admin", "first", "users list")).Lines.Select(line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
+            (await OkAsync("admin", "first", "users list")).Lines.Select(
+                line => string.Join(' ', line.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
         foreach (var mechanism in new[] { "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512" })
             await OkAsync("alice", "secret", "topics list", mechanism: mechanism);
-        Assert.Contains("SASL_AUTHENTICATION_FAILED (58)", (await RunAsync("alice", "wrong", "topics list")).Io.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "SASL_AUTHENTICATION_FAILED (58)", (await RunAsync("alice", "wrong", "topics list")).Io.Error, StringComparison.Ordinal);
 
         await OkAsync("admin", "first", "users delete alice --mechanism SCRAM-SHA-256");
         Assert.Equal(1, (await RunAsync("alice", "secret", "topics list")).Exit);
@@ -56,7 +58,9 @@ public sealed class UserCommandsTests : IAsyncLifetime
     public async Task Kafkas_script_creates_users()
     {
         await OkAsync(
-            "admin", "first", "kafka-configs.sh --alter --entity-type users --entity-name bob --add-config SCRAM-SHA-256=[iterations=8192,password=pass],SCRAM-SHA-512=[password=pass]");
+            "admin", "first",
+            "kafka-configs.sh --alter --entity-type users --entity-name bob "
+            + "--add-config SCRAM-SHA-256=[iterations=8192,password=pass],SCRAM-SHA-512=[password=pass]");
         await OkAsync("bob", "pass", "topics list");
         await OkAsync("admin", "first", "configs --alter --entity-type users --entity-name bob --delete-config SCRAM-SHA-256");
         Assert.Equal(1, (await RunAsync("bob", "pass", "topics list")).Exit);
@@ -81,7 +85,8 @@ public sealed class UserCommandsTests : IAsyncLifetime
     public async Task The_error_of_a_client_with_the_wrong_protocol_names_the_setting(params string[] command)
     {
         var (exit, io) = await TestIo.RunAsync("", [.. command, "--bootstrap-server", _broker.BootstrapServers]);
-        Assert.Equal((1, true), (exit, io.Error.Contains("Does it use TLS, or need a login (security.protocol)?", StringComparison.Ordinal)));
+        Assert.Equal(
+            (1, true), (exit, io.Error.Contains("Does it use TLS, or need a login (security.protocol)?", StringComparison.Ordinal)));
     }
 
     private async Task<TestIo> OkAsync(string user, string password, string line, string input = "", string mechanism = "SCRAM-SHA-256")
@@ -91,7 +96,8 @@ public sealed class UserCommandsTests : IAsyncLifetime
         return io;
     }
 
-    private Task<(int Exit, TestIo Io)> RunAsync(string user, string password, string line, string input = "", string mechanism = "SCRAM-SHA-256")
+    private Task<(int Exit, TestIo Io)> RunAsync(
+        string user, string password, string line, string input = "", string mechanism = "SCRAM-SHA-256")
     {
         var file = _certificates.PathOf($"{Guid.NewGuid()}.properties");
         File.WriteAllText(file, $"""

@@ -15,7 +15,8 @@ public sealed class AccessTests(WebFixture web) : IClassFixture<WebFixture>
     [InlineData("/healthz/ready")]
     [InlineData("/healthz/can-stop")]
     [InlineData("/healthz/can-continue")]
-    public async Task A_running_broker_is_healthy(string path) => Assert.Equal(HttpStatusCode.OK, (await web.Http.GetAsync(path)).StatusCode);
+    public async Task A_running_broker_is_healthy(string path) =>
+        Assert.Equal(HttpStatusCode.OK, (await web.Http.GetAsync(path)).StatusCode);
 
     /// <summary>A page of another site can make a browser send requests to this machine.</summary>
     [Theory]

@@ -39,7 +39,8 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
         await page.GetByText("Reset offsets…").ClickAsync();
         await page.Locator("[name=to]").SelectOptionAsync("offset");
         await page.Locator("[name=value]").FillAsync("2");
-        await Expect(page.Locator(".command")).ToContainTextAsync("actorbroker groups reset-offsets resettable --all-topics --to-offset 2 --execute");
+        await Expect(page.Locator(".command"))
+            .ToContainTextAsync("actorbroker groups reset-offsets resettable --all-topics --to-offset 2 --execute");
         await page.GetByText("Show the new offsets").ClickAsync();
         await Expect(page.Locator(".output")).ToContainTextAsync("NEW-OFFSET");
         Assert.Equal(1, await CommittedAsync());
@@ -47,7 +48,8 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
         await Expect(page.GetByText("Close")).ToBeVisibleAsync();
         Assert.Equal(2, await CommittedAsync());
 
-        async Task<long> CommittedAsync() => (await new GroupAdmin(browser.Web.Client).OffsetsAsync("resettable", default)).Single().Value.Value;
+        async Task<long> CommittedAsync() =>
+            (await new GroupAdmin(browser.Web.Client).OffsetsAsync("resettable", default)).Single().Value.Value;
     }
 
     [SkippableFact]
@@ -71,9 +73,12 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
     [SkippableFact]
     public async Task A_record_that_is_sent_again_keeps_all_its_bytes()
     {
-        const string Headers = """[{"key":"a","value":"AP8="},{"key":"a","value":"MQ=="},{"key":"b","value":"IHgKeSA="},{"key":"c"},{"key":"d","value":""}]""";
-        const string Record = $$"""{"keyBase64":"","valueBase64":"77u/YQ0KYg==","headersBase64":{{Headers}}}"""; // With a byte order mark and CR LF.
-        using (var sent = await browser.Web.Http.PostAsync("/api/topics/again/records", new StringContent(Record, new MediaTypeHeaderValue("application/json"))))
+        const string Headers =
+            """[{"key":"a","value":"AP8="},{"key":"a","value":"MQ=="},{"key":"b","value":"IHgKeSA="},{"key":"c"},{"key":"d","value":""}]""";
+        // With a byte order mark and CR LF.
+        const string Record = $$"""{"keyBase64":"","valueBase64":"77u/YQ0KYg==","headersBase64":{{Headers}}}""";
+        using (var sent = await browser.Web.Http.PostAsync(
+            "/api/topics/again/records", new StringContent(Record, new MediaTypeHeaderValue("application/json"))))
             sent.EnsureSuccessStatusCode();
         var (page, _) = await browser.OpenAsync("#/records/again");
         await page.GetByRole(AriaRole.Button, new() { Name = "0", Exact = true }).ClickAsync();
@@ -111,12 +116,15 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
         await page.RouteAsync("**/api/dashboard/live/topic?*", route => route.FulfillAsync(new()
         {
             ContentType = "text/event-stream",
-            Body = $$$"""data: {"data":{"topic":{{{Topic}}},"configs":{},"partitions":{"matches":1,"rows":[{{{Partition}}}]},"groups":[]}}""" + "\n\n",
+            Body =
+                $$$"""data: {"data":{"topic":{{{Topic}}},"configs":{},"partitions":{"matches":1,"rows":[{{{Partition}}}]},"groups":[]}}"""
+                    + "\n\n",
         }));
         var commands = new List<string[]>();
         await page.RouteAsync("**/api/dashboard/commands", route =>
         {
-            commands.Add(JsonSerializer.Deserialize<JsonElement>(route.Request.PostData!).GetProperty("arguments").Deserialize<string[]>()!);
+            commands.Add(
+                JsonSerializer.Deserialize<JsonElement>(route.Request.PostData!).GetProperty("arguments").Deserialize<string[]>()!);
             return route.FulfillAsync(new() { ContentType = "application/json", Body = """{"exitCode":0,"output":"","errors":""}""" });
         });
         await page.GotoAsync("/#/topics/t");
@@ -137,7 +145,8 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
         string[] names = ["a", "b", "c"];
         await page.RouteAsync("**/api/dashboard/live/groups?*", route =>
         {
-            var rows = names.Select(name => new { name, state = "Stable", topics = Array.Empty<string>(), lag = 0, lagSeconds = 0, lags = Array.Empty<int>() });
+            var rows = names.Select(
+                name => new { name, state = "Stable", topics = Array.Empty<string>(), lag = 0, lagSeconds = 0, lags = Array.Empty<int>() });
             var state = JsonSerializer.Serialize(new { data = new { matches = names.Length, rows } });
             return route.FulfillAsync(new() { ContentType = "text/event-stream", Body = $"retry: 20\ndata: {state}\n\n" });
         });
@@ -163,7 +172,8 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
     public async Task Without_access_to_the_clipboard_the_text_is_selected()
     {
         var (page, _) = await browser.OpenAsync("#/records/orders");
-        await page.EvaluateAsync("Object.defineProperty(navigator, 'clipboard', { value: undefined })"); // As over HTTP from another machine.
+        // As over HTTP from another machine.
+        await page.EvaluateAsync("Object.defineProperty(navigator, 'clipboard', { value: undefined })");
         await page.GetByRole(AriaRole.Button, new() { Name = "0", Exact = true }).ClickAsync();
         await page.GetByText("Copy").ClickAsync();
         await Expect(page.GetByText("Selected: press Ctrl+C")).ToBeVisibleAsync();
@@ -199,7 +209,8 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
         var from = "earliest";
         for (var page = 0; page < 2; page++)
         {
-            var records = await browser.Web.Http.GetFromJsonAsync<JsonElement>($"/api/dashboard/records?topic=large&take=500&bytes=99999999&from={from}");
+            var records = await browser.Web.Http.GetFromJsonAsync<JsonElement>(
+                $"/api/dashboard/records?topic=large&take=500&bytes=99999999&from={from}");
             Assert.Equal(2, records.GetProperty("rows").GetArrayLength());
             from = records.GetProperty("next").GetString();
         }
@@ -211,7 +222,8 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
     {
         await new TopicAdmin(browser.Web.Client).CreateAsync(new() { Name = "keyed", NumPartitions = 10 }, default);
         for (var i = 0; i < 3; i++)
-            using (var sent = await browser.Web.Http.PostAsJsonAsync("/api/topics/keyed/records", new { key = "k" })) sent.EnsureSuccessStatusCode();
+            using (var sent = await browser.Web.Http.PostAsJsonAsync(
+                "/api/topics/keyed/records", new { key = "k" })) sent.EnsureSuccessStatusCode();
         var found = await browser.Web.Http.GetFromJsonAsync<JsonElement>("/api/dashboard/records?topic=keyed&key=k&from=earliest&take=10");
         Assert.Equal(3, found.GetProperty("rows").GetArrayLength());
     }
@@ -233,16 +245,19 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
             foreach (var topic in new[] { "orders", "live" })
                 await new TopicAdmin(Web.Client).CreateAsync(new() { Name = topic, NumPartitions = 1 }, default);
             for (var i = 0; i < 3; i++)
-                using (var stored = await Web.Http.PostAsJsonAsync("/api/topics/orders/records", new { value = Script })) stored.EnsureSuccessStatusCode();
+                using (var stored = await Web.Http.PostAsJsonAsync(
+                    "/api/topics/orders/records", new { value = Script })) stored.EnsureSuccessStatusCode();
             foreach (var group in new[] { "billing", "resettable", Script })
                 await GroupOffsets.CommitAsync(
-                    new(Web.Client, group), Committer.NoMember, new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = new(1) }, default);
+                    new(Web.Client, group), Committer.NoMember,
+                    new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = new(1) }, default);
             if (!File.Exists(Chromium)) return;
             await CommitAsync("wide", Enumerable.Range(0, 60).Select(i => new TopicPartition("wide", i)));
             await CommitAsync("many-topics", Enumerable.Range(0, 4).Select(i => new TopicPartition($"many-{i}", 0)));
             _playwright = await Playwright.CreateAsync();
             Assertions.SetDefaultExpectTimeout(PatienceMs);
-            _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = Chromium, Args = ["--no-sandbox"], Timeout = PatienceMs });
+            _browser = await _playwright.Chromium.LaunchAsync(
+                new() { ExecutablePath = Chromium, Args = ["--no-sandbox"], Timeout = PatienceMs });
         }
 
         /// <summary>Creates topics, and a group that has read none of their records.</summary>
@@ -250,7 +265,8 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
         {
             foreach (var topic in partitions.GroupBy(p => p.Topic))
                 await new TopicAdmin(Web.Client).CreateAsync(new() { Name = topic.Key, NumPartitions = topic.Count() }, default);
-            await GroupOffsets.CommitAsync(new(Web.Client, group), Committer.NoMember, partitions.ToDictionary(p => p, _ => Offset.Zero), default);
+            await GroupOffsets.CommitAsync(
+                new(Web.Client, group), Committer.NoMember, partitions.ToDictionary(p => p, _ => Offset.Zero), default);
         }
 
         /// <returns>The page, and what the browser reports as errors, such as scripts that it refused.</returns>

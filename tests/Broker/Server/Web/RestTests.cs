@@ -28,7 +28,8 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
         Assert.Equal("test", records[0].GetProperty("headers").GetProperty("from").GetString());
         Assert.Equal(("text", 5), (records[1].GetProperty("value").GetString(), records[1].GetProperty("timestamp").GetInt64()));
         Assert.False(records[2].TryGetProperty("value", out _)); // A tombstone.
-        Assert.Equal(("/w==", "AP8="), (records[3].GetProperty("keyBase64").GetString(), records[3].GetProperty("valueBase64").GetString()));
+        Assert.Equal(
+            ("/w==", "AP8="), (records[3].GetProperty("keyBase64").GetString(), records[3].GetProperty("valueBase64").GetString()));
         Assert.Equal("0:4", page.GetProperty("next").GetString());
     }
 
@@ -94,12 +95,14 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
         await PostAsync("/api/topics/grouped/records", """[{ "value": "0" }, { "value": "1" }, { "value": "2" }]""");
         const string poll = "/api/groups/team%2Fmails/poll?topic=grouped&waitMs=30000&max=1";
         Assert.Equal(["0"], ValuesOf(await PostAsync(poll, "")));
-        using (var commit = await web.Http.PostAsync("/api/groups/team%2Fmails/commit", null)) Assert.Equal(HttpStatusCode.NoContent, commit.StatusCode);
+        using (var commit = await web.Http.PostAsync("/api/groups/team%2Fmails/commit", null)) Assert.Equal(
+            HttpStatusCode.NoContent, commit.StatusCode);
         Assert.Equal(["1"], ValuesOf(await PostAsync(poll, "")));
         var group = await GetAsync("/api/groups/team%2Fmails");
         Assert.Equal("team/mails", group.GetProperty("name").GetString());
         Assert.Equal(2, group.GetProperty("partitions")[0].GetProperty("lag").GetInt64());
-        using (var leave = await web.Http.DeleteAsync("/api/groups/team%2Fmails/members/default")) Assert.Equal(HttpStatusCode.NoContent, leave.StatusCode);
+        using (var leave = await web.Http.DeleteAsync("/api/groups/team%2Fmails/members/default")) Assert.Equal(
+            HttpStatusCode.NoContent, leave.StatusCode);
         Assert.Equal(["1"], ValuesOf(await PostAsync(poll + "&member=other", "")));
     }
 
@@ -110,7 +113,8 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
         const string poll = "/api/groups/leaving/poll?topic=left";
         await PostAsync(poll + "&waitMs=30000", "");
         var polls = Enumerable.Range(0, 3).Select(_ => web.Http.PostAsync(poll + "&waitMs=500", null)).ToList();
-        using (var leave = await web.Http.DeleteAsync("/api/groups/leaving/members/default")) Assert.Equal(HttpStatusCode.NoContent, leave.StatusCode);
+        using (var leave = await web.Http.DeleteAsync("/api/groups/leaving/members/default")) Assert.Equal(
+            HttpStatusCode.NoContent, leave.StatusCode);
         foreach (var response in await Task.WhenAll(polls).WaitAsync(TimeSpan.FromSeconds(90)))
             Assert.Contains(response.StatusCode, new[] { HttpStatusCode.OK, HttpStatusCode.Conflict });
     }
@@ -123,7 +127,8 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
             """);
         var record = (await GetAsync("/api/topics/headers/records?waitMs=30000")).GetProperty("records")[0];
         Assert.False(record.TryGetProperty("headers", out _));
-        Assert.Equal("""[{"key":"a","value":"AP8="},{"key":"a","value":"MQ=="},{"key":"a"}]""", record.GetProperty("headersBase64").GetRawText());
+        Assert.Equal(
+            """[{"key":"a","value":"AP8="},{"key":"a","value":"MQ=="},{"key":"a"}]""", record.GetProperty("headersBase64").GetRawText());
     }
 
     [Fact]
@@ -220,7 +225,8 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
     [InlineData("null")]
     public async Task A_body_that_is_no_record_is_refused(string body)
     {
-        using var response = await web.Http.PostAsync("/api/topics/bad/records", new StringContent(body, Encoding.UTF8, "application/json"));
+        using var response = await web.Http.PostAsync(
+            "/api/topics/bad/records", new StringContent(body, Encoding.UTF8, "application/json"));
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
     }
 
@@ -228,7 +234,8 @@ public sealed class RestTests(WebFixture web) : IClassFixture<WebFixture>
     public async Task A_request_has_a_limited_number_of_records()
     {
         var body = $"[{string.Join(',', Enumerable.Repeat("{}", 10_001))}]";
-        using var response = await web.Http.PostAsync("/api/topics/bad/records", new StringContent(body, Encoding.UTF8, "application/json"));
+        using var response = await web.Http.PostAsync(
+            "/api/topics/bad/records", new StringContent(body, Encoding.UTF8, "application/json"));
         Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
     }
 

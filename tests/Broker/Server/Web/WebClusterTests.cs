@@ -18,7 +18,8 @@ public sealed class WebClusterTests : IAsyncLifetime
     private EmbeddedBroker[] _brokers = [];
 
     public async Task InitializeAsync() =>
-        _brokers = await Task.WhenAll(Enumerable.Range(0, 2).Select(id => EmbeddedBroker.StartAsync(BrokerOptions.Load(Write(id))))).WaitAsync(TimeSpan.FromSeconds(90));
+        _brokers = await Task.WhenAll(Enumerable.Range(0, 2).Select(id => EmbeddedBroker.StartAsync(BrokerOptions.Load(Write(id)))))
+            .WaitAsync(TimeSpan.FromSeconds(90));
 
     public async Task DisposeAsync()
     {
@@ -38,10 +39,12 @@ public sealed class WebClusterTests : IAsyncLifetime
         await using var groups = new GroupMetrics(_brokers[0], NullLoggerFactory.Instance);
         await using var server = WebServer.Start(_brokers[0], groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
         using var http = new HttpClient { BaseAddress = new((await server.UrlAsync())!) };
-        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes("alice:secret")));
+        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue(
+            "Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes("alice:secret")));
         foreach (var partition in new[] { 0, 1 })
         {
-            Assert.Equal(HttpStatusCode.OK, (await http.PostAsync($"/api/topics/orders/records?partition={partition}", new StringContent($"of {partition}"))).StatusCode);
+            Assert.Equal(HttpStatusCode.OK, (await http.PostAsync(
+                $"/api/topics/orders/records?partition={partition}", new StringContent($"of {partition}"))).StatusCode);
             var page = await http.GetStringAsync($"/api/topics/orders/records?partition={partition}&waitMs=60000");
             Assert.Contains($"of {partition}", page, StringComparison.Ordinal);
             Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync($"/api/topics/secrets/records?partition={partition}")).StatusCode);
@@ -76,7 +79,8 @@ public sealed class WebClusterTests : IAsyncLifetime
     {
         var file = Path.Combine(_folder, "admin.properties");
         await File.WriteAllTextAsync(file, "security.protocol=SASL_PLAINTEXT\nsasl.username=admin\nsasl.password=secret");
-        var (exit, io) = await TestIo.RunAsync("", [.. line.Split(' '), "--bootstrap-server", _brokers[0].BootstrapServers, "--command-config", file]);
+        var (exit, io) = await TestIo.RunAsync(
+            "", [.. line.Split(' '), "--bootstrap-server", _brokers[0].BootstrapServers, "--command-config", file]);
         Assert.True(exit == 0, $"{line}: {io.Error}");
     }
 }

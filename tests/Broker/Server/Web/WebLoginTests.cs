@@ -42,7 +42,8 @@ public sealed class WebLoginTests : IDisposable
     public async Task A_browser_needs_a_certificate_if_the_listener_says_so()
     {
         await using var broker = await StartAsync(
-            "SSL", ("listener.name.http.ssl.client.auth", "required"), ("listener.name.http.ssl.truststore.location", _certificates.Issuer));
+            "SSL", ("listener.name.http.ssl.client.auth", "required"),
+            ("listener.name.http.ssl.truststore.location", _certificates.Issuer));
         await using var groups = new GroupMetrics(broker, NullLoggerFactory.Instance);
         await using var server = WebServer.Start(broker, groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
         using var without = await ConnectAsync(server);
@@ -65,7 +66,8 @@ public sealed class WebLoginTests : IDisposable
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(http, "admin", "/api/topics/t/records", new StringContent("hello"))).Status);
         Assert.Equal(HttpStatusCode.OK, (await SendAsync(http, "admin", "/api/dashboard/commands", Command("topics delete t"))).Status);
         Assert.Equal(
-            ["User:alice at 127.0.0.1 fails to log in over HTTP. Wrong logins since the last such line: 1", "User:admin at 127.0.0.1 sends a command by the dashboard"], audit.Lines);
+            ["User:alice at 127.0.0.1 fails to log in over HTTP. Wrong logins since the last such line: "
+                + "1", "User:admin at 127.0.0.1 sends a command by the dashboard"], audit.Lines);
     }
 
     [Fact]
@@ -88,9 +90,11 @@ public sealed class WebLoginTests : IDisposable
         })
         {
             var (status, text) = await SendAsync(http, "alice", path, body);
-            Assert.Equal((HttpStatusCode.Forbidden, path, error), (status, path, JsonDocument.Parse(text).RootElement.GetProperty("kafkaError").GetString()));
+            Assert.Equal((HttpStatusCode.Forbidden, path, error),
+                (status, path, JsonDocument.Parse(text).RootElement.GetProperty("kafkaError").GetString()));
         }
-        Assert.Contains("TOPIC_AUTHORIZATION_FAILED", (await SendAsync(http, "alice", "/api/dashboard/commands", Command("topics delete orders"))).Text, StringComparison.Ordinal);
+        Assert.Contains("TOPIC_AUTHORIZATION_FAILED",
+            (await SendAsync(http, "alice", "/api/dashboard/commands", Command("topics delete orders"))).Text, StringComparison.Ordinal);
         Assert.Contains("\"topicCount\":0", await DashboardAsync(http, "alice"), StringComparison.Ordinal);
         Assert.Contains("\"topicCount\":1", await DashboardAsync(http, "admin"), StringComparison.Ordinal);
         Assert.Equal((HttpStatusCode.OK, "[\"orders\"]"), await SendAsync(http, "admin", "/api/topics"));
@@ -194,7 +198,8 @@ public sealed class WebLoginTests : IDisposable
         using var http = await ConnectAsync(server);
         foreach (var path in new[]
         {
-            "topics/orders/records", "topics/orders/records", "topics/secrets/records", "groups/mails/poll?topic=orders&max=1&waitMs=30000", "groups/mails/commit",
+            "topics/orders/records", "topics/orders/records", "topics/secrets/records", "groups/mails/poll?topic=orders&max=1&waitMs=30000",
+            "groups/mails/commit",
         })
             Assert.True((int)(await SendAsync(http, "admin", $"/api/{path}", new StringContent("hello"))).Status < 300, path);
         await AllowAsync(broker, "--operation Describe --topic orders --group mails");
@@ -205,7 +210,8 @@ public sealed class WebLoginTests : IDisposable
         Assert.DoesNotContain("secrets", page, StringComparison.Ordinal);
     }
 
-    private Task<EmbeddedBroker> StartAsync(string protocol, params (string Key, string? Value)[] configs) => EmbeddedBroker.StartAsync(new()
+    private Task<EmbeddedBroker> StartAsync(string protocol,
+        params (string Key, string? Value)[] configs) => EmbeddedBroker.StartAsync(new()
     {
         Configs = new Dictionary<string, string?>(configs.Select(c => KeyValuePair.Create(c.Key, c.Value)))
         {
@@ -238,7 +244,8 @@ public sealed class WebLoginTests : IDisposable
     }
 
     /// <param name="body">Null: GET.</param>
-    private static async Task<(HttpStatusCode Status, string Text)> SendAsync(HttpClient http, string user, string path, HttpContent? body = null)
+    private static async Task<(HttpStatusCode Status, string Text)> SendAsync(
+        HttpClient http, string user, string path, HttpContent? body = null)
     {
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, path) { Content = body };
         request.Headers.Authorization = Basic($"{user}:secret");
@@ -257,7 +264,8 @@ public sealed class WebLoginTests : IDisposable
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync());
         var page = "";
         for (var events = 0; events < 3;) // The first one may only have a part.
-            if (await reader.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(90)) is { Length: > 0 } line) (page, events) = (line, events + 1);
+            if (await reader.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(90)) is { Length: > 0 } line)
+                (page, events) = (line, events + 1);
         return page;
     }
 
@@ -267,7 +275,8 @@ public sealed class WebLoginTests : IDisposable
         var config = _certificates.PathOf("admin.properties");
         await File.WriteAllTextAsync(config, "security.protocol=SASL_PLAINTEXT\nsasl.username=admin\nsasl.password=secret");
         var (exit, io) = await TestIo.RunAsync(
-            "", ["acls", "add", "--allow-principal", "User:alice", .. what.Split(' '), "--bootstrap-server", broker.BootstrapServers, "--command-config", config]);
+            "", ["acls", "add", "--allow-principal", "User:alice", .. what.Split(' '), "--bootstrap-server", broker.BootstrapServers,
+                "--command-config", config]);
         Assert.True(exit == 0, io.Error);
     }
 
@@ -279,7 +288,8 @@ public sealed class WebLoginTests : IDisposable
 
         public ILogger CreateLogger(string categoryName) => categoryName == "ActorBroker.Audit" ? this : NullLogger.Instance;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
             Lines.Enqueue(formatter(state, exception));
 
         public bool IsEnabled(LogLevel logLevel) => true;

@@ -31,7 +31,8 @@ internal static class SimulatedOptions
     {
         var host = SimulatedBroker.HostOf(id);
         var voters = string.Join(
-            ",", Enumerable.Range(1, brokers).Select(i => string.Create(CultureInfo.InvariantCulture, $"{i}@{SimulatedBroker.HostOf(i)}:4053")));
+            ",",
+            Enumerable.Range(1, brokers).Select(i => string.Create(CultureInfo.InvariantCulture, $"{i}@{SimulatedBroker.HostOf(i)}:4053")));
         Dictionary<string, string?> keys = new()
         {
             ["broker.id"] = id.ToString(CultureInfo.InvariantCulture),

@@ -26,9 +26,11 @@ internal sealed class Auditor(ClusterClient cluster, Recorder recorder, IReadOnl
                 .SelectMany(number => new[] { Transfer(teller, number, -5), Transfer(teller, number, 5) }).Order(StringComparer.Ordinal);
             if (found.SequenceEqual(expected)) continue;
             var missing = expected.Except(found).Take(3);
-            var surplus = found.GroupBy(each => each).Where(each => each.Count() > 1 || !expected.Contains(each.Key)).Select(each => each.Key).Take(3);
+            var surplus = found.GroupBy(each => each).Where(each => each.Count() > 1 || !expected.Contains(each.Key))
+                .Select(each => each.Key).Take(3);
             recorder.Violations.Add(
-                $"{teller.Name} committed {teller.Committed} transfers; missing: {string.Join(", ", missing)}; surplus: {string.Join(", ", surplus)}");
+                $"{teller.Name} committed {teller.Committed} transfers; missing: {string.Join(", ", missing)}; "
+                + $"surplus: {string.Join(", ", surplus)}");
         }
         cluster.Say($"the auditor found {transfers.Count} records");
         IsDone = true;

@@ -5,8 +5,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Clients;
 
-/// <summary>A member with the classic protocol: JoinGroup, SyncGroup and Heartbeat. It releases its partitions at each rebalance, as consumers
-/// with the eager protocol do.</summary>
+/// <summary>A member with the classic protocol: JoinGroup, SyncGroup and Heartbeat. It releases its partitions at each rebalance, as
+/// consumers with the eager protocol do.</summary>
 /// <param name="protocol">If the coordinator knows it, it assigns the partitions. Otherwise the member that leads does.</param>
 internal sealed class ClassicMember(GroupMember.Place place, string protocol) : GroupMember(place)
 {

@@ -38,7 +38,8 @@ internal sealed class ClusterClient(SimulatedNode node, IReadOnlyList<string> ho
 
     /// <summary>Writes to the world's trace.</summary>
     public void Say(FormattableString what) => node.World.Trace?.Invoke(
-        string.Create(CultureInfo.InvariantCulture, $"{node.World.Now.TotalSeconds,12:F6} {node.Name} ") + FormattableString.Invariant(what));
+        string.Create(CultureInfo.InvariantCulture, $"{node.World.Now.TotalSeconds,12:F6} {node.Name} ")
+            + FormattableString.Invariant(what));
 
     /// <summary>Waits for a random time around the given one.</summary>
     public Task PauseAsync(double seconds) =>

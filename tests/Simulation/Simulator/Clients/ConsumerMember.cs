@@ -43,7 +43,8 @@ internal sealed class ConsumerMember(GroupMember.Place place) : GroupMember(plac
         Renewed(revokes && latest < sent ? latest : sent);
         if (!revokes) _mayRevokeSince = null;
         Generation = beat.MemberEpoch;
-        if (beat.Assignment is { } assignment) await ChangeAsync(link, [.. assignment.SelectMany(each => each.Partitions)], assignment, sent);
+        if (beat.Assignment is { } assignment)
+            await ChangeAsync(link, [.. assignment.SelectMany(each => each.Partitions)], assignment, sent);
         if (await TryReadAsync(link, Unread, Generation) && Cluster.Node.Random.Next(3) > 0) await CommitAsync(link);
     }
 

@@ -99,7 +99,8 @@ internal abstract class GroupMember
 
     protected void Own(IEnumerable<int> partitions, TimeSpan sent)
     {
-        foreach (var partition in partitions) _owned.Add(partition, Recorder.Owns(Group, new(Topic, partition), Name, sent + SessionTimeout));
+        foreach (var partition in partitions)
+            _owned.Add(partition, Recorder.Owns(Group, new(Topic, partition), Name, sent + SessionTimeout));
         Recorder.Received(new(Group, Generation, Name, [.. _owned.Keys.Order().Select(partition => new TopicPartition(Topic, partition))]));
         Cluster.Say($"{Name} of {Group} has [{string.Join(',', _owned.Keys.Order())}] in generation {Generation}");
     }

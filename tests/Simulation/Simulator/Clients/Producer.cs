@@ -8,7 +8,8 @@ namespace ActorBroker.Tests.Simulation.Simulator.Clients;
 
 /// <summary>Idempotent producers to one partition with acks=all, one after the other. Each has up to five batches in flight, and
 /// retries each until it is acknowledged.</summary>
-/// <param name="hasOrder">The partition must have the records in the order of sending. False: if a clock jumps, delayed records have another one.</param>
+/// <param name="hasOrder">The partition must have the records in the order of sending. False: if a clock jumps, delayed records have
+/// another one.</param>
 internal sealed class Producer(ClusterClient cluster, Recorder recorder, string name, TopicPartition partition, bool hasOrder = true)
 {
     private const short ProduceVersion = 12, InitVersion = 4;
@@ -54,7 +55,8 @@ internal sealed class Producer(ClusterClient cluster, Recorder recorder, string 
             while (!recorder.IsEnding && _batchesLeft > 0 && HasRoom && cluster.Node.World.Now >= nextAt)
             {
                 _unacknowledged.Add(Next());
-                nextAt = cluster.Node.World.Now + TimeSpan.FromMilliseconds(cluster.Node.Random.Next(10) < 4 ? 0 : cluster.Node.Random.Next(1500));
+                nextAt = cluster.Node.World.Now
+                    + TimeSpan.FromMilliseconds(cluster.Node.Random.Next(10) < 4 ? 0 : cluster.Node.Random.Next(1500));
             }
             if (_unacknowledged.Count == 0) await cluster.PauseAsync(0.2);
             else if (!await TrySendAsync()) await cluster.RefreshAsync(partition.Topic);

@@ -146,7 +146,8 @@ internal sealed class Recorder(SimulatedWorld world)
             Planned = [.. _planned],
             Received = [.. _received],
             Deliveries = [.. _deliveries],
-            Owned = [.. _owned.Select(each => new OwnedPartition(each.Group, each.Partition, each.Member, each.Start.Ticks, each.End.Ticks))],
+            Owned =
+                [.. _owned.Select(each => new OwnedPartition(each.Group, each.Partition, each.Member, each.Start.Ticks, each.End.Ticks))],
         };
 
     private void Mix(long value) => _hash = (_hash ^ (ulong)value) * 1099511628211;

@@ -7,8 +7,8 @@ using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Clients;
 
-/// <summary>Members of a share group that read one partition, one after the other. Each accepts, releases and rejects records, keeps some until
-/// their locks end, and leaves the group or dies.</summary>
+/// <summary>Members of a share group that read one partition, one after the other. Each accepts, releases and rejects records, keeps some
+/// until their locks end, and leaves the group or dies.</summary>
 /// <param name="leaders">A leader that does not know yet that it was replaced gives out records that the next one may have given out too.
 /// Such a delivery counts as one of the time before.</param>
 internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, LeaderLog leaders, string group, TopicPartition partition)
@@ -161,7 +161,8 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
         try
         {
             var response = await link.AskAsync(
-                new ShareAcknowledgeRequest(group, _member, isLast ? -1 : _epoch++, [new(_topic, [new(partition.Partition, BatchesOf(answered))])]),
+                new ShareAcknowledgeRequest(
+                    group, _member, isLast ? -1 : _epoch++, [new(_topic, [new(partition.Partition, BatchesOf(answered))])]),
                 Version, Patience);
             error = response.ErrorCode is not ErrorCode.None ? response.ErrorCode
                 : response.Responses.SelectMany(each => each.Partitions).Select(each => each.ErrorCode).FirstOrDefault();

@@ -6,9 +6,9 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Clients;
 
-/// <summary>Transfers money between accounts. Each transfer is a transaction with a record in the partitions of both accounts, and with its number
-/// as a committed offset. After any failure another teller takes over, and continues after the committed offset. So in the end there must be each
-/// transfer up to there, once.</summary>
+/// <summary>Transfers money between accounts. Each transfer is a transaction with a record in the partitions of both accounts, and with its
+/// number as a committed offset. After any failure another teller takes over, and continues after the committed offset. So in the end there
+/// must be each transfer up to there, once.</summary>
 /// <param name="hasEpochs">Uses transactions of version 2 (KIP-890).</param>
 internal sealed class Teller(ClusterClient cluster, Recorder recorder, string name, bool hasEpochs)
 {

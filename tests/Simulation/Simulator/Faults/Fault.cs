@@ -7,7 +7,8 @@ namespace ActorBroker.Tests.Simulation.Simulator.Faults;
 /// that time.</param>
 /// <param name="Others">The other side of a network fault.</param>
 /// <param name="Seconds">The duration, or the size of a clock jump.</param>
-internal sealed record Fault(double AtSeconds, FaultKind Kind, IReadOnlyList<string> Hosts, IReadOnlyList<string> Others, double Seconds = 0)
+internal sealed record Fault(
+    double AtSeconds, FaultKind Kind, IReadOnlyList<string> Hosts, IReadOnlyList<string> Others, double Seconds = 0)
 {
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"{AtSeconds,6:F1}s {Kind} {string.Join(',', Hosts)}{(Others.Count > 0 ? " | " + string.Join(',', Others) : "")}"

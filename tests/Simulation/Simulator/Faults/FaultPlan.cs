@@ -14,7 +14,8 @@ internal static class FaultPlan
     /// <summary>The broker that leads the first partition.</summary>
     public const string Leader = "leader";
 
-    public static IReadOnlyList<Fault> Of(Random random, IReadOnlyList<string> brokers, IReadOnlyList<string> clients, bool withDisks = false)
+    public static IReadOnlyList<Fault> Of(
+        Random random, IReadOnlyList<string> brokers, IReadOnlyList<string> clients, bool withDisks = false)
     {
         var plan = new List<Fault>();
         for (var at = 1 + (random.NextDouble() * 8); at < LastFaultSeconds; at += 0.5 + (random.NextDouble() * 12))

@@ -135,6 +135,9 @@ public sealed class ConsumerPartitionsTests
         targets.Add(_partitions.Get(partition, p => p));
         _partitions.Receive(
             targets,
-            new() { Responses = [new("t", TopicId.None, [new(new() { Index = partition.Partition, HighWatermark = new(first + 2) }, batch)])] });
+            new()
+            {
+                Responses = [new("t", TopicId.None, [new(new() { Index = partition.Partition, HighWatermark = new(first + 2) }, batch)])],
+            });
     }
 }

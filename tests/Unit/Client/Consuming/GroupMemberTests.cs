@@ -85,7 +85,8 @@ public sealed class GroupMemberTests
             var request = _members[member].Heartbeat();
             for (var i = 0; i < Partitions; i++)
             {
-                if (_owner[i] == member && _isRevoked[i] && request.TopicPartitions is { } owned && !owned.Any(t => t.Partitions.Contains(i)))
+                if (_owner[i] == member && _isRevoked[i] && request.TopicPartitions is { } owned
+                    && !owned.Any(t => t.Partitions.Contains(i)))
                     (_owner[i], _isRevoked[i]) = (null, false);
                 if (_owner[i] == member && _target[i] != member) _isRevoked[i] = true;
                 if (_owner[i] is null && _target[i] == member) _owner[i] = member;

@@ -12,7 +12,8 @@ namespace ActorBroker.Tests.Unit.Client.Producing;
 public sealed class AccumulatorProperties
 {
     private static readonly ErrorCode[] Refusals =
-        [ErrorCode.NotEnoughReplicas, ErrorCode.RequestTimedOut, ErrorCode.InvalidRecord, ErrorCode.KafkaStorageError, ErrorCode.NotLeaderOrFollower];
+        [ErrorCode.NotEnoughReplicas, ErrorCode.RequestTimedOut, ErrorCode.InvalidRecord, ErrorCode.KafkaStorageError,
+            ErrorCode.NotLeaderOrFollower];
 
     /// <summary>The same as the broker's log, which has the rules of KIP-98: a gap or a repeated sequence would show.</summary>
     [Fact]
@@ -25,7 +26,8 @@ public sealed class AccumulatorProperties
             var counts = Run(list);
             (delivered, failed) = (delivered + counts.Delivered, failed + counts.Failed);
         }));
-        Assert.True(delivered > 100_000 && failed > 1000, $"Only {delivered} delivered and {failed} failed"); // Otherwise the test proves nothing.
+        // Otherwise the test proves nothing.
+        Assert.True(delivered > 100_000 && failed > 1000, $"Only {delivered} delivered and {failed} failed");
     }
 
     [Fact]
@@ -59,7 +61,8 @@ public sealed class AccumulatorProperties
         if (acts.Sum() % 2 == 0) options = options with { BatchBytes = 120, RetryBackoff = TimeSpan.Zero };
         var accumulator = new Accumulator(options, new Random(acts.Count));
         var cluster = new ModelCluster(accumulator);
-        accumulator.Update(new() { Name = "t", Partitions = [new() { Index = 0, LeaderId = new(1) }, new() { Index = 1, LeaderId = new(1) }] }, default);
+        accumulator.Update(
+            new() { Name = "t", Partitions = [new() { Index = 0, LeaderId = new(1) }, new() { Index = 1, LeaderId = new(1) }] }, default);
         var sent = new List<(int Value, Delivery Delivery)>();
         foreach (var act in acts)
         {

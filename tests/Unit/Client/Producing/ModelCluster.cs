@@ -9,8 +9,8 @@ using Request = System.Collections.Generic.List<(ActorBroker.Client.Producing.Pr
 
 namespace ActorBroker.Tests.Unit.Client.Producing;
 
-/// <summary>Two brokers and two partitions, as far as a producer sees them, and the connections to them. The sequences are checked by the rules of the real
-/// log.</summary>
+/// <summary>Two brokers and two partitions, as far as a producer sees them, and the connections to them. The sequences are checked by the
+/// rules of the real log.</summary>
 internal sealed class ModelCluster(Accumulator accumulator)
 {
     public const int MaxBatchBytes = 200;
@@ -60,8 +60,8 @@ internal sealed class ModelCluster(Accumulator accumulator)
             if (requests.TryDequeue(out var request)) Settle(broker, request, Process(broker, request, refusal));
     }
 
-    /// <summary>The connections break. The producer gets the results of their requests only by <see cref="ReportLate"/>, because the threads that
-    /// report them may be slower than a new connection.</summary>
+    /// <summary>The connections break. The producer gets the results of their requests only by <see cref="ReportLate"/>, because the
+    /// threads that report them may be slower than a new connection.</summary>
     /// <param name="processed">How many requests each broker has processed.</param>
     /// <param name="answered">How many of their responses have arrived.</param>
     public void Break(int processed, int answered)
@@ -104,7 +104,8 @@ internal sealed class ModelCluster(Accumulator accumulator)
                 accumulator.Stored(batch, Now);
                 batch.Succeed(first);
             }
-            else if (accumulator.Refused(batch, error, ErrorTexts.IsRetriable(error), Now) == Verdict.Failed) batch.Fail(new KafkaException(error));
+            else if (accumulator.Refused(batch, error, ErrorTexts.IsRetriable(error), Now) == Verdict.Failed)
+                batch.Fail(new KafkaException(error));
         }
         accumulator.Answered(broker);
     }

@@ -5,8 +5,8 @@ using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Client.Workers;
 
-/// <summary>Whatever happens in whatever order: records of a key are processed in order and one at a time, there are not too many workers, and in the
-/// end each record is processed or in the dead-letter topic.</summary>
+/// <summary>Whatever happens in whatever order: records of a key are processed in order and one at a time, there are not too many workers,
+/// and in the end each record is processed or in the dead-letter topic.</summary>
 public sealed class KeyQueuesProperties
 {
     [Theory]

@@ -68,8 +68,8 @@ internal static class AnyCommands
             var ids =
                 from b in Gens.Choose(0, 2) select (ControllerCommand)new ControllerCommand.AllocateProducerIds(new BrokerId(b), 10);
             return Gens.OneOf(
-                create, create, delete, grow, configure, configureGroup, acls, acls, credentials, register, ids, Broker, Broker, Isr, Isr, Elect, Move, Move,
-                Storage, Storage).ArrayOf();
+                create, create, delete, grow, configure, configureGroup, acls, acls, credentials, register, ids, Broker, Broker, Isr, Isr,
+                Elect, Move, Move, Storage, Storage).ArrayOf();
         }
     }
 
@@ -116,7 +116,9 @@ internal static class AnyCommands
         from isOffline in Gens.Elements(false, true)
         select (ControllerCommand)new ControllerCommand.ReportReplicas(
             b, epoch, [new ReplicaStorage(new TopicId((UInt128)id), partition, isOffline)],
-            isOffline ? [] : [new LostRange(new TopicId((UInt128)id), partition, new Epoch(1), new Offset(3), new Offset(7), new Offset(5))]);
+            isOffline
+                ? []
+                : [new LostRange(new TopicId((UInt128)id), partition, new Epoch(1), new Offset(3), new Offset(7), new Offset(5))]);
 
     private static FsCheck.Gen<ControllerCommand> Elect =>
         from type in Gens.Elements(Enum.GetValues<ElectionType>())

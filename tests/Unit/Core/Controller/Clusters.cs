@@ -180,7 +180,8 @@ internal sealed record Clusters
         foreach (var (resource, configs) in image.Configs.OrderBy(c => (c.Key.Type, c.Key.Name)))
             text.AppendLine(CultureInfo.InvariantCulture, $"{resource.Type} {resource.Name}: {string.Join(",", configs)}");
         foreach (var (user, c) in image.Credentials)
-            text.AppendLine(CultureInfo.InvariantCulture, $"{user} {c} {string.Join(',', c.Salt)} {string.Join(',', c.StoredKey)} {string.Join(',', c.ServerKey)}");
+            text.AppendLine(CultureInfo.InvariantCulture,
+                $"{user} {c} {string.Join(',', c.Salt)} {string.Join(',', c.StoredKey)} {string.Join(',', c.ServerKey)}");
         foreach (var acl in image.Acls.All) text.AppendLine(CultureInfo.InvariantCulture, $"{acl}");
         return text.ToString();
     }

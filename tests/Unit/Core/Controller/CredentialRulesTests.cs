@@ -14,9 +14,11 @@ public class CredentialRulesTests
     public void A_user_gets_and_loses_credentials()
     {
         var cluster = Clusters.Of(1);
-        Assert.Equal([ErrorCode.None], Alter(cluster, new("alice", ScramMechanism.Sha256, Secret), new("alice", ScramMechanism.Sha512, Secret)));
         Assert.Equal(
-            [DecoyCredentials.SecretKey, ("alice", ScramMechanism.Sha256), ("alice", ScramMechanism.Sha512)], cluster.Image.Credentials.Keys);
+            [ErrorCode.None], Alter(cluster, new("alice", ScramMechanism.Sha256, Secret), new("alice", ScramMechanism.Sha512, Secret)));
+        Assert.Equal(
+            [DecoyCredentials.SecretKey, ("alice", ScramMechanism.Sha256), ("alice", ScramMechanism.Sha512)],
+            cluster.Image.Credentials.Keys);
         Assert.Equal([ErrorCode.None], Alter(cluster, new MetadataEvent.CredentialChanged("alice", ScramMechanism.Sha256, null)));
         Assert.False(cluster.Image.Credentials.ContainsKey(("alice", ScramMechanism.Sha256)));
     }
@@ -39,14 +41,18 @@ public class CredentialRulesTests
     {
         var cluster = Clusters.Of(1);
         var version = cluster.Image.Version;
-        Assert.Equal([ErrorCode.UnacceptableCredential], Alter(cluster, new MetadataEvent.CredentialChanged("", ScramMechanism.Sha256, Secret)));
-        Assert.Equal([ErrorCode.UnsupportedSaslMechanism], Alter(cluster, new MetadataEvent.CredentialChanged("a", ScramMechanism.Unknown, Secret)));
+        Assert.Equal(
+            [ErrorCode.UnacceptableCredential], Alter(cluster, new MetadataEvent.CredentialChanged("", ScramMechanism.Sha256, Secret)));
+        Assert.Equal(
+            [ErrorCode.UnsupportedSaslMechanism], Alter(cluster, new MetadataEvent.CredentialChanged("a", ScramMechanism.Unknown, Secret)));
         Assert.Equal([ErrorCode.ResourceNotFound], Alter(cluster, new MetadataEvent.CredentialChanged("a", ScramMechanism.Sha256, null)));
-        Assert.Equal([ErrorCode.UnacceptableCredential], Alter(cluster, new MetadataEvent.CredentialChanged("a", ScramMechanism.Sha256, Secret with { Salt = [] })));
+        Assert.Equal([ErrorCode.UnacceptableCredential],
+            Alter(cluster, new MetadataEvent.CredentialChanged("a", ScramMechanism.Sha256, Secret with { Salt = [] })));
         Assert.Equal(version, cluster.Image.Version);
     }
 
     private static ErrorCode[] Alter(Clusters cluster, params MetadataEvent.CredentialChanged[] changes) =>
-        [.. Assert.IsType<ControllerCommand.AlterCredentials.Answer>(cluster.Do(new ControllerCommand.AlterCredentials([.. changes], Secret)))
+        [.. Assert.IsType<ControllerCommand.AlterCredentials.Answer>(
+            cluster.Do(new ControllerCommand.AlterCredentials([.. changes], Secret)))
             .Users.Select(user => user.Verdict.Error)];
 }

@@ -90,7 +90,8 @@ public sealed class ExchangeRulesTests
         Assert.True(Create("x", "topic", "a?1,b?%2C,a?2,c").IsOk);
         Assert.True(Change("x", Exchange.AlternateKey, "a").IsOk);
         Assert.True(_cluster.Delete("a").Verdict.IsOk);
-        Assert.Equal([new(Exchange.BindingsKey, "b?%2C,c"), new(Exchange.TypeKey, "topic")], _cluster.Image.ConfigsOf(ConfigResource.Topic("x")));
+        Assert.Equal(
+            [new(Exchange.BindingsKey, "b?%2C,c"), new(Exchange.TypeKey, "topic")], _cluster.Image.ConfigsOf(ConfigResource.Topic("x")));
         Assert.True(_cluster.Delete("b").Verdict.IsOk);
         Assert.True(_cluster.Delete("c").Verdict.IsOk);
         Assert.Equal([new(Exchange.TypeKey, "topic")], _cluster.Image.ConfigsOf(ConfigResource.Topic("x")));

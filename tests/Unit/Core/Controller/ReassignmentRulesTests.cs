@@ -63,8 +63,8 @@ public class ReassignmentRulesTests
         Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move("t"));
     }
 
-    /// <summary>Found by <see cref="Replication.ReplicationProperties"/>: the eligible replica had crashed, so the partition never had a leader
-    /// again.</summary>
+    /// <summary>Found by <see cref="Replication.ReplicationProperties"/>: the eligible replica had crashed, so the partition never had a
+    /// leader again.</summary>
     [Fact]
     public void A_reassignment_can_not_be_cancelled_when_the_old_replicas_are_only_eligible()
     {

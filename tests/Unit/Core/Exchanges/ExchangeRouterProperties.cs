@@ -41,8 +41,10 @@ public sealed class ExchangeRouterProperties
                 var router = new ExchangeRouter(c.exchange);
                 foreach (var (key, conditions) in c.records)
                 {
-                    RecordHeader[] headers = [.. conditions.Select(h => new RecordHeader(h.Name, h.Value is null ? null : Encoding.UTF8.GetBytes(h.Value)))];
-                    var expected = c.exchange.Bindings.Where(b => Matches(c.exchange.Type, b, key, conditions)).Select(b => b.Target).ToHashSet();
+                    RecordHeader[] headers =
+                        [.. conditions.Select(h => new RecordHeader(h.Name, h.Value is null ? null : Encoding.UTF8.GetBytes(h.Value)))];
+                    var expected = c.exchange.Bindings.Where(b => Matches(c.exchange.Type, b, key, conditions))
+                        .Select(b => b.Target).ToHashSet();
                     if (expected.Count == 0 && c.exchange.Alternate is { } alternate) expected.Add(alternate);
                     Assert.Equal(expected.Order(), router.Route(key, headers).Order());
                 }
@@ -84,7 +86,8 @@ public sealed class ExchangeRouterProperties
         for (var i = 0; i < 10 * Count; i++)
         {
             var number = (i % Count).ToString(CultureInfo.InvariantCulture);
-            var found = router.Route(type == ExchangeType.Topic ? $"eu.{number}.paid" : number, [new("customer", Encoding.UTF8.GetBytes(number))]);
+            var found = router.Route(
+                type == ExchangeType.Topic ? $"eu.{number}.paid" : number, [new("customer", Encoding.UTF8.GetBytes(number))]);
             Assert.Equal([$"t{number}"], found);
         }
         Assert.True(Stopwatch.GetElapsedTime(started) < TimeSpan.FromSeconds(60), $"{Stopwatch.GetElapsedTime(started)}");
@@ -109,7 +112,8 @@ public sealed class ExchangeRouterProperties
             _ => binding.MatchesAny ? binding.Headers.Any(Has) : binding.Headers.All(Has),
         };
 
-        bool Has(HeaderCondition condition) => headers.Any(h => h.Name == condition.Name && (condition.Value is null || h.Value == condition.Value));
+        bool Has(HeaderCondition condition) =>
+            headers.Any(h => h.Name == condition.Name && (condition.Value is null || h.Value == condition.Value));
     }
 
     private static bool Matches(ReadOnlySpan<string> pattern, ReadOnlySpan<string> key) => pattern switch

@@ -18,7 +18,8 @@ public class BadMembersTests
     {
         var ticket = _bench.NextTicket();
         var isJoin = epoch == 0;
-        _bench.Send(new GroupInput.ConsumerHeartbeat(ticket, memberId, epoch, instance, null, rebalance ?? (isJoin ? TimeSpan.FromMinutes(1) : null),
+        _bench.Send(new GroupInput.ConsumerHeartbeat(
+            ticket, memberId, epoch, instance, null, rebalance ?? (isJoin ? TimeSpan.FromMinutes(1) : null),
             "client", "/h", topics is not null ? [.. topics] : isJoin ? ["t"] : null, regex, null, isJoin ? [] : owned));
         return ticket;
     }

@@ -38,7 +38,8 @@ public class ConsumerGroupCodecTests
         },
         {
             "0008" + "000167" + "00016d",
-            "0000" + "00000007" + "00000006" + "01" + "02" + Topic + "02" + "00000000" + "00" + "02" + Topic + "02" + "00000002" + "00" + "00",
+            "0000" + "00000007" + "00000006" + "01" + "02" + Topic + "02" + "00000000" + "00" + "02" + Topic + "02" + "00000002"
+                + "00" + "00",
             new OffsetsRecord.CurrentAssignmentStored(
                 "g", "m", new(7, 6, ConsumerMemberState.UnrevokedPartitions, [new(TopicId, [0])], [new(TopicId, [2])]))
         },
@@ -124,7 +125,8 @@ public class ConsumerGroupCodecTests
                      from regex in optional
                      from rebalance in timeout
                      from assignor in optional
-                     from guest in Gen.OneOf(Gen.Constant((ClassicMemberMetadata?)null), classic.Select(each => (ClassicMemberMetadata?)each))
+                     from guest in Gen.OneOf(
+                         Gen.Constant((ClassicMemberMetadata?)null), classic.Select(each => (ClassicMemberMetadata?)each))
                      select new ConsumerMemberMetadata(instance, rack, client, "/h", [.. names], regex, rebalance, assignor, guest)
                      {
                          Principal = regex is null ? null : new("User", client),

@@ -6,8 +6,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Tests.Unit.Core.Groups;
 
-/// <summary>Runs clients of both protocols in one group, which come, go, lose responses and are slow, while topics change, appends fail and the
-/// coordinator restarts.</summary>
+/// <summary>Runs clients of both protocols in one group, which come, go, lose responses and are slow, while topics change, appends fail and
+/// the coordinator restarts.</summary>
 public class ConsumerGroupProperties
 {
     [Fact]
@@ -34,7 +34,8 @@ public class ConsumerGroupProperties
             _clients =
             [
                 new ConsumerClient(_bench, null), new ConsumerClient(_bench, null), new ConsumerClient(_bench, "static"),
-                new ClassicClient(_bench, isCooperative: true), new ClassicClient(_bench, isCooperative: false), new ClassicClient(_bench, isCooperative: false),
+                new ClassicClient(_bench, isCooperative: true), new ClassicClient(_bench, isCooperative: false),
+                new ClassicClient(_bench, isCooperative: false),
             ];
         }
 
@@ -116,7 +117,8 @@ public class ConsumerGroupProperties
             var owned = _clients.SelectMany(client => client.Owned).ToList();
             if (owned.Count == owned.Distinct().Count()) return;
             Assert.Fail(
-                $"Two members have the same partition: {string.Join(" | ", _clients.Select(client => string.Join(",", client.Owned)))}\n{string.Join("\n", _bench.Trace)}");
+                $"Two members have the same partition: {string.Join(" | ", _clients.Select(client => string.Join(",", client.Owned)))}\n"
+                + $"{string.Join("\n", _bench.Trace)}");
         }
     }
 }

@@ -296,19 +296,22 @@ public class ConsumerGroupTests
     private GroupReply.Heartbeat Beat(string member, int epoch, string? instance = null, int[]? owned = null) =>
         Assert.IsType<GroupReply.Heartbeat>(_bench.Replies[Send(member, epoch, instance, owned: owned)]);
 
-    private Ticket Send(string member, int epoch, string? instance = null, string[]? topics = null, string? regex = null, string? assignor = null,
+    private Ticket Send(
+        string member, int epoch, string? instance = null, string[]? topics = null, string? regex = null, string? assignor = null,
         int[]? owned = null)
     {
         var ticket = _bench.NextTicket();
         ImmutableArray<TopicPartitions>? partitions = owned is null ? null
             : owned.Length == 0 ? []
             : [new TopicPartitions(_bench.Metadata.Topic("t")!.Id, [.. owned])];
-        _bench.Send(new GroupInput.ConsumerHeartbeat(ticket, member, epoch, instance, null, epoch == 0 ? TimeSpan.FromMinutes(1) : null, "client", "/h",
+        _bench.Send(new GroupInput.ConsumerHeartbeat(
+            ticket, member, epoch, instance, null, epoch == 0 ? TimeSpan.FromMinutes(1) : null, "client", "/h",
             topics?.ToImmutableArray() ?? (epoch == 0 ? ["t"] : null), regex, assignor, partitions));
         return ticket;
     }
 
-    private ErrorCode Commit(string member, int epoch, int partition) => _bench.Committed(_bench.Commit(member, epoch, partition: partition));
+    private ErrorCode Commit(string member, int epoch, int partition) =>
+        _bench.Committed(_bench.Commit(member, epoch, partition: partition));
 
     private static string Partitions(GroupReply.Heartbeat reply) =>
         string.Join(" ", reply.Assignment!.Value.SelectMany(topic => topic.Partitions));

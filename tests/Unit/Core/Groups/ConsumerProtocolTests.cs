@@ -37,7 +37,8 @@ public sealed class ConsumerProtocolTests
     [InlineData(3, 9, "rack")]
     public void A_cooperative_subscription_lists_the_owned_partitions(short version, int generation, string? rack)
     {
-        var read = ConsumerProtocol.ReadSubscription("m", null, Subscription(version, ["t"], [4], 9, userData: [0, 0, 0, 7]), isCooperative: true);
+        var read = ConsumerProtocol.ReadSubscription(
+            "m", null, Subscription(version, ["t"], [4], 9, userData: [0, 0, 0, 7]), isCooperative: true);
         Assert.Equal([new TopicPartition("t", 4)], read.Owned);
         Assert.Equal((generation, rack), (read.OwnedGeneration, read.Rack));
     }

@@ -73,14 +73,16 @@ internal sealed class GroupBench
         if (Metadata.Topic(name) is { } old) Metadata = Metadata.Apply(new MetadataEvent.TopicDeleted(old.Id));
         if (partitions == 0) return;
         var images = Enumerable.Range(0, partitions).Select(i => PartitionImage.New(i, [new BrokerId(1)]));
-        Metadata = Metadata.Apply(new MetadataEvent.TopicCreated(new TopicImage(name, new TopicId((UInt128)(Metadata.Version + 1)), [.. images])));
+        Metadata = Metadata.Apply(
+            new MetadataEvent.TopicCreated(new TopicImage(name, new TopicId((UInt128)(Metadata.Version + 1)), [.. images])));
     }
 
     public void AddPartitions(string name, int partitions)
     {
         var topic = Metadata.Topic(name)!;
         Metadata = Metadata.Apply(new MetadataEvent.PartitionsAdded(topic.Id,
-            [.. Enumerable.Range(topic.Partitions.Length, partitions - topic.Partitions.Length).Select(i => PartitionImage.New(i, [new BrokerId(1)]))]));
+            [.. Enumerable.Range(topic.Partitions.Length, partitions - topic.Partitions.Length)
+                .Select(i => PartitionImage.New(i, [new BrokerId(1)]))]));
     }
 
     public Ticket NextTicket() => new(++_lastTicket);
@@ -100,7 +102,8 @@ internal sealed class GroupBench
     public void Ack(ErrorCode error = ErrorCode.None)
     {
         var append = Unacknowledged.Dequeue();
-        if (error is not ErrorCode.None) Log.RemoveAll(append.Records.ToHashSet<OffsetsRecord>(ReferenceEqualityComparer.Instance).Contains);
+        if (error is not ErrorCode.None)
+            Log.RemoveAll(append.Records.ToHashSet<OffsetsRecord>(ReferenceEqualityComparer.Instance).Contains);
         Run(Group.Step(new GroupInput.Appended(append.Id, error), Now, Metadata));
     }
 

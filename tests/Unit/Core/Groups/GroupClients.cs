@@ -142,7 +142,8 @@ internal sealed class ConsumerClient(GroupBench bench, string? instance) : Group
         var saysOwned = all || _next is not null;
         _next = null;
         _sendsAll = false;
-        Ask(ticket => new GroupInput.ConsumerHeartbeat(ticket, MemberId, Epoch, instance, null, all ? TimeSpan.FromHours(1) : null, "client", "/h",
+        Ask(ticket =>
+            new GroupInput.ConsumerHeartbeat(ticket, MemberId, Epoch, instance, null, all ? TimeSpan.FromHours(1) : null, "client", "/h",
             all ? ["t"] : null, null, null, saysOwned ? owned : null));
     }
 
@@ -158,7 +159,8 @@ internal sealed class ConsumerClient(GroupBench bench, string? instance) : Group
                 Owned.Clear();
                 (Epoch, _next) = (0, null);
                 break;
-            case GroupReply.Heartbeat { Error: ErrorCode.UnreleasedInstanceId or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable }:
+            case GroupReply.Heartbeat { Error: ErrorCode.UnreleasedInstanceId or ErrorCode.CoordinatorLoadInProgress
+                or ErrorCode.CoordinatorNotAvailable }:
                 ResponseLost();
                 break;
             default:
@@ -171,7 +173,8 @@ internal sealed class ConsumerClient(GroupBench bench, string? instance) : Group
 
     protected override void SessionLost() => (_sendsAll, _next) = (true, null);
 
-    protected override void Leave() => Bench.Send(new GroupInput.ConsumerHeartbeat(Bench.NextTicket(), MemberId, instance is null ? -1 : -2, instance,
+    protected override void Leave() =>
+        Bench.Send(new GroupInput.ConsumerHeartbeat(Bench.NextTicket(), MemberId, instance is null ? -1 : -2, instance,
         null, null, "client", "/h", null, null, null, null));
 }
 
@@ -196,7 +199,8 @@ internal sealed class ClassicClient(GroupBench bench, bool isCooperative) : Grou
             ImmutableArray<MemberProtocol> protocols = isCooperative
                 ? [new("cooperative-sticky", bytes)]
                 : [new("cooperative-sticky", bytes), new("range", bytes)]; // As during a change from eager to cooperative clients.
-            Ask(ticket => new GroupInput.Join(ticket, MemberId, null, "client", "/h", TimeSpan.FromSeconds(10), TimeSpan.FromHours(1), "consumer",
+            Ask(ticket =>
+                new GroupInput.Join(ticket, MemberId, null, "client", "/h", TimeSpan.FromSeconds(10), TimeSpan.FromHours(1), "consumer",
                 protocols, Bench.NextMemberId("classic"), RequiresKnownMemberId: true, SupportsSkippingAssignment: true));
         }
         else if (_mustSync) Ask(ticket => new GroupInput.Sync(ticket, MemberId, null, Epoch, "consumer", _protocol, []));

@@ -131,7 +131,8 @@ public class GroupHistoryTests
         SyncAndBeat();
         Rejoin("a", Cooperative("u"), "cached metadata has changed");
         Rejoin("b", Cooperative("u"));
-        Assert.Equal("3: 2 members: a has changed its subscription: cached metadata has changed, b has changed its subscription", History()[^1]);
+        Assert.Equal(
+            "3: 2 members: a has changed its subscription: cached metadata has changed, b has changed its subscription", History()[^1]);
     }
 
     [Fact]
@@ -244,7 +245,8 @@ public class GroupHistoryTests
     [Fact]
     public void Records_have_a_time_a_generation_the_number_of_members_and_the_reasons()
     {
-        var stored = new OffsetsRecord.HistoryStored("g", [new(DateTimeOffset.UnixEpoch.AddMilliseconds(258), 7, 2, ["a", "b"]), new(GroupBench.Start, 8, 0, [])]);
+        var stored = new OffsetsRecord.HistoryStored(
+            "g", [new(DateTimeOffset.UnixEpoch.AddMilliseconds(258), 7, 2, ["a", "b"]), new(GroupBench.Start, 8, 0, [])]);
         var (key, value) = OffsetsRecordCodec.Write(stored);
         Assert.Equal("03e8" + "000167", Convert.ToHexStringLower(key));
         Assert.StartsWith(
@@ -276,7 +278,8 @@ public class GroupHistoryTests
     private void Rejoin(string instance, ImmutableArray<MemberProtocol>? protocols = null, string? reason = null)
     {
         var id = _bench.Group.Describe().Members.Single(each => each.InstanceId == instance).MemberId;
-        _bench.Send(new GroupInput.Join(_bench.NextTicket(), id, instance, "client", "/h", TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(60), "consumer",
+        _bench.Send(new GroupInput.Join(
+            _bench.NextTicket(), id, instance, "client", "/h", TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(60), "consumer",
             protocols ?? GroupBench.Protocols("range"), "", RequiresKnownMemberId: true, SupportsSkippingAssignment: true, reason));
     }
 

@@ -114,5 +114,6 @@ public sealed class ShareMembershipTests
         return Assert.IsType<GroupReply.Heartbeat>(_bench.Replies[ticket]);
     }
 
-    private static int[] PartitionsOf(GroupReply.Heartbeat reply) => [.. reply.Assignment!.Value.SelectMany(topic => topic.Partitions).Order()];
+    private static int[] PartitionsOf(GroupReply.Heartbeat reply) =>
+        [.. reply.Assignment!.Value.SelectMany(topic => topic.Partitions).Order()];
 }

@@ -7,7 +7,8 @@ using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Core.Metadata;
 
-/// <summary>The lease of a broker ends when its process was paused or the other brokers are unreachable. All other brokers keep their leases.</summary>
+/// <summary>The lease of a broker ends when its process was paused or the other brokers are unreachable. All other brokers keep their
+/// leases.</summary>
 public class BrokerLeaseTests
 {
     private static readonly BrokerId Self = new(1);

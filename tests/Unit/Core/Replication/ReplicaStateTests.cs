@@ -135,7 +135,8 @@ public sealed class ReplicaStateTests
     [InlineData(true, 1)] // The size of the records is not known.
     public void Records_that_a_new_leader_had_before_end_the_wait_of_a_consumer(bool hasRestarted, int expected)
     {
-        var follower = Opened(logEnd: hasRestarted ? 5 : 0).ChangeRole(Image(One, Two).LedBy(Two), new(hasRestarted ? 5 : 0), 1, TimeSpan.Zero);
+        var follower = Opened(logEnd: hasRestarted ? 5 : 0)
+            .ChangeRole(Image(One, Two).LedBy(Two), new(hasRestarted ? 5 : 0), 1, TimeSpan.Zero);
         if (!hasRestarted) Assert.IsType<FollowerState>(follower).Appended(new(5), Offset.Zero, 50);
         var leader = Assert.IsType<LeaderState>(follower.ChangeRole(Image(One, Two).LedBy(One, 2), new(5), 1, TimeSpan.Zero));
         leader.DelayFetch(new(1), Offset.Zero, leader.LeaderEpoch, toLogEnd: false);

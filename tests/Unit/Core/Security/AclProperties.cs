@@ -64,7 +64,8 @@ public class AclProperties
                 var set = c.acls.Aggregate(AclSet.Empty, (all, acl) => all.Add(acl));
                 var rights = new ClientRights(new([], c.open), new KafkaPrincipal(KafkaPrincipal.User, "alice"), "10.0.0.1", () => set);
                 // Each pattern's own name, and a longer one that no other pattern has.
-                var names = c.acls.Where(acl => !acl.IsForAll()).SelectMany(acl => new[] { acl.ResourceName, acl.ResourceName + "?" }).Append("?");
+                var names = c.acls.Where(acl => !acl.IsForAll())
+                    .SelectMany(acl => new[] { acl.ResourceName, acl.ResourceName + "?" }).Append("?");
                 Assert.Equal(
                     names.Any(name => IsAllowed(c.acls, "User:alice", "10.0.0.1", AclOperation.Write, name, c.open)),
                     rights.HasForAny(new Right(AclOperation.Write, AclResourceType.Topic)));
@@ -74,7 +75,8 @@ public class AclProperties
     public void A_super_user_has_all_rights_whatever_the_acls_deny()
     {
         var set = AclSet.Empty.Add(new(
-            AclResourceType.Topic, AclMatching.Any, AclPatternType.Literal, AclMatching.AnyUser, AclMatching.Any, AclOperation.All, AclPermission.Deny));
+            AclResourceType.Topic, AclMatching.Any, AclPatternType.Literal, AclMatching.AnyUser, AclMatching.Any, AclOperation.All,
+            AclPermission.Deny));
         var policy = new AclPolicy(FrozenSet.Create("User:admin"), AllowsWithoutAcl: false);
         var read = new Right(AclOperation.Read, AclResourceType.Topic);
         Assert.True(new ClientRights(policy, new("User", "admin"), "h", () => set).Check(read, "orders"));
@@ -110,7 +112,8 @@ public class AclProperties
     public void A_repeated_check_does_not_allocate()
     {
         var set = AclSet.Empty.Add(new(
-            AclResourceType.Topic, "orders", AclPatternType.Literal, "User:alice", AclMatching.Any, AclOperation.Write, AclPermission.Allow));
+            AclResourceType.Topic, "orders", AclPatternType.Literal, "User:alice", AclMatching.Any, AclOperation.Write,
+            AclPermission.Allow));
         var rights = new ClientRights(new([], false), new("User", "alice"), "h", () => set);
         var write = new Right(AclOperation.Write, AclResourceType.Topic);
         rights.Check(write, "orders"u8);
@@ -127,7 +130,8 @@ public class AclProperties
         if (ofTopic.Count == 0) return open;
         var ofClient = ofTopic.Where(acl => acl.Principal is "User:*" || acl.Principal == user)
             .Where(acl => acl.Host is "*" || acl.Host == host).ToList();
-        if (ofClient.Exists(acl => acl.PermissionType == AclPermission.Deny && (acl.Operation == operation || acl.Operation == AclOperation.All)))
+        if (ofClient.Exists(
+            acl => acl.PermissionType == AclPermission.Deny && (acl.Operation == operation || acl.Operation == AclOperation.All)))
             return false;
         AclOperation[] enough = operation switch
         {
@@ -136,6 +140,7 @@ public class AclProperties
             AclOperation.DescribeConfigs => [AclOperation.DescribeConfigs, AclOperation.AlterConfigs],
             _ => [operation],
         };
-        return ofClient.Exists(acl => acl.PermissionType == AclPermission.Allow && (acl.Operation == AclOperation.All || enough.Contains(acl.Operation)));
+        return ofClient.Exists(
+            acl => acl.PermissionType == AclPermission.Allow && (acl.Operation == AclOperation.All || enough.Contains(acl.Operation)));
     }
 }

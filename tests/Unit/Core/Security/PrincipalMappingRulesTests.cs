@@ -5,7 +5,8 @@ namespace ActorBroker.Tests.Unit.Core.Security;
 public sealed class PrincipalMappingRulesTests
 {
     /// <summary>The example of KIP-371.</summary>
-    private const string Example = "RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/, RULE:^CN=(.*?),OU=(.*?),O=(.*?),L=(.*?),ST=(.*?),C=(.*?)$/$1@$2/L,"
+    private const string Example =
+        "RULE:^CN=(.*?),OU=ServiceUsers.*$/$1/, RULE:^CN=(.*?),OU=(.*?),O=(.*?),L=(.*?),ST=(.*?),C=(.*?)$/$1@$2/L,"
         + "RULE:^.*[Cc][Nn]=([a-zA-Z0-9.]*).*$/$1/U,DEFAULT";
 
     [Theory]

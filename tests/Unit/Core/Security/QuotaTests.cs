@@ -13,7 +13,8 @@ public class QuotaTests
     /// <summary>From the most to the least specific one, as in Kafka's documentation.</summary>
     private static readonly QuotaEntity[] Order =
     [
-        new("alice", "app"), new("alice", ""), new("", "app"), new("", ""), new("alice", null), new("", null), new(null, "app"), new(null, ""),
+        new("alice", "app"), new("alice", ""), new("", "app"), new("", ""), new("alice", null), new("", null), new(null, "app"),
+        new(null, ""),
     ];
 
     [Fact]

@@ -22,7 +22,8 @@ public sealed class ScramTests
         var first = client.Next([])!;
         Assert.Equal($"n,,n=user,r={clientNonce}", Encoding.UTF8.GetString(first));
         var challenge = ((SaslStep.Continue)server.Next(first)).Reply;
-        Assert.Equal($"r={clientNonce}%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", Encoding.UTF8.GetString(challenge));
+        Assert.Equal(
+            $"r={clientNonce}%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", Encoding.UTF8.GetString(challenge));
         var proof = client.Next(challenge)!;
         Assert.EndsWith(",p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=", Encoding.UTF8.GetString(proof), StringComparison.Ordinal);
         var accepted = (SaslStep.Accepted)server.Next(proof);
@@ -65,7 +66,8 @@ public sealed class ScramTests
     public void An_unknown_user_gets_the_same_challenge_each_time()
     {
         static string ChallengeOf(string user) => Encoding.UTF8.GetString(((SaslStep.Continue)new ScramServer(
-            ScramMechanism.Sha256, name => Decoys.Of(name, ScramMechanism.Sha256), "n2").Next(Encoding.UTF8.GetBytes($"n,,n={user},r=n1"))).Reply);
+            ScramMechanism.Sha256, name => Decoys.Of(name, ScramMechanism.Sha256), "n2")
+                .Next(Encoding.UTF8.GetBytes($"n,,n={user},r=n1"))).Reply);
 
         Assert.Equal(ChallengeOf("nobody"), ChallengeOf("nobody"));
         Assert.NotEqual(ChallengeOf("nobody"), ChallengeOf("somebody"));
@@ -83,7 +85,8 @@ public sealed class ScramTests
         var decoys = users.ConvertAll(user => new DecoyCredentials([1, 2, 3], real).Of(user, ScramMechanism.Sha256));
         Assert.InRange(decoys.Count(decoy => decoy.Iterations == 4096), 50, 150);
         Assert.All(decoys, decoy => Assert.Equal(
-            decoy.Iterations == 8192 ? (6, true) : (5, false), (decoy.Salt.Length, decoy.Salt.All(each => char.IsAsciiLetterOrDigit((char)each)))));
+            decoy.Iterations == 8192 ? (6, true) : (5, false),
+            (decoy.Salt.Length, decoy.Salt.All(each => char.IsAsciiLetterOrDigit((char)each)))));
 
         // Adding or removing a user changes few decoys. Otherwise an attacker could recognize decoys by their changes.
         var later = new DecoyCredentials([1, 2, 3], real.Skip(1));

@@ -33,8 +33,8 @@ public sealed class SharePartitionProperties
         public World(bool hasDeadLetterTopic)
         {
             _settings = new(
-                LockDuration: TimeSpan.FromSeconds(30), MaxDeliveries: 3, MaxLocks: 20, Backoff: TimeSpan.FromSeconds(5), BackoffMultiplier: 2,
-                MaxBackoff: TimeSpan.FromSeconds(60), hasDeadLetterTopic);
+                LockDuration: TimeSpan.FromSeconds(30), MaxDeliveries: 3, MaxLocks: 20, Backoff: TimeSpan.FromSeconds(5),
+                BackoffMultiplier: 2, MaxBackoff: TimeSpan.FromSeconds(60), hasDeadLetterTopic);
             _partition = SharePartition.Restore(new(Offset.Zero, []), _settings, _now);
         }
 

@@ -322,7 +322,8 @@ public sealed class TransactionalProducerTests
             var written = markers.Partitions.Where(_ => !Fails()).ToImmutableArray();
             foreach (var partition in written) Markers.Add((markers.Commits ? "commit" : "abort", partition.Partition));
             // Transactions of version 0 share an epoch, so only those with their own can be told apart here.
-            var transaction = markers.Producer with { Epoch = (short)(markers.Producer.Epoch + (Producer.State!.ClientVersion < 2 ? 10_000 : 0)) };
+            var transaction =
+                markers.Producer with { Epoch = (short)(markers.Producer.Epoch + (Producer.State!.ClientVersion < 2 ? 10_000 : 0)) };
             if (Producer.State.ClientVersion >= 2 && !written.IsEmpty)
                 (_outcomes.TryGetValue(transaction, out var known) ? known : _outcomes[transaction] = []).Add(markers.Commits);
             if (!Fails()) _inputs.Enqueue(new TransactionInput.MarkersWritten(

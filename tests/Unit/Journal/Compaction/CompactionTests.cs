@@ -328,7 +328,8 @@ public sealed class CompactionTests
                     break;
                 case < 9:
                     log.Commit();
-                    if (log.Compact(now, maxKeyBytes: random.Next(3) == 0 ? 24 * random.Next(1, 6) : 10_000)) model.Compact(log.CleanedUpTo, now);
+                    if (log.Compact(now, maxKeyBytes: random.Next(3) == 0 ? 24 * random.Next(1, 6) : 10_000))
+                        model.Compact(log.CleanedUpTo, now);
                     break;
                 default:
                     var checkpoint = CheckpointedOffsets.None with

@@ -20,11 +20,13 @@ public sealed class TransactionTests
     [Fact]
     public void Consumers_read_only_committed_records_before_the_last_stable_offset() => ForAnySeed(ReadsOnlyCommitted);
 
-    /// <summary>Recovery empties the index, the process is killed, the next one stops cleanly, and a power cut brings back the entries.</summary>
+    /// <summary>Recovery empties the index, the process is killed, the next one stops cleanly, and a power cut brings back the
+    /// entries.</summary>
     [Fact]
     public void Aborted_transactions_that_were_lost_do_not_hide_later_records_at_their_offsets() => ReadsOnlyCommitted(1364681753);
 
-    /// <summary>Recovery drops segments, new records fill the gap before them, and a power cut undoes the renaming of their files.</summary>
+    /// <summary>Recovery drops segments, new records fill the gap before them, and a power cut undoes the renaming of their
+    /// files.</summary>
     [Fact]
     public void Segments_that_recovery_has_dropped_do_not_return() => ReadsOnlyCommitted(1671556428);
 
@@ -119,7 +121,8 @@ public sealed class TransactionTests
         Assert.False(transactions.IsAborted(batch with { BaseOffset = new(30) }));
     }
 
-    /// <summary>Otherwise the consumer got the aborted records of the old segment, and the index of the new one, which does not know them.</summary>
+    /// <summary>Otherwise the consumer got the aborted records of the old segment, and the index of the new one, which does not know
+    /// them.</summary>
     [Fact]
     public void A_compaction_during_a_read_does_not_reveal_aborted_records()
     {
@@ -219,7 +222,8 @@ public sealed class TransactionTests
                 var previous = _entries.LastOrDefault(
                     entry => entry.Key is null && entry.Producer == marker.Producer && entry.Offset < marker.Offset)?.Offset ?? -1;
                 foreach (var entry in _entries)
-                    if (entry.Producer == marker.Producer && entry.Offset > previous && entry.Offset < marker.Offset) entry.IsCommitted = null;
+                    if (entry.Producer == marker.Producer && entry.Offset > previous && entry.Offset < marker.Offset)
+                        entry.IsCommitted = null;
             }
             _entries.RemoveAll(entry => entry.Offset >= end.Value);
         }

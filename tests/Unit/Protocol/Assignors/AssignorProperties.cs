@@ -125,7 +125,9 @@ public sealed class AssignorProperties
             .. Enumerable.Range(0, random.Next(5)).Select(i => (Name: $"t{i}", Count: random.Next(1, 9)))
                 .Select(topic => new AssignableTopic(topic.Name, topic.Count)
                 {
-                    Racks = !hasRacks ? [] : [.. Enumerable.Range(0, topic.Count).Select(_ => racks.Where(_ => random.Next(2) == 0).ToHashSet())],
+                    Racks = !hasRacks
+                        ? []
+                        : [.. Enumerable.Range(0, topic.Count).Select(_ => racks.Where(_ => random.Next(2) == 0).ToHashSet())],
                 }),
         ];
         var all = topics.SelectMany(t => Enumerable.Range(0, t.Partitions).Select(p => new TopicPartition(t.Name, p))).ToList();

@@ -6,7 +6,8 @@ public sealed class AssignorTests
 {
     [Fact]
     public void Without_topics_each_member_gets_an_empty_assignment() =>
-        Assert.All(AssignorList.All, assignor => Assert.Equal(" | ", Example.Text(assignor.Assign([], Example.Members("a gone owns=gone0; b t")))));
+        Assert.All(AssignorList.All, assignor =>
+            Assert.Equal(" | ", Example.Text(assignor.Assign([], Example.Members("a gone owns=gone0; b t")))));
 
     [Fact]
     public void A_group_without_members_gets_an_empty_assignment() =>

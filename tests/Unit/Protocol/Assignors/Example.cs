@@ -9,7 +9,8 @@ internal static class Example
     private static readonly string[] RackNames = ["a", "b", "c", "d"];
 
     /// <param name="text">Name and number of partitions: <c>"t:3 u:1"</c>.</param>
-    /// <param name="racks">The n-th partition of all topics has its replicas on the n-th and the following of these racks; 0: none is known.</param>
+    /// <param name="racks">The n-th partition of all topics has its replicas on the n-th and the following of these racks; 0: none is
+    /// known.</param>
     public static AssignableTopic[] Topics(string text, int racks = 0, int replicas = 0)
     {
         var n = 0;
@@ -25,7 +26,8 @@ internal static class Example
     public static List<MemberSubscription> Members(string text) => [.. Words(text, ';').Select(member =>
     {
         var words = Words(member, ' ');
-        string Value(string name) => words.FirstOrDefault(word => word.StartsWith(name + "=", StringComparison.Ordinal))?[(name.Length + 1)..] ?? "";
+        string Value(string name) =>
+            words.FirstOrDefault(word => word.StartsWith(name + "=", StringComparison.Ordinal))?[(name.Length + 1)..] ?? "";
         return new MemberSubscription(words[0], Value("instance") is { Length: > 0 } instance ? instance : null, Words(words[1], ','),
             [.. Words(Value("owns"), ',').Select(p => new TopicPartition(p[..^1], p[^1] - '0'))],
             Value("generation") is { Length: > 0 } generation ? int.Parse(generation) : 1)

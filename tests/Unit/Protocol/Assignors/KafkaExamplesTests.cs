@@ -31,7 +31,8 @@ public sealed class KafkaExamplesTests
     [Theory]
     [InlineData("p:5 q:5 r:5", 3, 1, Alike, "p0 p1 q0 q1 r0 r1 | p2 p3 q2 q3 r2 r3 | p4 q4 r4")]
     [InlineData("p:5 q:5 r:5", 3, 2, Different, "p2 q0 q1 q3 r2 | p0 p3 q2 q4 r0 r3 | p1 p4 r1 r4")]
-    [InlineData("p:6 q:6 r:2 s:2", 2, 1, "w p,q rack=a; x p,q rack=b; y r,s rack=b; z r,s rack=a", "p0 p2 p4 q0 q2 q4 | p1 p3 p5 q1 q3 q5 | r1 s1 | r0 s0")]
+    [InlineData("p:6 q:6 r:2 s:2", 2, 1, "w p,q rack=a; x p,q rack=b; y r,s rack=b; z r,s rack=a",
+        "p0 p2 p4 q0 q2 q4 | p1 p3 p5 q1 q3 q5 | r1 s1 | r0 s0")]
     [InlineData("p:6 q:6 r:2 s:2", 3, 1, "w p,q,r,s rack=a; x p,q,r,s rack=b; y p,q,r,s rack=b; z p,q,r,s rack=a",
         "p0 p3 q0 q3 r0 s0 | p1 p4 q1 q4 r1 s1 | p2 q2 | p5 q5")]
     [InlineData("p:6 q:6 r:2 s:2 t:4 u:4", 3, 2, "x p,q,r,s,t,u rack=a; y p,q,r,s,t,u rack=b; z p,q,r,s,t,u rack=c",
@@ -51,7 +52,8 @@ public sealed class KafkaExamplesTests
 
     [Theory]
     [InlineData("t:2 u:2 v:2 w:2", "C0 t,u,v,w; C1 t,u,v,w; C2 t,u,v,w", "t0 u1 w0 | t1 v0 w1 | u0 v1")]
-    [InlineData("t:2 u:2 v:2 w:2", "C0 t,u,v,w owns=t0,u1,w0; C2 t,u,v,w owns=u0,v1", "t0 t1 u1 w0 | u0 v0 v1 w1")] // As Kafka's code; its text is older.
+    // As Kafka's code; its text is older.
+    [InlineData("t:2 u:2 v:2 w:2", "C0 t,u,v,w owns=t0,u1,w0; C2 t,u,v,w owns=u0,v1", "t0 t1 u1 w0 | u0 v0 v1 w1")]
     [InlineData("t:1 u:2 v:3", "C0 t; C1 t,u; C2 t,u,v", "t0 | u0 u1 | v0 v1 v2")]
     [InlineData("t:1 u:2 v:3", "C1 t,u owns=u0,u1; C2 t,u,v owns=v0,v1,v2", "t0 u0 u1 | v0 v1 v2")]
     [InlineData("t:3 u:2", "c1 t; c2 t,u; c3 t", "t0 t2 | u0 u1 | t1")]
@@ -69,7 +71,8 @@ public sealed class KafkaExamplesTests
     [InlineData("t:4", "c1 t owns=t0,t1; c2 t owns=t0,t2; c3 t", "t1 t3 | t2 | t0")]
     [InlineData("t:3 u:3", "c1 t,u owns=t0,t2,u1 generation=10; c2 t,u owns=t0,t2,u1 generation=9", "t0 t2 u1 | t1 u0 u2")]
     [InlineData("t:3 u:3", "c1 t,u owns=t0,u1,t1 generation=10; c2 t,u owns=t0,u1,u2 generation=8", "t0 t1 u1 | t2 u0 u2")]
-    [InlineData("t:3 u:3 v:3", "c1 t,u,v owns=t0,u0,v0 generation=10; c2 t,u,v owns=t1,u1,v1 generation=9; c3 t,u,v owns=u1,v0,v2 generation=8",
+    [InlineData(
+        "t:3 u:3 v:3", "c1 t,u,v owns=t0,u0,v0 generation=10; c2 t,u,v owns=t1,u1,v1 generation=9; c3 t,u,v owns=u1,v0,v2 generation=8",
         "t0 u0 v0 | t1 u1 v1 | t2 u2 v2")]
     public void Sticky_members_that_claim_the_same_partition(string topics, string members, string expected) =>
         Check("sticky", Example.Topics(topics), members, expected);
@@ -97,7 +100,8 @@ public sealed class KafkaExamplesTests
         Check("cooperative-sticky", Example.Topics(topics), members, expected);
 
     [Theory]
-    [InlineData("x p,q,r rack=a owns=p0,p1,p2,p3,p4; y p,q,r rack=b owns=p5,q0,q1,q2,q3; z p,q,r rack=c owns=q4,q5,q6,r0,r1", "p0 p3 | q1 | q5 r1")]
+    [InlineData(
+        "x p,q,r rack=a owns=p0,p1,p2,p3,p4; y p,q,r rack=b owns=p5,q0,q1,q2,q3; z p,q,r rack=c owns=q4,q5,q6,r0,r1", "p0 p3 | q1 | q5 r1")]
     [InlineData("x p,q,r rack=a owns=p0,p1,p2,p3,p4; y p,q,r rack=b owns=p5,q0,q1,q2,q3; z p,r rack=c owns=q4,q5,q6,r0,r1", "p3 | q1 | r1")]
     [InlineData("x p,q,r rack=a owns=p3; y p,q,r rack=b owns=q1; z p,r rack=c owns=r1", "p3 q0 q2 q3 q6 | p4 q1 q4 q5 r0 | p0 p1 p2 p5 r1")]
     public void Cooperative_sticky_members_revoke_partitions_on_other_racks(string members, string expected) =>

@@ -24,7 +24,8 @@ public sealed class RecordBatchRewriterTests
             BaseSequence = 50,
         });
         for (var i = 0; i < 10; i++)
-            builder.Append(1000 - i, $"key-{i}".Utf8(), i % 4 == 0 ? null : $"{i}".Utf8(), [new RecordHeader("h", [1, 2]), new("none", null)]);
+            builder.Append(
+                1000 - i, $"key-{i}".Utf8(), i % 4 == 0 ? null : $"{i}".Utf8(), [new RecordHeader("h", [1, 2]), new("none", null)]);
         var original = builder.Build();
         var rewritten = Rewrite(original, deleteHorizonMs, record => record.OffsetDelta % 2 == 0);
 

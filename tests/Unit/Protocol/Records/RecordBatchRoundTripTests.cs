@@ -142,7 +142,8 @@ public sealed class RecordBatchRoundTripTests
         var one = Batch.Of("a");
         byte[] twice = [.. one, .. one.AsSpan(RecordBatchHeader.SizeBytes)];
         AssertUnreadable(twice.With(
-            header => header with { RecordCount = 2, LastOffsetDelta = 1, LengthAfterPrefix = twice.Length - RecordBatchHeader.PrefixBytes }));
+            header =>
+                header with { RecordCount = 2, LastOffsetDelta = 1, LengthAfterPrefix = twice.Length - RecordBatchHeader.PrefixBytes }));
     }
 
     private static void AssertUnreadable(byte[] batch)

@@ -31,7 +31,8 @@ public sealed class ActivityTests
         Assert.Null(activity.Groups[0].CaughtUpIn);
     }
 
-    private static TopSample Sample(int second, Dictionary<TopicPartition, Offset> ends, Dictionary<TopicPartition, Offset> committed) => new(
+    private static TopSample Sample(int second, Dictionary<TopicPartition, Offset> ends, Dictionary<TopicPartition, Offset> committed) =>
+        new(
         DateTimeOffset.UnixEpoch.AddSeconds(second), ends, new Dictionary<string, long> { ["orders"] = 1000 },
         new Dictionary<string, (string, Dictionary<TopicPartition, Offset>)> { ["readers"] = ("Stable", committed) });
 }

@@ -9,7 +9,8 @@ public sealed class StopCheckTests
 {
     [Theory]
     [InlineData("012", "012", "012", 2, true)]
-    [InlineData("012", "12", "012", 2, false)] // Broker 0 has just started and is catching up. Without broker 1, only one replica would be in sync.
+    // Broker 0 has just started and is catching up. Without broker 1, only one replica would be in sync.
+    [InlineData("012", "12", "012", 2, false)]
     [InlineData("01", "01", "012", 2, true)] // The partition needs all of its replicas.
     [InlineData("12", "12", "12", 1, false)] // Broker 0 is down, and broker 2 alone is no majority of the voters.
     [InlineData("1", "1", "1", 1, false)]
@@ -47,7 +48,8 @@ public sealed class StopCheckTests
         new()
         {
             ControllerId = new(2),
-            Brokers = [.. Ids("0123").Select(id => new DescribeClusterResponse.Broker(id, "h", 9092, null, IsFenced: !Ids(running).Contains(id)))],
+            Brokers = [.. Ids("0123")
+                .Select(id => new DescribeClusterResponse.Broker(id, "h", 9092, null, IsFenced: !Ids(running).Contains(id)))],
         },
         Ids(voters),
         Ids(notCounting),

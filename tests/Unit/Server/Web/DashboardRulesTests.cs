@@ -9,7 +9,8 @@ namespace ActorBroker.Tests.Unit.Server.Web;
 public sealed class DashboardRulesTests
 {
     private static readonly DescribeGroupsResponse.Member[] Members =
-        [new() { MemberId = "m0", ClientId = "client-0", ClientHost = "/10.0.0.1" }, new() { MemberId = "m1", ClientId = "client-1", ClientHost = "/10.0.0.2" }];
+        [new() { MemberId = "m0", ClientId = "client-0", ClientHost = "/10.0.0.1" },
+            new() { MemberId = "m1", ClientId = "client-1", ClientHost = "/10.0.0.2" }];
 
     [Fact]
     public void A_rate_is_that_of_the_last_seconds()
@@ -72,7 +73,8 @@ public sealed class DashboardRulesTests
     {
         var history = new ClusterHistory();
         var cluster = new DescribeClusterResponse();
-        MetadataResponse.Topic[] topics = [new() { Name = "orders", Partitions = [new() { LeaderId = new(leader), ReplicaNodes = [new(1)], IsrNodes = [new(1)] }] }];
+        MetadataResponse.Topic[] topics =
+            [new() { Name = "orders", Partitions = [new() { LeaderId = new(leader), ReplicaNodes = [new(1)], IsrNodes = [new(1)] }] }];
         history.Add(ClusterHealth.Of(cluster, silent: [new(2)], topics, [], [], []), cluster, topics, []);
         history.AddGroups([new("g", "consumer", "Empty", "classic")]);
         history.AddEnds(0, [new(new("orders", 0), new() { Offset = new(100) })]);
@@ -131,19 +133,26 @@ public sealed class DashboardRulesTests
         var stuck = Advise(2, standsStill: 90, (0, 900, 60, 0, 10), (1, 10, 1, 1, 10)).Single();
         Assert.Equal("actorbroker groups reset-offsets g --topic orders:0 --to-offset 101 --execute", stuck.Command);
         Assert.Equal(100, stuck.Record);
-        Assert.Contains("that all of them need", Advise(2, standsStill: 90, (0, 900, 60, 0, 10), (1, 900, 60, 1, 10)).Single().Text, StringComparison.Ordinal);
-        Assert.Contains("client-1 at 10.0.0.2 is slower", Advise(2, (0, 10, 1, 0, 10), (1, 900, 60, 1, 10)).Single().Text, StringComparison.Ordinal);
+        Assert.Contains("that all of them need", Advise(2, standsStill: 90, (0, 900, 60, 0, 10), (1, 900, 60, 1, 10)).Single().Text,
+            StringComparison.Ordinal);
+        Assert.Contains(
+            "client-1 at 10.0.0.2 is slower", Advise(2, (0, 10, 1, 0, 10), (1, 900, 60, 1, 10)).Single().Text, StringComparison.Ordinal);
         Assert.Contains("the same key", Advise(2, (0, 10, 1, 0, 10), (1, 900, 60, 1, 100)).Single().Text, StringComparison.Ordinal);
-        Assert.Contains("up to 4", Advise(2, (0, 900, 60, 0, 10), (1, 900, 60, 1, 10), (2, 900, 60, 0, 10), (3, 900, 60, 1, 10)).Single().Text, StringComparison.Ordinal);
-        Assert.Equal("actorbroker topics alter orders --partitions 4", Advise(2, (0, 900, 60, 0, 10), (1, 900, 60, 1, 10)).Single().Command);
-        var shared = new PartitionPace(new GroupLag(new("orders", 0), new Offset(0), new Offset(9), TimeSpan.FromMinutes(1), Members[0]), TimeSpan.Zero, 10);
-        Assert.Contains("more members than partitions", LagAdvisor.For("g", [shared], members: 1, isShare: true).Single().Text, StringComparison.Ordinal);
+        Assert.Contains("up to 4", Advise(2, (0, 900, 60, 0, 10), (1, 900, 60, 1, 10), (2, 900, 60, 0, 10), (3, 900, 60, 1, 10))
+            .Single().Text, StringComparison.Ordinal);
+        Assert.Equal(
+            "actorbroker topics alter orders --partitions 4", Advise(2, (0, 900, 60, 0, 10), (1, 900, 60, 1, 10)).Single().Command);
+        var shared = new PartitionPace(
+            new GroupLag(new("orders", 0), new Offset(0), new Offset(9), TimeSpan.FromMinutes(1), Members[0]), TimeSpan.Zero, 10);
+        Assert.Contains("more members than partitions", LagAdvisor.For("g", [shared], members: 1, isShare: true).Single().Text,
+            StringComparison.Ordinal);
     }
 
     /// <summary>A slow member reads a batch of one partition after the other.</summary>
     [Fact]
     public void Partitions_that_a_member_reads_in_turn_are_not_stuck() =>
-        Assert.Contains("up to 3", Advise(1, standsStill: 40, (0, 900, 60, 0, 10), (1, 900, 60, 0, 10), (2, 900, 60, 0, 10)).Single().Text, StringComparison.Ordinal);
+        Assert.Contains("up to 3", Advise(1, standsStill: 40, (0, 900, 60, 0, 10), (1, 900, 60, 0, 10), (2, 900, 60, 0, 10)).Single().Text,
+            StringComparison.Ordinal);
 
     [Theory]
     [InlineData(true, "topics", "create", "orders", "--config", "retention.ms=-1")]
@@ -176,7 +185,8 @@ public sealed class DashboardRulesTests
         const long Day = 86_400;
         var history = new ClusterHistory();
         for (var second = -60L * minutes; second <= 0; second += 10)
-            history.AddDisks(second * 1000, new(0), [new(ErrorCode.None, "/data", [], TotalBytes: 100 * Day, UsableBytes: (10 * Day) - used(second))]);
+            history.AddDisks(
+                second * 1000, new(0), [new(ErrorCode.None, "/data", [], TotalBytes: 100 * Day, UsableBytes: (10 * Day) - used(second))]);
         return history.Disks.Values.Single().FullInDays;
     }
 
@@ -184,10 +194,13 @@ public sealed class DashboardRulesTests
         Advise(members, standsStill: 0, partitions);
 
     /// <param name="standsStill">Seconds for the first partition, twice as many for the second, and so on.</param>
-    private static List<Advice> Advise(int members, int standsStill, params (int Id, long Lag, int Seconds, int? Member, double Arriving)[] partitions) =>
+    private static List<Advice> Advise(int members, int standsStill,
+        params (int Id, long Lag, int Seconds, int? Member, double Arriving)[] partitions) =>
     [
         .. LagAdvisor.For("g", [.. partitions.Select((p, i) => new PartitionPace(
-            new GroupLag(new("orders", p.Id), new Offset(100), new Offset(100 + p.Lag), TimeSpan.FromSeconds(p.Seconds), p.Member is { } m ? Members[m] : null),
+            new GroupLag(new("orders", p.Id), new Offset(100), new Offset(100 + p.Lag), TimeSpan.FromSeconds(p.Seconds), p.Member is { } m
+                ? Members[m]
+                : null),
             TimeSpan.FromSeconds(standsStill * (i + 1)), p.Arriving))], members),
     ];
 }

@@ -18,7 +18,8 @@ public sealed class GroupMetricsTests(WebFixture web) : IClassFixture<WebFixture
         await web.RunAsync("", "topics", "create", "damaged", "--partitions", "1");
         await ProduceDamagedAsync("damaged", DateTimeOffset.UtcNow.AddMinutes(-5).ToUnixTimeMilliseconds());
         await GroupOffsets.CommitAsync(
-            new(web.Client, "stuck"), Committer.NoMember, new Dictionary<TopicPartition, Offset> { [new("damaged", 0)] = Offset.Zero }, default);
+            new(web.Client, "stuck"), Committer.NoMember,
+            new Dictionary<TopicPartition, Offset> { [new("damaged", 0)] = Offset.Zero }, default);
         const string Lag = """actorbroker_consumergroup_lag_seconds{consumergroup="stuck",topic="damaged",partition="0"}""";
         Assert.InRange((await Scrape.ReadAsync(web.Http, Lag))[Lag], 300, 600);
         var group = await web.Http.GetFromJsonAsync<JsonElement>("/api/groups/stuck");

@@ -18,7 +18,8 @@ internal sealed class Scrape(string text)
     }
 
     /// <summary>Each metric has one type, before its first value.</summary>
-    public IEnumerable<string> Names => _lines.Where(line => line.StartsWith("# TYPE ", StringComparison.Ordinal)).Select(line => line.Split(' ')[2]);
+    public IEnumerable<string> Names =>
+        _lines.Where(line => line.StartsWith("# TYPE ", StringComparison.Ordinal)).Select(line => line.Split(' ')[2]);
 
     /// <param name="series">The metric's name and its labels, as in the text.</param>
     /// <returns>NaN if there is no such series.</returns>

@@ -34,7 +34,8 @@ public sealed class TrafficTests(WebFixture web) : IClassFixture<WebFixture>
         await web.RunAsync("", "consume", "late", "--group", "late", "--from-beginning", "--max-messages", "1");
         const string Lag = """actorbroker_consumergroup_lag_seconds{consumergroup="late",topic="late",partition="0"}""";
         var first = double.NaN;
-        await UntilAsync(async () => !double.IsNaN(first = (await Scrape.ReadAsync(web.Http))[Lag])); // A busy broker omits groups that take too long.
+        // A busy broker omits groups that take too long.
+        await UntilAsync(async () => !double.IsNaN(first = (await Scrape.ReadAsync(web.Http))[Lag]));
         Assert.InRange(first, 0, 180);
         await UntilAsync(async () => (await Scrape.ReadAsync(web.Http))[Lag] > first);
 
