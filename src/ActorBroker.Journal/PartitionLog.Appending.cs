@@ -202,4 +202,4 @@ internal sealed partial class PartitionLog
 
 /// <summary>The offsets of an appended batch.</summary>
 /// <param name="LogAppendTimeMs">The broker's time in the batch, or -1 if the batch has the producer's times.</param>
-public readonly record struct LogAppendInfo(Offset BaseOffset, Offset LastOffset, long LogAppendTimeMs);
+internal readonly record struct LogAppendInfo(Offset BaseOffset, Offset LastOffset, long LogAppendTimeMs);

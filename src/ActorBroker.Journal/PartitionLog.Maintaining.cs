@@ -7,7 +7,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal;
 
 /// <summary>This part removes records. A follower truncates the log's end, and DeleteRecords and retention delete at its start.</summary>
-public sealed partial class PartitionLog
+internal sealed partial class PartitionLog
 {
     /// <summary>Renamed segments whose files are removed after <c>file.delete.delay.ms</c>.</summary>
     private readonly Queue<DeletedSegment> _deleted = new();

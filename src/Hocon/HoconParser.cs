@@ -19,7 +19,7 @@ internal enum HoconCallbackType
 /// <param name="callbackType">The source of the include.</param>
 /// <param name="value">The name. A relative file is already combined with the folder of the file that includes it.</param>
 /// <returns>The text. Null or a <see cref="FileNotFoundException"/> means that the include was not found.</returns>
-public delegate Task<string> HoconIncludeCallbackAsync(HoconCallbackType callbackType, string value);
+internal delegate Task<string> HoconIncludeCallbackAsync(HoconCallbackType callbackType, string value);
 
 /// <summary>Parses HOCON text and resolves its substitutions.</summary>
 internal static class HoconParser

@@ -12,7 +12,7 @@ using static ActorBroker.Core.Configs.ConfigTypes;
 namespace ActorBroker.Core.Configs;
 
 /// <summary>A config of the broker that is the default of a topic's config. Its unit is <paramref name="Factor"/> times as large.</summary>
-public sealed record Synonym(string BrokerKey, long Factor)
+internal sealed record Synonym(string BrokerKey, long Factor)
 {
     public static implicit operator Synonym(string brokerKey) => new(brokerKey, 1);
 }

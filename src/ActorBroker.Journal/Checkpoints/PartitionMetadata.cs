@@ -5,7 +5,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal.Checkpoints;
 
 /// <summary>Reads and writes <c>partition.metadata</c>, which has the id of the topic that a partition's folder belongs to.</summary>
-public static class PartitionMetadata
+internal static class PartitionMetadata
 {
     public const string FileName = "partition.metadata";
     private const string IdKey = "topic_id: ";

@@ -16,7 +16,7 @@ namespace ActorBroker.Journal.Compaction;
 /// </summary>
 /// <remarks>Any thread may run a step, but only one step runs at a time. <see cref="Dispose"/> removes unfinished files, and must not run
 /// during a step.</remarks>
-public sealed class LogCompaction : IDisposable
+internal sealed class LogCompaction : IDisposable
 {
     private const int ChunkBytes = 1 << 20;
 

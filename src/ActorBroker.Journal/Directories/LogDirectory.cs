@@ -10,7 +10,7 @@ namespace ActorBroker.Journal.Directories;
 /// <summary>One of a broker's data directories (<c>log.dirs</c>): a folder for each partition, their checkpoints, and
 /// <c>meta.properties</c>. One process at a time may have it open. The class is thread-safe, because logs are opened and recovered in
 /// parallel.</summary>
-public sealed partial class LogDirectory : IDisposable
+internal sealed partial class LogDirectory : IDisposable
 {
     private const string LockFile = ".lock";
 
@@ -354,4 +354,4 @@ internal sealed record DirectoryOwner(string? ClusterId, BrokerId Broker, TopicI
 
 /// <summary>A partition's folder in a data directory.</summary>
 /// <param name="TopicId">The id is <see cref="TopicId.None"/> if the folder has none.</param>
-public sealed record FoundPartition(TopicPartition Partition, TopicId TopicId, string Directory);
+internal sealed record FoundPartition(TopicPartition Partition, TopicId TopicId, string Directory);

@@ -8,7 +8,7 @@ namespace ActorBroker.Journal.Directories;
 
 /// <summary>The file <c>meta.properties</c>, which names the cluster and the broker that a data directory belongs to.</summary>
 /// <param name="DirectoryId">Each directory of a broker has another id.</param>
-public sealed record MetaProperties(string ClusterId, BrokerId Broker, TopicId DirectoryId)
+internal sealed record MetaProperties(string ClusterId, BrokerId Broker, TopicId DirectoryId)
 {
     public const string FileName = "meta.properties";
 

@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 namespace ActorBroker.Journal.Files;
 
 /// <summary>A thread-safe disk in this process's memory, for an embedded broker without a data directory.</summary>
-public sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
+internal sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
 {
     private readonly Lock _names = new();
     private readonly Dictionary<string, MemoryFile> _files = new(StringComparer.Ordinal);

@@ -8,7 +8,7 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Journal.Inspection;
 
 /// <summary>Reads single files of a partition without changing them, for the command that prints their content.</summary>
-public static class SegmentDump
+internal static class SegmentDump
 {
     private const int TransactionEntryBytes = 34;
 
@@ -108,7 +108,7 @@ internal sealed record DumpedBatch(long Position, RecordBatchHeader Header, byte
 /// <summary>An entry of a <c>.txnindex</c>.</summary>
 /// <param name="LastOffset">The offset of the abort marker.</param>
 /// <param name="LastStableOffset">The last stable offset when the marker was written.</param>
-public sealed record AbortedTransaction(long ProducerId, Offset FirstOffset, Offset LastOffset, Offset LastStableOffset);
+internal sealed record AbortedTransaction(long ProducerId, Offset FirstOffset, Offset LastOffset, Offset LastStableOffset);
 
 /// <summary>An index entry that does not match the log.</summary>
 internal sealed record IndexMismatch(string Path, string Entry);

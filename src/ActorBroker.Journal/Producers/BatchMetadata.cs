@@ -5,7 +5,7 @@ namespace ActorBroker.Journal.Producers;
 
 /// <summary>One appended batch of an idempotent producer.</summary>
 /// <param name="OffsetDelta">The difference between the last offset and the base offset.</param>
-public readonly record struct BatchMetadata(int LastSequence, Offset LastOffset, int OffsetDelta, long TimestampMs)
+internal readonly record struct BatchMetadata(int LastSequence, Offset LastOffset, int OffsetDelta, long TimestampMs)
 {
     public Offset BaseOffset => new(LastOffset.Value - OffsetDelta);
 

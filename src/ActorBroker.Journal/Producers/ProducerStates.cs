@@ -7,7 +7,7 @@ namespace ActorBroker.Journal.Producers;
 /// <summary>The idempotent producers of a log (KIP-98, KIP-447): their epochs and last batches, which decide whether a client's next batch
 /// is appended, refused or a duplicate, and their open transactions. The class does no I/O. The log passes every batch to
 /// <see cref="Update"/>, in order, at appends and at recovery.</summary>
-public sealed class ProducerStates
+internal sealed class ProducerStates
 {
     private Dictionary<long, Producer>? _producers; // Most logs have no producers.
 
