@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker;
 
 /// <summary>A broker in this process, for tests and for programs with their own broker. The executable runs the same code.</summary>
-/// <remarks>If a cluster has removed the broker while it was away, the broker joins again by itself, with a new <see cref="System"/> and
-/// <see cref="Gateway"/>. Clients that have the old gateway go on with the new one.</remarks>
+/// <remarks>If a cluster has removed the broker while it was unreachable, the broker joins again by itself, with a new <see cref="System"/>
+/// and <see cref="Gateway"/>. Clients that have the old gateway continue with the new gateway.</remarks>
 public sealed class EmbeddedBroker : IAsyncDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
@@ -23,10 +23,10 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         Stopped = RunAsync(environment);
     }
 
-    /// <summary><c>broker.id</c>.</summary>
+    /// <summary>The broker's <c>broker.id</c>.</summary>
     public int Id => _host.Id.Value;
 
-    /// <summary><c>host:port</c>, for <c>bootstrap.servers</c> of Kafka clients.</summary>
+    /// <summary>The broker's address as <c>host:port</c>, for <c>bootstrap.servers</c> of Kafka clients.</summary>
     public string BootstrapServers => _host.BootstrapServers;
 
     /// <summary>Connects clients of <c>ActorBroker.Client</c> in this process, without a socket and without serialization.</summary>
@@ -74,8 +74,9 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation = default) =>
         new(await BrokerHost.StartAsync(options, environment, cancellation).ConfigureAwait(false), environment);
 
-    /// <summary>The broker that runs in a program's own actor system, see <see cref="EmbeddedBrokerOptions.ActorSystem"/>.</summary>
-    /// <exception cref="InvalidOperationException">No broker runs there.</exception>
+    /// <summary>Returns the broker that runs in a program's own actor system; see
+    /// <see cref="EmbeddedBrokerOptions.ActorSystem"/>.</summary>
+    /// <exception cref="InvalidOperationException">No broker runs in that actor system.</exception>
     public static EmbeddedBroker Get(ActorSystem system) =>
         SharedSystemBroker.Get(system).Broker
         ?? throw new InvalidOperationException(
@@ -95,13 +96,14 @@ public sealed class EmbeddedBroker : IAsyncDisposable
             var host = _host;
             using (_stop.Token.Register(host.BeginStop)) await host.Stopped.ConfigureAwait(false);
             if (!host.Rejoins) return;
-            await environment.Pool.SwitchTo(); // Creating an actor system blocks, and this thread may be the one that ended the last one.
+            // Creating an actor system blocks, and this thread may have terminated the previous actor system.
+            await environment.Pool.SwitchTo();
             try
             {
                 _host = await StartAgainAsync(host.Options, environment).ConfigureAwait(false);
                 InProcessConnector.Replace(host.Gateway, _host.Gateway);
             }
-            catch (Exception e) // No caller waits for this start, so the log has the cause, whatever it is.
+            catch (Exception e) // No caller waits for this start, so any cause goes to the log.
             {
                 if (!_stop.IsCancellationRequested) Log.RejoinFailed(environment.Logging.CreateLogger<BrokerHost>(), e, host.Id);
                 return;
@@ -109,7 +111,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         }
     }
 
-    /// <summary>A port may be in use for a moment, for instance as the source of a connection.</summary>
+    /// <summary>Retries the start, because a port may be in use for a moment, for instance as the source port of a connection.</summary>
     private async Task<BrokerHost> StartAgainAsync(BrokerOptions options, BrokerEnvironment environment)
     {
         while (true)

@@ -24,11 +24,11 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
 
     public WaitingRecords Waiting => waiting;
 
-    /// <summary>The <see cref="RemoteAppends"/> of this broker, which sets it when it has started.</summary>
+    /// <summary>The <see cref="RemoteAppends"/> actor of this broker. That actor sets the property when it starts.</summary>
     public IActorRef Others { get; set; } = ActorRefs.Nobody;
 
     /// <summary>Appends to a replica on this broker. The request is answered exactly once.</summary>
-    /// <param name="rights">The rights of the writer; null: it may write to all topics.</param>
+    /// <param name="rights">The rights of the writer. Null means that the writer may write to all topics.</param>
     public void Append(AppendRequest request, LocalReplica replica, ClientRights? rights = null)
     {
         var rules = replica.Rules;
@@ -38,8 +38,8 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
         else replica.Actor.Tell(request, ActorRefs.NoSender);
     }
 
-    /// <summary>Appends at the partition's leader, which may be another broker. Each error that a change of leaders can cause is one after
-    /// which Kafka's clients repeat the batch.</summary>
+    /// <summary>Appends at the partition's leader, which may be another broker. Kafka's clients retry after each error that a change of
+    /// leaders can cause here.</summary>
     public void Send(AppendRequest request, TopicPartition partition)
     {
         var leader = replicas.Metadata.Current.Partition(partition)?.Leader ?? BrokerId.None;
@@ -62,14 +62,14 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
 
     private long NowMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <remarks>It does not throw, because replicas may have other batches of the same frame already, and write into that frame.</remarks>
+    /// <remarks>It does not throw, because replicas may already have other batches of the same frame, and write into that frame.</remarks>
     private BatchError Admit(AppendRequest request, LocalReplica replica, TopicRecordRules rules, ClientRights? rights)
     {
         Invariant.Holds(request.Origin is not AppendOrigin.Coordinator || !request.KnownEpoch.IsNone);
-        // Another coordinator may serve the clients already. If this broker led again, records that nobody has seen would take effect.
+        // Another coordinator may serve the clients already. If this broker led again, records that no client has seen would take effect.
         if (request.Origin is AppendOrigin.Coordinator && !replicas.Lease.IsHeld)
             return new(ErrorCode.NotEnoughReplicas, "The broker is cut off from the controller.");
-        request.Conditions?.Clear(); // The broker sends a request again after an error.
+        request.Conditions?.Clear(); // The broker reuses a request when it retries after an error.
         try
         {
             var error = request.Origin is AppendOrigin.Producer ? CheckProducer(request, replica, rules, rights) : ReadHeader(request);
@@ -132,7 +132,8 @@ internal sealed class LogAppender(BrokerId self, LocalReplicas replicas, Waiting
         return default;
     }
 
-    /// <summary>Sends the batch to the partition where the topic's records wait. Only the topic's own leader does so.</summary>
+    /// <summary>Sends the batch to the partition where the topic's delayed records wait. Only the leader of the batch's partition may send
+    /// it.</summary>
     private void Delay(AppendRequest request, LocalReplica replica, TopicRecordRules rules)
     {
         var target = new TopicPartition(ScheduledTopic.NameOf(replica.Topic), replica.Partition.Partition);

@@ -6,17 +6,16 @@ using Akka.Actor;
 
 namespace ActorBroker.Appending;
 
-/// <summary>
-/// The broker's own producer: it appends records to users' topics for an actor, with acks=all and under all rules of these topics. It keeps
-/// the order in each partition. If a topic refuses a batch, the writer halves it until it has found the records that are to blame, and
-/// reports only these. The owning actor passes each <see cref="Append"/> that it receives to <see cref="Answered"/>. Not thread-safe.
-/// </summary>
+/// <summary>The broker's own producer: it appends records to users' topics for an actor, with acks=all and under all rules of these topics.
+/// It keeps the order in each partition. If a topic refuses a batch, the writer halves the batch until it has found the invalid records,
+/// and reports only these. The owning actor passes each <see cref="Append"/> that it receives to <see cref="Answered"/>. Not
+/// thread-safe.</summary>
 /// <param name="timeout">How long a batch may wait for the ISR.</param>
 /// <param name="refused">Gets each record that its topic does not accept, with the reason.</param>
 internal sealed class RecordWriter(
     LogAppender appender, IActorRef owner, TimeProvider time, TimeSpan timeout, Action<string, RecordCopy, string> refused)
 {
-    /// <summary>Limits a batch with several records, without compression.</summary>
+    /// <summary>The largest uncompressed size of a batch with several records.</summary>
     private const int MaxBatchBytes = 512 << 10;
 
     /// <summary>Limits the unanswered batches. A record that goes to many topics is in memory once until its batches are built.</summary>
@@ -32,29 +31,29 @@ internal sealed class RecordWriter(
     /// <summary>What the owner must do after an answer.</summary>
     public enum Outcome
     {
-        /// <summary>Nothing: the writer continues, or <see cref="IsDone"/>.</summary>
+        /// <summary>The owner does nothing: the writer continues, or <see cref="IsDone"/> is true.</summary>
         Progress,
 
-        /// <summary>The error may pass. The owner calls <see cref="Retry"/> after a pause, or gives up.</summary>
+        /// <summary>The error may be temporary. The owner calls <see cref="Retry"/> after a pause, or gives up.</summary>
         Retriable,
 
         /// <summary>The batch can't be appended by this producer.</summary>
         Failed,
     }
 
-    /// <summary>Each record is stored or was refused.</summary>
+    /// <summary>True if each record is stored or was refused.</summary>
     public bool IsDone => _unfinished == 0;
 
     /// <summary>The records that are neither stored nor refused yet.</summary>
     public IEnumerable<RecordCopy> Unfinished =>
         _partitions.Values.SelectMany(each => each.Records.Skip(each.Next), (_, next) => next.Record);
 
-    /// <summary>The partitions for which the writer has got records since <see cref="Begin"/>.</summary>
+    /// <summary>The partitions for which records were added since <see cref="Begin"/>.</summary>
     public IEnumerable<TopicPartition> Partitions => _partitions.Keys;
 
     /// <summary>Forgets the earlier records.</summary>
-    /// <param name="transaction">The next records belong to it. Each transaction has its own producer epoch (KIP-890). Null: the records
-    /// belong to none, and a retry may store them twice.</param>
+    /// <param name="transaction">The transaction of the next records. Each transaction has its own producer epoch (KIP-890). Null means no
+    /// transaction, and then a retry may store the records twice.</param>
     public void Begin((string Id, ProducerIdentity Producer)? transaction = null)
     {
         (_transaction, _unfinished) = (transaction, 0);
@@ -81,7 +80,7 @@ internal sealed class RecordWriter(
         outgoing.Records.Add((record, codec));
     }
 
-    /// <summary>Sends the next batch of each partition that has none on its way.</summary>
+    /// <summary>Sends the next batch of each partition that has no batch in flight.</summary>
     public void Send()
     {
         while (_unansweredBytes < MaxUnansweredBytes && _ready.TryDequeue(out var outgoing))
@@ -118,7 +117,7 @@ internal sealed class RecordWriter(
                 Advance(outgoing);
                 break;
             case ErrorCode.MessageTooLarge or ErrorCode.RecordListTooLarge or ErrorCode.InvalidRecord or ErrorCode.InvalidTimestamp:
-                // An earlier attempt may be in the log, which would then take the next batch for a repetition of this one.
+                // An earlier attempt may be in the log. The leader would then treat the next batch as a duplicate of this batch.
                 if (outgoing.IsInDoubt && _transaction is not null) return Outcome.Failed;
                 Halve(outgoing, append);
                 break;
@@ -186,7 +185,7 @@ internal sealed class RecordWriter(
 
         public int Sequence { get; set; }
 
-        /// <summary>An attempt with this batch has failed in a way that leaves open whether the log has it.</summary>
+        /// <summary>True if an attempt with this batch has failed, and it is unknown whether the log has the batch.</summary>
         public bool IsInDoubt { get; set; }
 
         public int CountFitting()

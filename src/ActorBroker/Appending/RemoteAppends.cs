@@ -16,13 +16,12 @@ internal partial interface IAppendMessage;
 [MessageFamily]
 internal partial interface IGuardedAppendMessage;
 
-/// <summary><c>/user/broker/appends</c>: sends batches to the leaders on other brokers, and appends those that other brokers
-/// send.</summary>
-/// <remarks>Akka.Remote has a largest message and no back-pressure, and its connection also carries the cluster's heartbeats. So a large
-/// batch travels in parts, and each broker gets only <see cref="WindowBytes"/> that it has not confirmed.</remarks>
+/// <summary><c>/user/broker/appends</c>: sends batches to the leaders on other brokers, and appends those that other brokers send.</summary>
+/// <remarks>Akka.Remote limits the size of a message and has no back-pressure, and its connection also carries the cluster's heartbeats. So
+/// a large batch is sent in parts, and at most about <see cref="WindowBytes"/> unconfirmed bytes are in flight to each broker.</remarks>
 internal sealed class RemoteAppends : ReceiveActor, IWithTimers
 {
-    /// <summary>A batch of Kafka's default maximum size needs only one message.</summary>
+    /// <summary>With this size of a part, a batch of Kafka's default maximum size needs only one message.</summary>
     public const int PartBytes = (1 << 20) + 1024;
 
     public const int WindowBytes = 4 << 20;
@@ -42,18 +41,19 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
     private readonly Dictionary<Address, (long Ticket, List<byte[]> Parts)> _incoming = [];
     private long _lastTicket;
 
-    /// <summary>From this broker's <see cref="LogAppender"/>.</summary>
+    /// <summary>This broker's <see cref="LogAppender"/> asks to send a batch to the leader.</summary>
     public sealed record Forward(AppendRequest Request, TopicPartition Partition, BrokerId Leader);
 
-    /// <summary>To another broker: the next bytes of a batch whose <see cref="AppendBatch"/> follows. Answered by
+    /// <summary>The next bytes of a batch whose <see cref="AppendBatch"/> follows. The other broker answers with
     /// <see cref="Received"/>.</summary>
     [Message("part")]
     public sealed record BatchPart(long Ticket, byte[] Bytes) : IGuardedAppendMessage;
 
-    /// <summary>To another broker. Answered by <see cref="BatchAppended"/>.</summary>
+    /// <summary>Asks another broker to append a batch. That broker answers with <see cref="BatchAppended"/>.</summary>
     /// <param name="Batch">The bytes after those of the last <see cref="BatchPart"/>.</param>
-    /// <param name="Origin">An older broker sends none. Its batches have passed the checks that it knows, so no rule refuses them.</param>
-    /// <param name="TransactionalId">The first batch of this transaction adds the partition to it; null: there is no transaction.</param>
+    /// <param name="Origin">An older broker sends no origin. Its batches have passed the checks that it knows, so no rule refuses
+    /// them.</param>
+    /// <param name="TransactionalId">The first batch of this transaction adds the partition to it. Null means no transaction.</param>
     [Message("append")]
     public sealed record AppendBatch(
         long Ticket,
@@ -69,7 +69,7 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
     [Message("append")]
     public sealed record GuardedAppend([Inline] AppendBatch Append) : IGuardedAppendMessage;
 
-    /// <summary>The bytes have left the connection between the brokers.</summary>
+    /// <summary>Confirms that the bytes have arrived, so that they no longer count for the window.</summary>
     [Message("received")]
     public sealed record Received(long Ticket, int Bytes) : IGuardedAppendMessage;
 
@@ -96,7 +96,7 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
         public int UnconfirmedBytes { get; set; }
     }
 
-    /// <param name="brokerAt">The <see cref="RemoteAppends"/> of another broker; null: its node is not known.</param>
+    /// <param name="brokerAt">Returns the <see cref="RemoteAppends"/> of another broker, or null if its node is not known.</param>
     public static Props Props(LogAppender appender, Func<BrokerId, ICanTell?> brokerAt, TimeProvider time) =>
         Akka.Actor.Props.Create(() => new RemoteAppends(appender, brokerAt, time));
 
@@ -120,7 +120,7 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
             SendTo(outgoing.Forward.Leader);
         });
         Receive<CheckDeadlines>(_ => Refuse(each => each.Deadline <= Now, ErrorCode.RequestTimedOut));
-        // The batch may be in the log. If the producer repeats it, the next leader finds that out.
+        // A refused batch may be in the log. If the producer retries it, the next leader detects the duplicate.
         Receive<MetadataImage>(image =>
             Refuse(each => image.Partition(each.Forward.Partition)?.Leader != each.Forward.Leader, ErrorCode.NotEnoughReplicas));
     }
@@ -193,7 +193,7 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
         Sender.Tell(new Received(part.Ticket, part.Bytes.Length));
     }
 
-    /// <summary>If a part was lost, the appender finds that the bytes are no batch, and the sender repeats it.</summary>
+    /// <summary>If a part was lost, the appender refuses the bytes as corrupt, and the sender retries the batch.</summary>
     private void Append(AppendBatch append)
     {
         if (append.Batch.Length >= SmallBytes) Sender.Tell(new Received(append.Ticket, append.Batch.Length));

@@ -9,7 +9,7 @@ internal sealed partial class ControllerActor
 {
     private readonly Dictionary<(TopicId Topic, int Partition), long> _sizes = [];
 
-    /// <summary>The version at which each fenced broker was fenced, and when this controller first saw that.</summary>
+    /// <summary>The version at which each fenced broker was fenced, and when this controller first saw the broker fenced.</summary>
     private Dictionary<BrokerId, (long Version, TimeSpan Since)> _fenced = [];
 
     private sealed record CheckBalance;
@@ -26,12 +26,12 @@ internal sealed partial class ControllerActor
             b => b.Id,
             b => _fenced.TryGetValue(b.Id, out var known) && known.Version == _changedAt[b.Id] ? known : (_changedAt[b.Id], Now));
         foreach (var deleted in _sizes.Keys.Where(key => image.Topic(key.Topic) is null).ToList()) _sizes.Remove(deleted);
-        if (_ownCommands.Any(command => command is ControllerCommand.Balance)) return; // The voters are slow.
+        if (_ownCommands.Any(command => command is ControllerCommand.Balance)) return; // The last balance still waits for slow voters.
         Handle(new ControllerCommand.Balance(
             [.. _fenced.Where(f => Now - f.Value.Since >= _policy.Balance!.DeadAfter).Select(f => f.Key)], _sizes.ToImmutableDictionary()));
     }
 
-    /// <summary>Runs when a command has been carried out.</summary>
+    /// <summary>Stores reported sizes and logs the moves of a balance, after a command has been executed.</summary>
     private void NoteForBalance(ControllerCommand command, ControllerAnswer answer)
     {
         if (command is ControllerCommand.ReportSizes report && _policy.Balance is not null)

@@ -14,8 +14,8 @@ internal sealed partial class ControllerActor
     /// <summary>A broker that lacks more events gets a snapshot.</summary>
     private const int RememberedEvents = 10_000;
 
-    /// <summary>After so many session timeouts without a commit the controller resigns. A voter that it reaches may have a broken disk, and
-    /// another broker may reach a majority that works.</summary>
+    /// <summary>The controller resigns after this many session timeouts without a commit. A voter that it reaches may have a broken disk,
+    /// and another broker may reach a majority that works.</summary>
     private const int StallTimeouts = 6;
 
     private readonly MetadataHistory _history = new(RememberedEvents);
@@ -23,24 +23,24 @@ internal sealed partial class ControllerActor
     /// <summary>The <see cref="Metadata.MetadataFollower"/> of each node, and the version that it had at its last heartbeat.</summary>
     private readonly Dictionary<string, (IActorRef Actor, long Version)> _followers = [];
 
-    /// <summary>The version at which a broker was registered or fenced last. It is unfenced when it has published that
+    /// <summary>The version at which each broker was last registered or fenced. A broker is unfenced when it has published that
     /// version.</summary>
     private readonly Dictionary<BrokerId, long> _changedAt = [];
 
-    /// <summary>The process that was refused an id last, as another one has it.</summary>
+    /// <summary>For each broker id, the last process that was refused because another process has the id.</summary>
     private readonly Dictionary<BrokerId, UInt128> _rivals = [];
 
-    /// <summary>Null: the broker is alone.</summary>
+    /// <summary>The sessions and rules of the cluster's nodes, or null if the broker runs without a cluster.</summary>
     private readonly (BrokerSessions Sessions, NodeRules Nodes)? _cluster;
 
-    /// <summary>The decision that was being committed at the last check, and since when.</summary>
+    /// <summary>The decision that was being committed at the last check, and when a check first saw it.</summary>
     private (Decided? Decided, TimeSpan Since) _watched;
 
-    /// <summary>From the parent: the first heartbeats of these brokers need not be waited for.</summary>
-    /// <param name="Ended">Not null: no process listens at that address.</param>
+    /// <summary>The parent reports that the controller need not wait for the first heartbeats of these brokers.</summary>
+    /// <param name="Ended">An address at which no process listens, or null.</param>
     public sealed record Absent(ImmutableArray<BrokerId> Brokers, Address? Ended = null);
 
-    /// <summary>So much time has passed for the sessions.</summary>
+    /// <summary>Advances the clock of the sessions by this time.</summary>
     public sealed record SessionsAge(TimeSpan Time);
 
     private void Heartbeat(BrokerHeartbeat heartbeat)
@@ -49,7 +49,7 @@ internal sealed partial class ControllerActor
         var node = NodeOf(Sender).ToString();
         var before = _followers.TryGetValue(node, out var follower) && follower.Actor.Equals(Sender) ? follower.Version : -1;
         _followers[node] = (Sender, heartbeat.Version);
-        // The last changes may still be on their way: they are lost only if the broker lacks them at two heartbeats.
+        // The last changes may still be in flight. They count as lost only if the broker lacks them at two heartbeats.
         var isBehind = heartbeat.Version < _state.Image.Version;
         if (isBehind && (heartbeat.HasGap || before < 0 || before == heartbeat.Version)) SendChangesSince(heartbeat.Version, Sender);
         var session = _cluster?.Sessions.Heard(node, heartbeat.Broker, heartbeat.Incarnation, heartbeat.Node);
@@ -98,7 +98,8 @@ internal sealed partial class ControllerActor
             Log.Unfences(_log, heartbeat.Broker);
     }
 
-    /// <summary>Draws the consequences of sessions that have ended.</summary>
+    /// <summary>Applies a change to the sessions. Then it fences brokers without a session, or resigns if the quorum is lost or
+    /// stalled.</summary>
     private void ChangeSessions(Action<BrokerSessions> change)
     {
         if (_cluster is not var (sessions, _)) return;
@@ -117,8 +118,7 @@ internal sealed partial class ControllerActor
         Context.Stop(Self);
     }
 
-    /// <summary>Fences brokers without a session. Those that were decommissioned and have stopped are removed when they have no replicas
-    /// left.</summary>
+    /// <summary>Fences brokers without a session. Unregisters a decommissioned broker that has stopped and has no replicas left.</summary>
     private void FenceMissing()
     {
         if (_cluster is not var (sessions, _)) return;
@@ -137,12 +137,12 @@ internal sealed partial class ControllerActor
         }
     }
 
-    /// <summary>Another process, which is alive, has this broker id.</summary>
+    /// <summary>True if another live process has this broker id.</summary>
     private bool RivalIsAlive(ControllerCommand.RegisterBroker registration, Address sender) =>
         _state.Image.Brokers.TryGetValue(registration.Broker, out var registered)
         && _cluster?.Sessions.Of(registered) is { } session && session.Node != sender.ToString();
 
-    /// <summary>The process was refused the id before, and is logged only once.</summary>
+    /// <summary>True if this process was refused the id before, so that the refusal is logged only once.</summary>
     private bool IsKnownRival(ControllerCommand command, ControllerAnswer answer)
     {
         if (command is not ControllerCommand.RegisterBroker rival

@@ -35,7 +35,7 @@ internal sealed partial class ControllerActor
         while (_requests.TryTake(out var request, out var sender)) Fail(new Work(request.Command, request, sender), reason);
     }
 
-    /// <summary>A controller without a cluster has nothing to repeat while it is idle.</summary>
+    /// <summary>Starts or stops the tick. A controller without a cluster has nothing to retry while it is idle.</summary>
     private void SetTick()
     {
         var isNeeded = !_isElected || _committing is not null || IsClustered;
@@ -95,8 +95,8 @@ internal sealed partial class ControllerActor
             Context.Stop(Self);
             return;
         }
-        // The first refusal only gives the epoch of the last controller. After another one, a rival campaigns: each broker then pauses for
-        // another time.
+        // The first refusal only reveals the epoch of the last controller. A second refusal means that a rival campaigns, so each broker
+        // then pauses for a different time.
         if (_lostElections++ == 0) StartCampaign();
         else Timers.StartSingleTimer(
             new Campaign(), new Campaign(), _parts.ElectionTimeout / 2 * (1 + (_parts.Self.Value % 5 / 5.0)));

@@ -8,22 +8,22 @@ namespace ActorBroker.Controller;
 /// <summary>Compares the releases of the brokers with the cluster's metadata.version.</summary>
 internal sealed partial class ControllerActor
 {
-    /// <summary>The registration of each broker whose levels this controller has stored.</summary>
+    /// <summary>For each broker, the epoch of the registration whose levels this controller has stored.</summary>
     private readonly Dictionary<BrokerId, long> _versionsRecorded = [];
 
-    /// <returns>False: the broker can't read this cluster's metadata, and must not get them.</returns>
+    /// <returns>False if the broker can't read this cluster's metadata, and must not receive it.</returns>
     private bool AcceptVersions(BrokerHeartbeat heartbeat)
     {
         var image = _state.Image;
         if (!VersionRules.Admits(image, heartbeat.Versions).IsOk)
         {
-            // A broker that starts waits for metadata before it registers. After this answer it registers, and ends with the reason of the
-            // refusal. A broker that has older metadata gets no answer, because that would renew its lease.
+            // A starting broker waits for metadata before it registers. After this answer it registers, and exits with the reason of the
+            // refusal. A broker that has older metadata gets no answer, because an answer would renew its lease.
             if (heartbeat.Version == 0) Sender.Tell(new BrokerHeartbeatResponse(0) { SentAt = heartbeat.SentAt });
             return false;
         }
-        // Each controller stores the levels again until the upgrade is finalized: an older one may have sent them to some brokers and not
-        // to others.
+        // Each controller stores the levels again until the upgrade is finalized, because an older controller may have sent them to only
+        // some of the brokers.
         if (heartbeat.Versions.Max > image.MetadataVersion && image.Brokers.TryGetValue(heartbeat.Broker, out var broker)
             && broker.Incarnation == heartbeat.Incarnation && _versionsRecorded.GetValueOrDefault(broker.Id) != broker.Epoch)
         {

@@ -10,13 +10,13 @@ namespace ActorBroker.Controller;
 /// <summary>Describes and changes the voters, and copies them into the metadata.</summary>
 internal sealed partial class ControllerActor
 {
-    /// <summary>When this controller found that its broker is no voter; null: it is one.</summary>
+    /// <summary>When this controller found that its broker is not a voter, or null if the broker is a voter.</summary>
     private TimeSpan? _noVoterSince;
 
     /// <summary>A broker without a cluster is its only voter, and has no address.</summary>
     private bool IsClustered => _quorum.Voters.Any(voter => voter.IsKnown);
 
-    /// <returns>False: the command is not about the voters.</returns>
+    /// <returns>False if the command is not about the voters.</returns>
     private bool DecideVoters(Work work)
     {
         if (work.Command is not (DescribeQuorum or AddVoter or RemoveVoter)) return false;
@@ -47,8 +47,8 @@ internal sealed partial class ControllerActor
             : _quorum.AddVoter(node, Now);
     }
 
-    /// <summary>Called after the election and after each commit, when the voters of the log are committed. So a controller also records a
-    /// change that the one before it has committed.</summary>
+    /// <summary>Copies the voters of the log into the policy and the metadata. It runs after the election and after each commit, when these
+    /// voters are committed, so a controller also records a change that its predecessor has committed.</summary>
     private void FollowVoters()
     {
         if (!IsClustered) return;

@@ -12,29 +12,27 @@ using static ActorBroker.Controller.ControllerMessages;
 
 namespace ActorBroker.Controller;
 
-/// <summary>What a <see cref="ControllerActor"/> works with.</summary>
+/// <summary>The settings and dependencies of a <see cref="ControllerActor"/>.</summary>
 /// <param name="NewRun">Draws a number that no candidate had before.</param>
-/// <param name="Voters">As far as this broker knows them; a campaign begins with them.</param>
+/// <param name="Voters">Returns the voters as this broker knows them. A campaign begins with these voters.</param>
 /// <param name="VoterAt">Finds the actor of a voter.</param>
-/// <param name="Retry">After which a <see cref="ControllerClient"/> repeats a request.</param>
-/// <param name="RequestTimeout">After which a request to a voter is repeated.</param>
-/// <param name="ElectionTimeout">After which an election without a winner is repeated.</param>
-/// <param name="RecoveryFailed">Called when the journal can't be read.</param>
+/// <param name="Retry">The time after which a <see cref="ControllerClient"/> retries a request.</param>
+/// <param name="RequestTimeout">The time after which a request to a voter is retried.</param>
+/// <param name="ElectionTimeout">The time after which an election without a winner is repeated.</param>
+/// <param name="RecoveryFailed">Is called when the journal can't be read.</param>
 internal sealed record ControllerParts(
     BrokerId Self, ControllerPolicy Policy, Func<long> NewRun, Func<ImmutableArray<VoterAddress>> Voters,
     Func<VoterAddress, ICanTell> VoterAt,
     TimeSpan Retry, TimeSpan RequestTimeout, TimeSpan ElectionTimeout, QuorumLimits Limits, TimeProvider Time,
     Action<Exception> RecoveryFailed, ILogger Log)
 {
-    /// <summary>The address of this broker's actor system; null: the broker is alone.</summary>
+    /// <summary>The address of this broker's actor system, or null if the broker runs without a cluster.</summary>
     public Address? Node { get; init; }
 }
 
-/// <summary>
-/// The controller, or a candidate for it: runs <see cref="QuorumCandidate"/> until it wins the voters, restores
-/// <see cref="ClusterState"/> from their journal, and then decides commands. Each change is committed by the voters before the brokers
-/// receive it, and then the sender of the command is answered.
-/// </summary>
+/// <summary>The controller, or a candidate for it. It runs <see cref="QuorumCandidate"/> until it wins the election, restores
+/// <see cref="ClusterState"/> from the voters' journal, and then decides commands. The voters commit each change before the brokers receive
+/// it, and then the sender of the command is answered.</summary>
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>state</term><description>transitions</description></listheader>
@@ -48,23 +46,23 @@ internal sealed record ControllerParts(
 /// </remarks>
 internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
 {
-    /// <summary>At a start, at most so many events are replayed.</summary>
+    /// <summary>A snapshot is written after this many events, which limits the replay at a start.</summary>
     private const int EventsPerSnapshot = 1000;
 
-    /// <summary>Commands are repeated within seconds, so later ones are never repeats of older ones.</summary>
+    /// <summary>Brokers retry a command within seconds, so only the most recent responses are needed to detect a retry.</summary>
     private const int RememberedResponses = 1024;
 
-    /// <summary>Of one command, which may name thousands of partitions.</summary>
+    /// <summary>The most refusals that are logged for one command, which may name thousands of partitions.</summary>
     private const int LoggedRefusals = 10;
 
-    /// <summary>A silent broker is fenced at most so much after its session's end.</summary>
+    /// <summary>A silent broker is fenced at most this long after its session has ended.</summary>
     private static readonly SessionsAge SessionsTick = new(TimeSpan.FromMilliseconds(250));
 
     private readonly ControllerParts _parts;
     private readonly ILogger _log;
     private readonly RecentResponses _responses = new(RememberedResponses);
 
-    /// <summary>The controller's own commands, each of them once. They come before the requests.</summary>
+    /// <summary>The controller's own commands, without duplicates. They are handled before the requests.</summary>
     private readonly Queue<ControllerCommand> _ownCommands = new();
 
     private readonly WaitingRequests _requests;
@@ -74,13 +72,13 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     /// <summary>The decision that the voters have not committed yet. Other commands wait for it.</summary>
     private Decided? _committing;
 
-    /// <summary>To the parent: this actor is the controller.</summary>
+    /// <summary>Reports to the parent that this actor is the controller.</summary>
     public sealed record Elected(Epoch Epoch, string ClusterId = "");
 
-    /// <param name="Request">Null: the controller itself wants it.</param>
+    /// <param name="Request">The broker's request, or null for a command of the controller itself.</param>
     private sealed record Work(ControllerCommand Command, Request? Request, IActorRef Sender);
 
-    /// <param name="End">Offset of the journal behind the decision's events.</param>
+    /// <param name="End">The offset in the journal after the decision's events.</param>
     private sealed record Decided(Work Work, Decision Decision, Offset End);
 
     private sealed record CheckLeaders;
@@ -141,7 +139,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
                 foreach (var change in MetadataEvent.Codec.ReadAll(ref wire)) Apply(change);
             }
         }
-        // Of any type: the broker that waits for its controller must learn why there is none. The parent stops this actor.
+        // After any error, the waiting broker must receive the reason why it has no controller. The parent stops this actor.
         catch (Exception e)
         {
             Log.RecoveryFailed(_log, e);
@@ -157,7 +155,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Handles a command of the controller itself.</summary>
-    /// <returns>False: the same command waits already, or is being committed.</returns>
+    /// <returns>False if the same command already waits, or is being committed.</returns>
     private bool Handle(ControllerCommand command)
     {
         if (_ownCommands.Contains(command) || _committing?.Work.Command == command) return false;
@@ -193,7 +191,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             Respond(work, decision.Answer);
             return;
         }
-        // One entry of the journal, unless it would not fit into a message to the voters.
+        // The events form one entry of the journal, unless that entry would not fit into a message to the voters.
         ImmutableArray<ReadOnlyMemory<byte>> entries = [.. MetadataEvents.Split(decision.Events).Select(Encode)];
         if (entries.Max(entry => entry.Length) is var bytes && bytes > _parts.Limits.LargestEntryBytes)
         {
@@ -218,7 +216,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         _committing = null;
         var (events, answer) = decided.Decision;
         var from = _state.Image.Version;
-        // A broker that registers leads again in a moment.
+        // A registration does not count as a loss of leaders, because the broker leads again in a moment.
         var loss = decided.Work.Command is ControllerCommand.RegisterBroker ? null : LeaderLoss.In(_state.Image, events);
         foreach (var change in events)
         {
@@ -271,7 +269,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     }
 }
 
-/// <summary>The last responses. A request that is repeated, since its response was lost, gets the same response and is not carried out
+/// <summary>The last responses. A request that is retried because its response was lost gets the same response, and is not executed
 /// twice.</summary>
 internal sealed class RecentResponses(int max)
 {

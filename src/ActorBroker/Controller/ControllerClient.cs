@@ -8,11 +8,9 @@ namespace ActorBroker.Controller;
 /// <summary>The cluster's controller, on whichever broker it runs.</summary>
 internal interface IController
 {
-    /// <summary>
-    /// Sends a command to the controller. When the task ends, the changes are durable, and this broker has published them: a client
-    /// that was answered CreateTopics finds the topic.
-    /// </summary>
-    /// <exception cref="TimeoutException">No answer in time. The command may have taken effect.</exception>
+    /// <summary>Sends a command to the controller. When the task ends, the changes are durable, and this broker has published them: a
+    /// client that has received the response to CreateTopics finds the topic.</summary>
+    /// <exception cref="TimeoutException">No answer arrived in time. The command may have taken effect.</exception>
     Task<ControllerAnswer> AskAsync(ControllerCommand command, TimeSpan timeout);
 
     /// <inheritdoc cref="AskAsync(ControllerCommand, TimeSpan)"/>
@@ -21,12 +19,10 @@ internal interface IController
         where TAnswer : ControllerAnswer => (TAnswer)await AskAsync(command, timeout).ConfigureAwait(false);
 }
 
-/// <summary>
-/// Sends commands to the controller by this broker's <see cref="ControllerNode"/>. Repeats a command that is not answered, within the
-/// caller's timeout: messages between processes may be lost, and the controller may move.
-/// </summary>
+/// <summary>Sends commands to the controller through this broker's <see cref="ControllerNode"/>. Retries an unanswered command within the
+/// caller's timeout, because messages between processes may be lost, and the controller may move.</summary>
 /// <param name="incarnation">Identifies this process.</param>
-/// <param name="retry">After which a command is repeated.</param>
+/// <param name="retry">The time after which a command is retried.</param>
 internal sealed class ControllerClient(
     IActorRef node, UInt128 incarnation, MetadataCache metadata, TimeSpan retry, TimeProvider time) : IController
 {
@@ -42,7 +38,7 @@ internal sealed class ControllerClient(
         return response.Answer;
     }
 
-    /// <summary>As <see cref="AskAsync"/>, but does not wait until this broker has published the changes.</summary>
+    /// <summary>Works like <see cref="AskAsync"/>, but does not wait until this broker has published the changes.</summary>
     /// <param name="stopped">Ends the attempts before the timeout.</param>
     /// <inheritdoc cref="IController.AskAsync(ControllerCommand, TimeSpan)"/>
     public async Task<Response> SendAsync(ControllerCommand command, TimeSpan timeout, Task? stopped = null)
@@ -65,13 +61,13 @@ internal sealed class ControllerClient(
                 case Response response: return response;
                 case Failed failed:
                     reason = $" {failed.Reason}";
-                    await Task.Delay(pause, time).ConfigureAwait(false); // Until there is another controller.
+                    await Task.Delay(pause, time).ConfigureAwait(false); // The pause gives another controller time to start.
                     break;
             }
         }
     }
 
-    /// <returns>Null: no answer in time.</returns>
+    /// <returns>Null if no answer arrived in time.</returns>
     private async Task<object?> TryAskAsync(Request request, TimeSpan timeout)
     {
         try

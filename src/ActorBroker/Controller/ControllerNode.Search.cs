@@ -9,18 +9,18 @@ namespace ActorBroker.Controller;
 
 /// <summary>The cluster that a <see cref="ControllerNode"/> belongs to.</summary>
 /// <param name="Voters">The nodes of the voters, as far as this broker knows them now.</param>
-/// <param name="Seeds">All other nodes that are asked for the controller, the voters' included.</param>
-/// <param name="Timeout">For how long the controller may be silent.</param>
+/// <param name="Seeds">All other nodes that this broker asks for the controller, including those of the voters.</param>
+/// <param name="Timeout">How long the controller may be silent.</param>
 /// <param name="Member">Starts a <see cref="ClusterMember"/>.</param>
 /// <param name="Ports">Starts a <see cref="PortWatch"/>.</param>
-/// <param name="NodeAt">The controller node at an address.</param>
-/// <param name="Id">Empty until this broker has registered. Until then it follows any controller, so that its start can fail with the
-/// reason.</param>
+/// <param name="NodeAt">Returns the controller node at an address.</param>
+/// <param name="Id">The cluster's id. It is empty until this broker has registered. Until then the broker follows any controller, so that
+/// its start can fail with the reason.</param>
 internal sealed record ControllerCluster(
     Address Here, Func<ImmutableSortedDictionary<BrokerId, Address>> Voters, Func<ImmutableArray<Address>> Seeds, BrokerNodes Nodes,
     TimeSpan Timeout, TimeSpan ElectionTimeout, Props Member, Props Ports, Func<Address, ICanTell> NodeAt, Func<string> Id)
 {
-    /// <summary>The configuration names the port of this node.</summary>
+    /// <summary>True if the configuration names the port of this node.</summary>
     public bool HasFixedPort { get; init; } = true;
 }
 
@@ -31,11 +31,12 @@ internal sealed partial class ControllerNode
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>Null: the broker is alone.</summary>
+    /// <summary>The state of the search, or null if the broker runs without a cluster.</summary>
     private readonly Search? _search;
     private BrokerId _controllerBroker = BrokerId.None;
 
-    /// <summary>Null: the controller is of the last release, and gives no <see cref="NodeOrders"/>.</summary>
+    /// <summary>The controller's node, or null if the controller runs the previous release, which sends no
+    /// <see cref="NodeOrders"/>.</summary>
     private Address? _ordersFrom;
     private (ClusterMember.Changed State, TimeSpan Since)? _member;
     private ControllerActor.Elected? _elected;
@@ -45,7 +46,8 @@ internal sealed partial class ControllerNode
 
     private sealed record Search(ControllerCluster Cluster, PreVote PreVote, IActorRef Member)
     {
-        /// <summary>The nodes that have asked since the last ticks. They hear at once of an election that this node wins.</summary>
+        /// <summary>The nodes that have recently asked for the controller. When this node wins an election, it notifies them at
+        /// once.</summary>
         public Dictionary<Address, TimeSpan> Seekers { get; } = [];
 
         public IReadOnlyCollection<BrokerId> Voters => [.. Cluster.Voters().Keys];
@@ -93,7 +95,7 @@ internal sealed partial class ControllerNode
     private bool MayCampaign()
     {
         if (_search is not { } search) return true;
-        // A second process with the id of a voter is none. With one voter, it would begin a cluster of its own.
+        // A second process with the id of a voter is not a voter. In a cluster with one voter, it would start a cluster of its own.
         if (search.Cluster.Voters().GetValueOrDefault(_parts.Self) != search.Cluster.Here) return false;
         // The disk may be a backup from the time when this broker was the only voter. Then the other nodes have a controller.
         if (search.Voters.Count == 1 && !search.Cluster.Seeds().IsEmpty && Now < search.Cluster.Timeout) return false;
@@ -139,7 +141,7 @@ internal sealed partial class ControllerNode
         var node = Sender.Path.Address;
         search.Seekers[node] = Now;
         search.PreVote.Heard(find.Broker, find.Sight, Now);
-        // Messages from one node keep their order, so its controller has stopped since it was announced.
+        // Messages from one node keep their order, so that node's controller has stopped since it was announced.
         if (IsFollowing(node)) LoseController();
         else CampaignIfAllowed();
         if (IsController) Sender.Tell(Announcement(search), _own);
@@ -152,7 +154,7 @@ internal sealed partial class ControllerNode
         if (!_controller.IsNobody() || (found.ClusterId.Length > 0 && IsForeign(search, found.ClusterId))) return;
         search.PreVote.Heard(found.Broker, found.Sight, Now);
         if (found is not { Sight: ControllerSight.Follows, Controller: null }) search.Member.Tell(ClusterMember.OrdersWillCome.Instance);
-        // The controller may be on a broker that this one does not know, such as a new voter.
+        // The controller may be on a broker that this broker does not know, such as a new voter.
         if (found.Controller is { } text && Address.Parse(text) is var node && !search.Cluster.Seeds().Contains(node))
             search.Cluster.NodeAt(node).Tell(new FindController(_parts.Self, Sight, search.Cluster.Id()), Self);
         CampaignIfAllowed();

@@ -5,14 +5,14 @@ using static ActorBroker.Controller.ControllerMessages;
 
 namespace ActorBroker.Controller;
 
-/// <summary>What a <see cref="ControllerNode"/> works with.</summary>
+/// <summary>The settings and dependencies of a <see cref="ControllerNode"/>.</summary>
 /// <param name="Controller">Starts a <see cref="ControllerActor"/>.</param>
-/// <param name="RestartDelay">Until a controller that has failed or lost its epoch is started again; after further times longer, up to
-/// <see cref="ControllerNode.LongestDelays"/> times as long. Each broker has another delay, so that two rivals don't keep the same
-/// pace.</param>
-/// <param name="Cluster">Null: the broker is alone.</param>
-/// <param name="Retry">After which a <see cref="ControllerClient"/> repeats a request.</param>
-/// <param name="ControllerIs">Called with the controller's broker, or with none, whenever that may have changed.</param>
+/// <param name="RestartDelay">The delay before a controller that has failed or lost its epoch is started again. It doubles with each
+/// further stop, up to <see cref="ControllerNode.LongestDelays"/> times. Each broker has a different delay, so that two rivals don't keep
+/// the same pace.</param>
+/// <param name="Cluster">The cluster, or null if the broker runs without a cluster.</param>
+/// <param name="Retry">The time after which a <see cref="ControllerClient"/> retries a request.</param>
+/// <param name="ControllerIs">Is called with the controller's broker, or with none, whenever the controller may have changed.</param>
 internal sealed record ControllerNodeParts(
     BrokerId Self, Props Controller, TimeSpan RestartDelay, ControllerCluster? Cluster, TimeSpan Retry, Action<BrokerId> ControllerIs,
     TimeProvider Time, ILogger Log);
@@ -116,7 +116,7 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
         _own = Context.Watch(Context.ActorOf(_parts.Controller));
     }
 
-    /// <summary>Its last changes may be in the journal: the next controller finds out.</summary>
+    /// <summary>Stops this node's controller. Its last changes may be in the journal, where the next controller finds them.</summary>
     private void StopOwn()
     {
         if (_own.IsNobody() || _isStopping) return;

@@ -15,7 +15,7 @@ internal static class ControllerRequests
         ErrorCode.RequestTimedOut,
         "The controller did not answer in time; the change may still take effect. Check its result before you try again.");
 
-    /// <param name="timeoutMs">The client's timeout. With 0 or less, the request gets the time that a healthy controller needs.</param>
+    /// <param name="timeoutMs">The client's timeout. With 0 or less, the request gets the default of 30 seconds.</param>
     public static TimeSpan TimeoutOf(int timeoutMs) =>
         timeoutMs <= 0 ? DefaultTimeout : TimeSpan.FromMilliseconds(Math.Min(timeoutMs, MaxTimeout.TotalMilliseconds));
 

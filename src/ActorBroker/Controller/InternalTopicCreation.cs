@@ -9,7 +9,7 @@ internal sealed class InternalTopicCreation(MetadataCache metadata, IController 
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>The caller reads from the metadata whether the topic exists then.</summary>
+    /// <summary>Tries to create the topic. Afterwards the caller checks in the metadata whether the topic exists.</summary>
     public async ValueTask EnsureAsync(string name)
     {
         if (metadata.Current.Topic(name) is not null) return;

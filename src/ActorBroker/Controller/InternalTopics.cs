@@ -10,8 +10,8 @@ namespace ActorBroker.Controller;
 /// <summary>Settings of the topics that brokers create by themselves.</summary>
 internal static class InternalTopics
 {
-    /// <summary>A topic that is created when a client first uses it: an internal topic with its own settings, others with the broker's
-    /// defaults.</summary>
+    /// <summary>Describes a topic that is created when a client first uses it. An internal topic has its own settings, and other topics
+    /// have the broker's defaults.</summary>
     public static NewTopic Auto(string name, TopicId id, BrokerOptions options, int brokers)
     {
         return name switch
@@ -46,7 +46,7 @@ internal static class InternalTopics
 }
 
 /// <summary>Draws ids for new topics.</summary>
-/// <param name="random">Gives 128 random bits.</param>
+/// <param name="random">Returns 128 random bits.</param>
 internal sealed class TopicIds(Func<UInt128> random)
 {
     public TopicId Next()

@@ -13,7 +13,7 @@ namespace ActorBroker.Controller;
 /// check.</summary>
 internal sealed class SizeReports : ReceiveActor, IWithTimers
 {
-    /// <summary>A message between brokers has a limit.</summary>
+    /// <summary>The size of a message between brokers is limited.</summary>
     private const int PartitionsPerReport = 4000;
 
     private readonly TimeSpan _interval;

@@ -5,13 +5,13 @@ using static ActorBroker.Controller.ControllerMessages;
 namespace ActorBroker.Controller;
 
 /// <summary>Requests to the controller, in the order of their arrival. One owner; not thread-safe.</summary>
-/// <remarks>A <see cref="ControllerClient"/> repeats its request in this interval. So an older copy is dropped: either the client has sent
-/// a newer one, or it has given up. Its command must not take effect much later, when it may do harm: a topic that should have been deleted
-/// may have been created again.</remarks>
-/// <param name="retry">The interval.</param>
+/// <remarks>A <see cref="ControllerClient"/> retries its request at a fixed interval, so a request that has waited longer is dropped: the
+/// client has either sent a newer copy or given up. The command must not take effect much later, when it may do harm: a topic that should
+/// have been deleted may have been created again.</remarks>
+/// <param name="retry">The retry interval of the clients.</param>
 internal sealed class WaitingRequests(TimeSpan retry, TimeProvider time)
 {
-    /// <summary>The oldest ones above this number are dropped, and repeated by their clients.</summary>
+    /// <summary>Above this number, the oldest requests are dropped, and their clients retry them.</summary>
     private const int Max = 1000;
 
     private readonly Queue<(Request Request, IActorRef Sender, long Arrived)> _requests = new();

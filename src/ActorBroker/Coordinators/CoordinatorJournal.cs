@@ -18,7 +18,7 @@ internal sealed record JournalPartition(Leadership Leadership, LogAppender Appen
 /// The Akka.Persistence plugin of all coordinators. An atomic write is one batch with acks=all, which the log refuses in any later leader
 /// epoch. A <see cref="JournalReplay"/> recovers an actor. Compaction keeps the log short, so there are no snapshots.
 /// </summary>
-/// <remarks>It is no <c>AsyncWriteJournal</c>, whose resequencer and circuit breaker would let one slow partition delay and fail all
+/// <remarks>It is not an <c>AsyncWriteJournal</c>, whose resequencer and circuit breaker would let one slow partition delay and fail all
 /// others. An actor may have many writes in flight, and gets their results in the order of the log.</remarks>
 internal sealed class CoordinatorJournal : ReceiveActor
 {
@@ -44,9 +44,10 @@ internal sealed class CoordinatorJournal : ReceiveActor
         });
     }
 
-    /// <summary>The one type of event that coordinators persist: Kafka's records, which the log stores all or none.</summary>
-    /// <param name="Transaction">The records count only if this transaction is committed; null: at once.</param>
-    /// <param name="Then">The actor calls it with the result.</param>
+    /// <summary>The only type of event that coordinators persist: a batch of Kafka's records, which the log stores atomically.</summary>
+    /// <param name="Transaction">The records take effect only if this transaction commits. Null means that they take effect at
+    /// once.</param>
+    /// <param name="Then">The callback that the actor calls with the result.</param>
     public sealed record Batch(byte[] Bytes, OffsetTransaction? Transaction, Action<ErrorCode> Then);
 
     private void Write(WriteMessages write)
@@ -76,7 +77,7 @@ internal sealed class CoordinatorJournal : ReceiveActor
         : AppendRequest(AppendOrigin.Coordinator)
     {
         /// <summary>A failure stops the actor: the log may have the batch, or another coordinator may have changed the state. After a
-        /// rejection the actor goes on. A storage error is a rejection, because a log that may have the batch goes offline.</summary>
+        /// rejection the actor continues. A storage error is a rejection, because a log that may have the batch goes offline.</summary>
         protected override void Answered()
         {
             Interlocked.Decrement(ref unanswered.Value);

@@ -11,12 +11,13 @@ using Akka.Persistence;
 namespace ActorBroker.Coordinators;
 
 /// <summary>Returns the event of a record, or null if coordinators ignore such records.</summary>
-/// <param name="isCommitted">The record is below the high watermark.</param>
+/// <param name="isCommitted">True if the record is below the high watermark.</param>
 /// <exception cref="WireException">The record is malformed.</exception>
 internal delegate object? RecordDecoder(in RecordView record, in RecordBatchHeader batch, bool isCommitted);
 
-/// <param name="BufferBytes">Bytes that are read at a time.</param>
-/// <param name="ServesUncommitted">The recovery ends before the records are committed, if the ISR is too small to commit them.</param>
+/// <param name="BufferBytes">The number of bytes that are read at a time.</param>
+/// <param name="ServesUncommitted">True if the recovery may end before the records are committed, when the ISR is too small to commit
+/// them.</param>
 internal sealed record ReplayRules(RecordDecoder Decode, int BufferBytes, bool ServesUncommitted = false);
 
 /// <summary>Replays a coordinator's partition to its end, in parts of many events, because a message for each record would cost more
@@ -32,7 +33,8 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Longer, because the coordinator serves already, or because each attempt logs an error.</summary>
+    /// <summary>These delays are longer: the first because the coordinator already serves, the second because each attempt logs an
+    /// error.</summary>
     private static readonly TimeSpan CommitRetryDelay = TimeSpan.FromMilliseconds(200), FailureDelay = TimeSpan.FromSeconds(1);
 
     private readonly LogReader _reader =
@@ -42,7 +44,7 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
     private long _events;
     private bool _isRecovered;
 
-    /// <summary>From the coordinator: it has applied a part. The replay waits for that, so parts can't pile up.</summary>
+    /// <summary>The coordinator sends this message when it has applied a part. The replay waits for it, so parts can't pile up.</summary>
     public sealed record ReadNext
     {
         public static readonly ReadNext Instance = new();
@@ -53,7 +55,8 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    /// <param name="unanswered">Appends of the last coordinator that may still enter the log. The replay waits for them.</param>
+    /// <param name="unanswered">The number of appends of the previous coordinator that may still enter the log. The replay waits for
+    /// them.</param>
     public static Props Props(ReplayMessages replay, JournalPartition partition, StrongBox<int> unanswered) =>
         Akka.Actor.Props.Create(() => new JournalReplay(replay, partition, unanswered)).WithDispatcher(ReplicaDispatchers.Log);
 
@@ -140,7 +143,7 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
         }
     }
 
-    /// <summary>Kafka's records have no sequence numbers, and need none: the leader epoch admits only one writer.</summary>
+    /// <summary>Kafka's records need no stored sequence numbers, because the leader epoch admits only one writer.</summary>
     private void Send(object replayed) =>
         replay.PersistentActor.Tell(new ReplayedMessage(new Persistent(replayed, ++_parts, replay.PersistenceId)));
 }

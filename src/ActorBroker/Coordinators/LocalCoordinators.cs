@@ -8,7 +8,7 @@ using static ActorBroker.Retention.ConsumedMessages;
 
 namespace ActorBroker.Coordinators;
 
-/// <summary>The coordinators of this broker by their partition of an internal topic, for all threads.</summary>
+/// <summary>The coordinators of this broker, by their partition of an internal topic. Thread-safe.</summary>
 internal sealed class LocalCoordinators(string topic)
 {
     private readonly ConcurrentDictionary<int, IActorRef> _byPartition = new();
@@ -38,7 +38,8 @@ internal sealed class LocalCoordinators(string topic)
         return queries;
     }
 
-    /// <summary>Sends the question to the coordinator, unless another broker may have replaced it. Call it in an actor.</summary>
+    /// <summary>Forwards the query to the coordinator, unless another broker may have replaced it. Call this method only in an
+    /// actor.</summary>
     public void Forward(FindConsumed find, MetadataCache metadata)
     {
         var knowsTopics = find.Topics.All(topic => metadata.Current.Topic(topic) is not null);
@@ -54,19 +55,19 @@ internal sealed class LocalCoordinators(string topic)
         if (metadata.Current.Topic(topic) is not { } image) return ErrorCode.CoordinatorNotAvailable;
         var partition = image.Partitions[JavaStringHash.PartitionOf(key, image.Partitions.Length)];
         if (partition.Leader != self || !metadata.Lease.IsHeld) return ErrorCode.NotCoordinator;
-        if (!TryFind(partition.Index, out var found)) return ErrorCode.CoordinatorLoadInProgress; // It is being started.
+        if (!TryFind(partition.Index, out var found)) return ErrorCode.CoordinatorLoadInProgress; // The coordinator is starting.
         coordinator = found;
         return ErrorCode.None;
     }
 
     /// <summary>Sends a message to the coordinator of a group or transactional id, which may be on another broker.</summary>
-    /// <param name="brokerAt">The parent of the coordinators on a broker; null: its node is not known.</param>
+    /// <param name="brokerAt">Returns the parent of the coordinators on a broker, or null if the broker's node is not known.</param>
     /// <returns>The error for the sender if there is no such coordinator now.</returns>
     public ErrorCode Send(
         string key, object message, IActorRef sender, BrokerId self, MetadataCache metadata, Func<BrokerId, ICanTell?> brokerAt)
     {
         var error = Find(key, self, metadata, out var coordinator);
-        // Only from this broker: two brokers with different metadata could send it to each other forever.
+        // Only messages from this broker are forwarded. Otherwise two brokers with different metadata could forward a message forever.
         var isElsewhere = error is ErrorCode.NotCoordinator && sender.Path.Address.HasLocalScope;
         var target = error is ErrorCode.None ? coordinator : isElsewhere ? Elsewhere() : null;
         if (target is null) return error;

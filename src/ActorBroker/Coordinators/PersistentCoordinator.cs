@@ -8,20 +8,19 @@ using Akka.Persistence;
 
 namespace ActorBroker.Coordinators;
 
-/// <summary>A request whose sender waits for an answer, also if the coordinator is recovering or has stopped.</summary>
+/// <summary>A request whose sender waits for an answer, even if the coordinator is recovering or has stopped.</summary>
 internal interface ICoordinatorRequest
 {
     void Refuse(ErrorCode error, IActorRef sender);
 }
 
-/// <summary>
-/// A persistent actor on the <see cref="CoordinatorJournal"/>, for one leader epoch. Its state changes when the log has committed the
-/// change. If the log rejects the change, the actor goes on; if the outcome is unknown, it stops, and the next one recovers from the log.
-/// </summary>
+/// <summary>A persistent actor on the <see cref="CoordinatorJournal"/>, for one leader epoch. Its state changes when the log has committed
+/// the change. If the log rejects the change, the actor continues. If the outcome is unknown, the actor stops, and its successor recovers
+/// from the log.</summary>
 internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTimers
 {
-    /// <summary>How long a request waits for the recovery. Most take milliseconds, while librdkafka waits for up to three seconds before it
-    /// repeats a refused JoinGroup.</summary>
+    /// <summary>How long a request waits for the recovery. Most recoveries take milliseconds, while librdkafka waits for up to three
+    /// seconds before it retries a refused JoinGroup.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
     private readonly JournalPartition _partition;
@@ -46,7 +45,7 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
 
     protected override void PreStart() => Journal.Tell(_partition);
 
-    /// <summary>Applies the events of the log in their order, and at last gets <see cref="RecoveryCompleted"/>.</summary>
+    /// <summary>Applies the events of the log in their order, and finally receives <see cref="RecoveryCompleted"/>.</summary>
     protected abstract void Recover(object message);
 
     protected sealed override void OnRecover(object message)
@@ -56,7 +55,8 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
     }
 
     /// <summary>Appends the records as one batch. Later commands don't wait for it.</summary>
-    /// <param name="then">Called in the actor when the log has committed or rejected the batch; never if the outcome is unknown.</param>
+    /// <param name="then">Is called in the actor when the log has committed or rejected the batch. It is never called if the outcome is
+    /// unknown.</param>
     protected void Persist(RecordBatchBuilder records, Action<ErrorCode> then, OffsetTransaction? transaction = null) =>
         // The handler is the same for all events, so their results may come in another order than the calls.
         PersistAsync(new CoordinatorJournal.Batch(records.Build(), transaction, then), static batch => batch.Then(ErrorCode.None));
@@ -86,7 +86,8 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
         Stash.UnstashAll();
     }
 
-    /// <summary>Akka would stash all messages for as long as the recovery takes. Inputs of groups keep their place between them.</summary>
+    /// <summary>Limits how long requests wait, because Akka would stash them for the whole recovery. Inputs of groups keep their order in
+    /// the stash.</summary>
     protected override bool AroundReceive(Receive receive, object message)
     {
         if (!IsRecovering) return base.AroundReceive(receive, message);
@@ -105,7 +106,7 @@ internal abstract class PersistentCoordinator : UntypedPersistentActor, IWithTim
                 _wait = null;
                 break;
             case RecoveryTick: break; // Akka's timeout would end a recovery that only waits for the followers, or for a test's clock.
-            // The broker's other messages are dropped: they are repeated, or the recovery finds the same in the metadata.
+            // The broker's other messages are dropped: their senders repeat them, or the recovery finds the same facts in the metadata.
             default: return message.GetType().Assembly == typeof(PersistentCoordinator).Assembly || base.AroundReceive(receive, message);
         }
         return true;

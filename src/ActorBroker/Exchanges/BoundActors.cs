@@ -5,13 +5,13 @@ using Akka.Actor;
 namespace ActorBroker.Exchanges;
 
 /// <summary>Sends records to the actors that are bound to an exchange, and waits for their answers. Not thread-safe.</summary>
-/// <param name="system">Has the actors.</param>
+/// <param name="system">The actor system of the bound actors.</param>
 internal sealed class BoundActors(ActorSystem system) : IDisposable
 {
     private static readonly TimeSpan FindTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Also ends the wait for late answers. <c>Ask</c> has no timeout of its own: an actor's failure can be an
+    /// <summary>Also ends the wait for late answers. <c>Ask</c> gets no timeout, because an actor's own failure can be an
     /// <see cref="AskTimeoutException"/> too.</summary>
     private readonly CancellationTokenSource _waiting = new();
     private readonly Dictionary<string, IActorRef> _found = new(StringComparer.Ordinal);
@@ -23,7 +23,7 @@ internal sealed class BoundActors(ActorSystem system) : IDisposable
     }
 
     /// <summary>Sends the records in order, and waits until all have an answer.</summary>
-    /// <returns>Those that an actor does not accept: it has answered with a <see cref="Status.Failure"/>.</returns>
+    /// <returns>The records that an actor has refused with a <see cref="Status.Failure"/>.</returns>
     /// <exception cref="TimeoutException">An actor does not exist, or does not answer.</exception>
     public async Task<List<(string Path, Record<byte[]> Record, Exception Why)>> DeliverAsync(
         List<(string Path, Record<byte[]> Record)> records)

@@ -86,7 +86,7 @@ internal sealed class CoordinatorCalls : ReceiveActor
     private static Answer AnswerOf(ErrorCode error) => new(error, ProducerIdentity.None, Offset.None);
 }
 
-/// <summary>The ways to the coordinators of this broker.</summary>
-/// <param name="Timeout">The coordinator aborts a transaction of an exchange that is open for longer.</param>
+/// <summary>The gateways to the coordinators of this broker.</summary>
+/// <param name="Timeout">The coordinator aborts a transaction of an exchange that is open for longer than this.</param>
 internal sealed record CoordinatorGateways(
     TransactionGateway Transactions, GroupGateway Groups, ProducerIds ProducerIds, InternalTopicCreation InternalTopics, TimeSpan Timeout);

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace ActorBroker.Exchanges;
 
-/// <summary>What has become of the records of each exchange, for metrics. Thread-safe.</summary>
+/// <summary>Counts the routed, unrouted and refused records of each exchange, for metrics. Thread-safe.</summary>
 internal sealed class ExchangeCounts
 {
     private readonly ConcurrentDictionary<string, OfExchange> _exchanges = new(StringComparer.Ordinal);
@@ -17,13 +17,13 @@ internal sealed class ExchangeCounts
         private long _unrouted;
         private long _refused;
 
-        /// <summary>Records in bound topics: one for each topic.</summary>
+        /// <summary>The number of delivered records. A record counts once for each target that has accepted it.</summary>
         public long Routed => Volatile.Read(ref _routed);
 
-        /// <summary>Records for which the exchange has no topic.</summary>
+        /// <summary>The number of records that match no binding.</summary>
         public long Unrouted => Volatile.Read(ref _unrouted);
 
-        /// <summary>Records that a bound topic does not accept.</summary>
+        /// <summary>The number of records that a bound topic or actor has refused.</summary>
         public long Refused => Volatile.Read(ref _refused);
 
         public void Add(long routed, long unrouted, long refused)

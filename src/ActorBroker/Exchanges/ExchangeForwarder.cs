@@ -28,7 +28,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
 {
     private const int ReadBytes = 2 << 20;
 
-    /// <summary>Limits each step. The next forwarder repeats the transaction by the newest bindings.</summary>
+    /// <summary>The time limit of each step. After it, the next forwarder repeats the transaction with the newest bindings.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
@@ -46,23 +46,23 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     private readonly KnownRules _rules;
     private readonly BoundActors _actors;
 
-    /// <summary>The broker's log has a refusal of each of these targets. Further refusals are only counted.</summary>
+    /// <summary>The topics whose first refusal was logged. Their further refusals are only counted.</summary>
     private readonly HashSet<string> _refusing = new(StringComparer.Ordinal);
     private ProducerIdentity _producer = ProducerIdentity.None;
 
-    /// <summary>The offset after the records of the open transaction, or else after those that are committed.</summary>
+    /// <summary>The offset after the records of the open transaction, or after the committed records if no transaction is open.</summary>
     private Offset _position;
 
-    /// <summary>The request that a coordinator has not answered yet, and the broker that has got it.</summary>
+    /// <summary>The request that a coordinator has not answered yet, and the broker to which it was sent.</summary>
     private (IRequest Request, BrokerId Broker)? _call;
 
-    /// <summary>The records of the open transaction; null: it has only the position, or there is none.</summary>
+    /// <summary>The records of the open transaction, or null if there is no transaction or it has only the position.</summary>
     private ExchangeRound? _round;
     private bool _isInTransaction;
     private long _refused;
     private uint _turn;
 
-    /// <summary>Why the present step has not ended yet.</summary>
+    /// <summary>Why the current step has not ended yet.</summary>
     private string _problem = "";
 
     private enum Tick
@@ -126,7 +126,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
             case Tick.Deadline: GiveUp(_problem); break;
             case Tick.Idle: AddPosition(); break;
             case Tick.Watch when _call is var (request, broker) && CoordinatorOf(request) != broker:
-                // The last one may never answer, and its late answer must not count for another request.
+                // The previous coordinator may never answer, and its late answer must not count for another request.
                 GiveUp("its coordinator has moved");
                 break;
             case Tick.Retry when _call is var (request, _): Send(request); break;
@@ -151,7 +151,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         else if (broker != _environment.Self) Timers.StartPeriodicTimer(Tick.Watch, Tick.Watch, RetryDelay);
     }
 
-    /// <returns>The broker that gets the request; none: the coordinator is not reachable.</returns>
+    /// <returns>The broker that gets the request, or none if the coordinator is not reachable.</returns>
     private BrokerId SendTo(IRequest request, IActorRef? sender)
     {
         var broker = CoordinatorOf(request);
@@ -216,10 +216,10 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         var (read, image) = (_reader.Answer, Image);
         if (!image.ConfigsOf(ConfigResource.Topic(_source.Topic)).ContainsKey(Exchange.TypeKey))
         {
-            Context.Stop(Self); // The topic is no exchange any more. If it becomes one again, the runner starts another forwarder.
+            Context.Stop(Self); // The topic is no longer an exchange. If it becomes an exchange again, the runner starts another forwarder.
             return;
         }
-        if (read.Error is ErrorCode.OffsetOutOfRange) _position = read.LogStart; // The group's offset is that of another log.
+        if (read.Error is ErrorCode.OffsetOutOfRange) _position = read.LogStart; // The group's offset belongs to another log.
         if (read.Range is null && !_reader.IsAtEnd)
         {
             RetryLater($"its log answers {read.Error}");

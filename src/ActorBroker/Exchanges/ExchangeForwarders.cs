@@ -26,7 +26,7 @@ internal sealed class ExchangeForwarders(ExchangesEnvironment environment)
 }
 
 /// <summary>What all forwarders of a broker share.</summary>
-/// <param name="CallsAt">The <see cref="CoordinatorCalls"/> of a broker; null: its node is not known.</param>
+/// <param name="CallsAt">Returns the <see cref="CoordinatorCalls"/> of a broker, or null if its node is not known.</param>
 internal sealed record ExchangesEnvironment(
     BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, Func<BrokerId, ICanTell?> CallsAt,
     ExchangeCounts Counts, TimeProvider Time, ILogger Log);

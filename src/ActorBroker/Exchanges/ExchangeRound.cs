@@ -9,21 +9,22 @@ using ActorBroker.Reading;
 
 namespace ActorBroker.Exchanges;
 
-/// <summary>Routes the records of one transaction of an exchange: those for topics go to a <see cref="RecordWriter"/>, and those for actors
-/// to <see cref="ForActors"/>.</summary>
+/// <summary>Routes the records of one transaction of an exchange. Records for topics go to a <see cref="RecordWriter"/>, and records for
+/// actors go to <see cref="ForActors"/>.</summary>
 /// <param name="turn">Selects the partition for records without a key. It differs from one transaction to the next.</param>
-/// <param name="unreadable">Gets the first offset of a batch that an earlier version has stored unread, and that is malformed.</param>
+/// <param name="unreadable">Receives the first offset of a malformed batch, which an earlier version has stored without validation.</param>
 internal sealed class ExchangeRound(
     TopicPartition source, MetadataImage image, RecordRoutes routes, KnownRules rules, RecordWriter writer, uint turn,
     Action<Offset, string> unreadable)
 {
-    /// <summary>A transaction with so many bytes gets no further records, because it must end within its timeouts.</summary>
+    /// <summary>A transaction with this many bytes gets no further records, because it must end within its timeouts.</summary>
     private const int MaxBytes = 4 << 20;
 
-    /// <summary>The actors must answer so many records before they get more.</summary>
+    /// <summary>After this many records, the actors must answer before they get more.</summary>
     private const int MaxForActors = 1000;
 
-    /// <summary>A record with another codec than the last one needs a new batch, which takes about as long as so many bytes.</summary>
+    /// <summary>A change of the codec between two records needs a new batch, which takes about as long as writing this many
+    /// bytes.</summary>
     private const int CodecChangeBytes = 64 << 10;
 
     private long _bytes;
@@ -34,7 +35,7 @@ internal sealed class ExchangeRound(
     /// <summary>The number of records that were read. It is zero if the log had only markers and aborted transactions.</summary>
     public long Records { get; private set; }
 
-    /// <summary>A record counts once for each of its targets.</summary>
+    /// <summary>The number of routed records. A record counts once for each of its targets.</summary>
     public long Routed { get; private set; }
 
     public long Unrouted { get; private set; }

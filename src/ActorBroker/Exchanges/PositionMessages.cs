@@ -12,14 +12,14 @@ internal partial interface IPositionMessage;
 /// transactions or its group.</summary>
 internal static class PositionMessages
 {
-    /// <summary>Each request gets one <see cref="Answer"/>, and may be repeated.</summary>
+    /// <summary>Each request gets one <see cref="Answer"/>, and may be retried.</summary>
     public interface IRequest : IPositionMessage;
 
-    /// <summary>Takes over the transactional id, which aborts the last leader's transaction. The answer has the producer.</summary>
+    /// <summary>Takes over the transactional id, which aborts the previous leader's transaction. The answer has the producer.</summary>
     [Message("init")]
     public sealed record InitProducer(string TransactionalId) : IRequest;
 
-    /// <summary>The answer has the group's committed offset; none: the group has no offset there.</summary>
+    /// <summary>Reads the group's committed offset. The answer has no position if the group has no offset for the partition.</summary>
     [Message("read")]
     public sealed record ReadPosition(string Group, TopicPartition Partition) : IRequest;
 
@@ -28,7 +28,7 @@ internal static class PositionMessages
     public sealed record AddPosition(
         string TransactionalId, ProducerIdentity Producer, string Group, TopicPartition Partition, Offset Position) : IRequest;
 
-    /// <summary>The answer has the producer of the next transaction.</summary>
+    /// <summary>Commits or aborts the transaction. The answer has the producer of the next transaction.</summary>
     [Message("end")]
     public sealed record EndTransaction(string TransactionalId, ProducerIdentity Producer, bool Commits) : IRequest;
 

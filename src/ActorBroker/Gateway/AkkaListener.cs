@@ -15,10 +15,9 @@ using Akka.Remote.Transport;
 
 namespace ActorBroker.Gateway;
 
-/// <summary>
-/// Accepts programs with stock Akka.Remote. It has an actor system of its own, so that their messages do not delay those between brokers,
-/// and never reach a broker's actors. The system starts while the broker does, and peers that connect before wait.
-/// </summary>
+/// <summary>Accepts programs with stock Akka.Remote. It has an actor system of its own, so that their messages do not delay the messages
+/// between brokers, and never reach a broker's actors. The system starts while the broker starts, and peers that connect earlier
+/// wait.</summary>
 internal sealed class AkkaListener : IClientListener
 {
     /// <summary>A stopping broker waits this long for subscribers to commit and to leave their groups.</summary>
@@ -31,14 +30,15 @@ internal sealed class AkkaListener : IClientListener
     private readonly PeerSlots _slots;
     private readonly ConnectionCounts _counts = new();
     private readonly ConcurrentDictionary<long, Task> _served = new();
-    private readonly CancellationTokenSource _stopping = new(); // Never disposed, because a connection may outlive the listener.
+    // This source is never disposed, because a connection may outlive the listener.
+    private readonly CancellationTokenSource _stopping = new();
     private readonly TransportSetup _transport = new();
     private readonly Task<ActorSystem> _system;
     private Task _started = Task.CompletedTask;
     private long _ids;
 
-    /// <param name="limits">Decides whether a connection is accepted. It serves none.</param>
-    /// <param name="tls">Null: the connections are not encrypted.</param>
+    /// <param name="limits">Only decides whether a connection is accepted. It serves no connections.</param>
+    /// <param name="tls">The listener's TLS, or null if the connections are not encrypted.</param>
     /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
     public AkkaListener(IPEndPoint address, GatewayParts parts, ClientConnections limits, ListenerTls? tls)
     {
@@ -49,7 +49,8 @@ internal sealed class AkkaListener : IClientListener
             .And(new LoggingSetup(new ThrottledLogging(parts.Environment.Logging, parts.Time))).And(_transport));
     }
 
-    /// <summary>Called if the listener can't serve peers any more. A broker that ran on without it would pass its health checks.</summary>
+    /// <summary>Is called if the listener can't serve peers any more. A broker that kept running without it would pass its health
+    /// checks.</summary>
     public required Action Failed { get; init; }
 
     public IPEndPoint Address => _port.Address;
@@ -113,7 +114,7 @@ internal sealed class AkkaListener : IClientListener
         return true;
     }
 
-    /// <summary>Returns when the connection has ended and its work is done, so that the limits of connections bound that too.</summary>
+    /// <summary>Returns when the connection has ended and its work is done, so that the connection limits also bound that work.</summary>
     private async Task ServeAsync(Socket socket, long id, IPEndPoint address, ActorSystem system, IAssociationEventListener associations)
     {
         await _parts.Environment.Pool.SwitchTo(); // The accepting loop must not read this peer's frames.

@@ -15,7 +15,7 @@ internal static class Failures
         if (!condition) throw Of(GatewayError.InvalidRequest, otherwise);
     }
 
-    /// <returns>Null: the exception is a fault of the gateway.</returns>
+    /// <returns>Null if the exception is a fault of the gateway.</returns>
     public static GatewayException? From(Exception cause) => cause switch
     {
         GatewayException known => known,

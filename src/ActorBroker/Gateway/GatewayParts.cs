@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Gateway;
 
 /// <summary>What the connections of one <see cref="AkkaListener"/> share.</summary>
-/// <param name="Logins">Null: peers need no login.</param>
+/// <param name="Logins">The listener's logins, or null if peers need no login.</param>
 internal sealed record GatewayParts(
     ListenerOptions Listener, BrokerOptions Options, BrokerEnvironment Environment, Logins? Logins, PeerClients Clients,
     ProduceOutcomes Outcomes, ReaderSlots Readers)
@@ -20,7 +20,7 @@ internal sealed record GatewayParts(
 
     public TimeProvider Time => Environment.ClientTime;
 
-    /// <summary>Logs a fault of a peer. A stranger can't fill the log by it.</summary>
+    /// <summary>Logs a fault of a peer at a limited rate, so that an attacker can't fill the log.</summary>
     public void ReportRefusal(EndPoint peer, string why)
     {
         if (_refused.Occurred(out var count)) Kafka.Log.AkkaRefused(Log, peer, Listener.Name, why.TrimEnd('.'), count);
@@ -34,11 +34,11 @@ internal sealed record GatewayParts(
 }
 
 /// <summary>A program that has sent the handshake of Akka.Remote.</summary>
-/// <param name="Address">The address of its socket, not the one that it has named.</param>
+/// <param name="Address">The address of its socket, not the address that it has named in the handshake.</param>
 /// <param name="System">The name of its actor system, which is its client id.</param>
-/// <param name="CertifiedUser">The user that its certificate names; null without one.</param>
+/// <param name="CertifiedUser">The user that its certificate names, or null without a certificate.</param>
 internal sealed record Peer(IPeerLink Link, IPEndPoint Address, string System, string? CertifiedUser)
 {
-    /// <summary>Completed when the peer's actor has stopped and its clients are closed.</summary>
+    /// <summary>Completes when the peer's actor has stopped and its clients are closed.</summary>
     public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

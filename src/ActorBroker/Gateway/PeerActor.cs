@@ -19,7 +19,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
     private readonly Peer _peer;
     private readonly PeerLogin _login;
 
-    /// <summary>Both are null until the first request that needs the peer's user.</summary>
+    /// <summary>The request handlers and subscriptions. They are null until the first request that needs the peer's user.</summary>
     private (PeerRequests Requests, PeerSubscriptions Subscriptions)? _work;
 
     public PeerActor(GatewayParts parts, Peer peer)
@@ -72,7 +72,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         }
         var cost = request is Produce produce ? message.CostAs(produce) : message.Cost;
         _peer.Link.Release(message.Cost - cost);
-        // The mailbox waits for a login, so that requests which the peer has sent behind it find the user.
+        // The mailbox waits for a login, so that the peer's later requests run as the logged-in user.
         if (request is Login or LoginWithToken) RunTask(() => AnswerAsync(request, sender, cost));
         else _ = AnswerAsync(request, sender, cost);
     }
@@ -104,7 +104,7 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
         _peer.Link.Release(cost);
     }
 
-    /// <returns>The answer; null if it was sent already.</returns>
+    /// <returns>The answer, or null if it was sent already.</returns>
     private async ValueTask<Answer?> Start(Request request, PeerRef sender)
     {
         if (request is Login login) return await _login.LogInAsync(login.Id, login.User, login.Password).ConfigureAwait(false);
@@ -162,6 +162,6 @@ internal sealed class PeerActor : ReceiveActor, IWithTimers
 
     private sealed record Tick : INoSerializationVerificationNeeded;
 
-    /// <summary>Work of a subscription that goes on after a task has ended.</summary>
+    /// <summary>Work of a subscription that continues after a task has ended.</summary>
     private sealed record Continuation(Action Run) : INoSerializationVerificationNeeded;
 }

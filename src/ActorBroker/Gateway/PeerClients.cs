@@ -12,12 +12,12 @@ namespace ActorBroker.Gateway;
 
 /// <summary>Creates the clients by which the gateway works for peers. So each request passes the checks, quotas and audit log of a Kafka
 /// client with the peer's user and host.</summary>
-/// <remarks>A client connects to this broker within the process. To other brokers it connects as this broker does, and gives up these
-/// rights by <see cref="ActForUserRequest"/> before its first request.</remarks>
+/// <remarks>A client connects to this broker within the process. It connects to other brokers with this broker's rights, and drops these
+/// rights with <see cref="ActForUserRequest"/> before its first request.</remarks>
 /// <param name="gateway">Returns the <see cref="InProcess.InProcessGateway"/>, which starts before the listeners.</param>
 internal sealed class PeerClients(BrokerOptions options, Func<IActorRef> gateway)
 {
-    /// <summary>A consumer keeps this many bytes of records in advance.</summary>
+    /// <summary>A consumer prefetches this many bytes of records.</summary>
     private const int FetchBytes = 1 << 20;
 
     private readonly Lazy<ClientOptions> _ofBroker = new(
@@ -32,7 +32,7 @@ internal sealed class PeerClients(BrokerOptions options, Func<IActorRef> gateway
         AutoCommitInterval = TimeSpan.FromSeconds(1),
     };
 
-    /// <param name="user">Null: the peer is anonymous.</param>
+    /// <param name="user">The peer's user, or null if the peer is anonymous.</param>
     /// <param name="host">The peer's address without the port.</param>
     /// <returns>A source of clients, each with connections of its own.</returns>
     public Func<KafkaClient> For(string? user, string host, string clientId) => () => new(_ofBroker.Value with
@@ -43,8 +43,8 @@ internal sealed class PeerClients(BrokerOptions options, Func<IActorRef> gateway
         ClientId = clientId,
     });
 
-    /// <summary>One connection of a peer can cause hundreds to other brokers. They must leave the handles of the logs and of .NET
-    /// free, as accepted connections do.</summary>
+    /// <summary>Limits outgoing connections, because one peer can cause hundreds to other brokers. Like accepted connections, they must
+    /// leave enough handles for the logs and for .NET.</summary>
     public static Connect Within(FileHandles handles, Connect connect) => async (address, cancellation) =>
     {
         using (var next = new Socket(SocketType.Stream, ProtocolType.Tcp))

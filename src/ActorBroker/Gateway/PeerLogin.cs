@@ -5,7 +5,7 @@ using ActorBroker.Security;
 
 namespace ActorBroker.Gateway;
 
-/// <summary>The user of one connection. It logs in by the same exchange of SASL as a Kafka client, which runs within the broker.</summary>
+/// <summary>The user of one connection. The login runs the same SASL exchange as for a Kafka client, but within the broker.</summary>
 internal sealed class PeerLogin(GatewayParts parts, Peer peer)
 {
     private const int MaxFailures = 3;
@@ -13,18 +13,18 @@ internal sealed class PeerLogin(GatewayParts parts, Peer peer)
     private Security.Login? _session;
     private int _failures;
 
-    /// <summary>Null: the peer is anonymous.</summary>
+    /// <summary>The name of the user, or null if the peer is anonymous.</summary>
     public string? User => parts.Logins is null ? peer.CertifiedUser : _session?.Principal!.Name;
 
-    /// <summary>The peer needs no login, or has one that has not expired.</summary>
+    /// <summary>True if the peer needs no login, or if its login has not expired.</summary>
     public bool IsValid => parts.Logins is null || _session?.Allows(ApiKey.Produce) == true;
 
     public static GatewayException Required() => Failures.Of(
         GatewayError.LoginRequired, "This connection has no login, or it has expired. Send Login, and repeat the request.",
         isRetriable: true);
 
-    /// <summary>One call at a time. A failure leaves an earlier login valid.</summary>
-    /// <param name="user">Null: the secret is a token.</param>
+    /// <summary>Logs the peer in. Calls must not overlap. A failure leaves an earlier login valid.</summary>
+    /// <param name="user">The user's name, or null if the secret is a token.</param>
     /// <exception cref="GatewayException">The login is refused.</exception>
     public async Task<LoggedIn> LogInAsync(Guid id, string? user, string secret)
     {
@@ -40,7 +40,7 @@ internal sealed class PeerLogin(GatewayParts parts, Peer peer)
                 var lifetime = await new SaslUser(mechanism, user ?? "", secret).LogInAsync(
                     request => Task.FromResult(login.Begin(request.Mechanism, sendsTokens: false)),
                     request => login.ContinueAsync(request.AuthBytes).AsTask()).ConfigureAwait(false);
-                // The connection's subscriptions go on with the rights of their user.
+                // The user must not change, because the connection's subscriptions continue with the rights of their user.
                 Failures.Require(_session is null || _session.Principal == login.Principal, $"This connection belongs to {User}.");
                 _session = login;
                 peer.Link.ConfirmLogin();

@@ -28,7 +28,7 @@ internal readonly record struct PeerRef(IPeerLink Link, IActorRef Actor, int Fra
     /// <summary>Sends one of Akka's own messages. The allow-list makes the gateway its sender.</summary>
     public void Tell(object message)
     {
-        if (Link.IsClosed || Actor.Path.Address.System != PeerPaths.PeerSystem) return; // Otherwise the request had no sender.
+        if (Link.IsClosed || Actor.Path.Address.System != PeerPaths.PeerSystem) return; // A request without a sender gets no answer.
         Link.CountSent();
         Actor.Tell(message, ActorRefs.NoSender);
     }
@@ -36,7 +36,7 @@ internal readonly record struct PeerRef(IPeerLink Link, IActorRef Actor, int Fra
     public void Refuse(Guid request, GatewayException why) =>
         Tell(new Status.Failure(new GatewayException(request, why.Error, Reason(why.Message), why.IsRetriable)));
 
-    /// <returns>Why no message for the peer can contain the record; null if it fits.</returns>
+    /// <returns>Why no message for the peer can contain the record, or null if the record fits.</returns>
     public GatewayException? CheckRoomFor(StoredRecord record, long sizeBytes) => sizeBytes + EventFormats.HeadBytes > MaxMessageBytes
         ? TooLarge($"The record of {record.Topic}-{record.Partition} at offset {record.Offset}", sizeBytes + EventFormats.HeadBytes)
         : null;

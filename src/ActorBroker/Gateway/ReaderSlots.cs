@@ -32,10 +32,11 @@ internal sealed class ReaderSlots(int limit)
     /// <summary>The room for one subscription or fetch. Disposal returns it.</summary>
     internal sealed class Slot(ReaderSlots all, string tenant) : IDisposable
     {
-        private readonly CancellationTokenSource _revoked = new(); // Never disposed, because its callbacks may still run. It has no timer.
+        // This source has no timer. It is never disposed, because its callbacks may still run.
+        private readonly CancellationTokenSource _revoked = new();
         private bool _isHeld = true;
 
-        /// <summary>Another tenant has got the slot, so the holder must end with <see cref="Refusal"/>.</summary>
+        /// <summary>Is cancelled when another tenant gets the slot. The holder must then end with <see cref="Refusal"/>.</summary>
         public CancellationToken Revoked => _revoked.Token;
 
         public GatewayException Refusal() => all.Full();
@@ -52,7 +53,7 @@ internal sealed class ReaderSlots(int limit)
         public void Revoke()
         {
             Dispose();
-            _ = _revoked.CancelAsync(); // The holder must not go on within the lock.
+            _ = _revoked.CancelAsync(); // The holder must not continue within the lock.
         }
     }
 }

@@ -11,8 +11,8 @@ using Akka.Persistence;
 
 namespace ActorBroker.Groups;
 
-/// <summary>Runs one <see cref="Group"/>: has its callers and timers, and persists its records. Its parent recovers all groups of the
-/// partition in one pass, so this actor replays nothing. If it stops or fails, the parent does too.</summary>
+/// <summary>Runs one <see cref="Group"/>: holds its callers and timers, and persists its records. Its parent recovers all groups of the
+/// partition in one pass, so this actor replays nothing. If this actor stops or fails, the parent does too.</summary>
 /// <param name="start">The effects of <see cref="Group.Restore"/>.</param>
 internal sealed class GroupActor(Group group, ImmutableArray<GroupEffect> start, Leadership leadership, GroupsEnvironment environment)
     : PersistentCoordinator(new(leadership, environment.Appender, environment.CommitTimeout, environment.Log, Replay: null))
@@ -21,19 +21,21 @@ internal sealed class GroupActor(Group group, ImmutableArray<GroupEffect> start,
     private long _lastTicket;
     private GroupListing? _listing;
 
-    /// <summary>To the parent: the group's entry in <c>ListGroups</c> has changed.</summary>
+    /// <summary>Reports to the parent that the group's entry in <c>ListGroups</c> has changed.</summary>
     public sealed record Changed(GroupListing Listing);
 
-    /// <summary>To the parent: the group was removed. It refuses requests until the parent stops the actor, so none is lost.</summary>
+    /// <summary>Reports to the parent that the group was removed. The actor refuses requests until it is stopped, so no request is
+    /// lost.</summary>
     public sealed record Removed(string Group);
 
-    /// <summary>To the parent: the group has offsets in the open transaction of a producer.</summary>
+    /// <summary>Reports to the parent that the group has offsets in the open transaction of a producer.</summary>
     public sealed record JoinedTransaction(long ProducerId, string Group);
 
     public override string PersistenceId { get; } = $"{leadership.Log.Partition}/{group.Id}";
 
     public static Props Props(Group group, ImmutableArray<GroupEffect> start, Leadership leadership, GroupsEnvironment environment) =>
-        Dispatched(Akka.Actor.Props.Create<GroupActor>(group, start, leadership, environment)); // An expression would be interpreted.
+        // Props from a lambda expression would be interpreted, which is slow.
+        Dispatched(Akka.Actor.Props.Create<GroupActor>(group, start, leadership, environment));
 
     protected override void PostStop()
     {

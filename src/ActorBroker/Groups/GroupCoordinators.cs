@@ -16,7 +16,7 @@ using static ActorBroker.Retention.ConsumedMessages;
 namespace ActorBroker.Groups;
 
 /// <summary><c>/user/broker/groups</c>: starts an <see cref="OffsetsCoordinator"/> for each partition of <c>__consumer_offsets</c> that
-/// this broker leads. Tells the coordinators of changes of the leader and of topics, and when to expire offsets.</summary>
+/// this broker leads. Notifies the coordinators when topics or ACLs change, and when to expire offsets.</summary>
 internal sealed class GroupCoordinators : CoordinatorRunner
 {
     private readonly GroupsEnvironment _environment;
@@ -45,7 +45,7 @@ internal sealed class GroupCoordinators : CoordinatorRunner
 
     protected override void Updated(MetadataImage before)
     {
-        // By id: a topic that was deleted and created again is another topic.
+        // Topics are compared by id, because a topic that was deleted and created again is another topic.
         ImmutableArray<string> deleted =
             [.. before.Topics.Values.Where(topic => Image.Topic(topic.Id) is null).Select(topic => topic.Name)];
         ImmutableArray<string> changed =

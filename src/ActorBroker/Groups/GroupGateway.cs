@@ -19,7 +19,7 @@ internal sealed class GroupGateway(BrokerId self, MetadataCache metadata, LocalC
     /// <returns><see cref="TopicId.None"/> if the topic does not exist.</returns>
     public TopicId IdOf(string topic) => metadata.Current.Topic(topic)?.Id ?? TopicId.None;
 
-    /// <param name="closed">The client's connection has closed.</param>
+    /// <param name="closed">Is cancelled when the client's connection closes.</param>
     public Task<GroupReply> CallAsync(string group, Func<Ticket, GroupInput> input, CancellationToken closed)
     {
         var call = new GroupCall(group, input, pool);

@@ -13,7 +13,7 @@ internal abstract class GroupRequest(string group) : ICoordinatorRequest
 {
     public string Group { get; } = group;
 
-    /// <summary>Answers with an error: the coordinator loads its groups, or another broker coordinates them.</summary>
+    /// <summary>Answers with an error, because the coordinator is loading its groups, or another broker coordinates them.</summary>
     public abstract void Refuse(ErrorCode error);
 
     void ICoordinatorRequest.Refuse(ErrorCode error, IActorRef sender) => Refuse(error);
@@ -36,7 +36,7 @@ internal sealed class GroupCall(string group, Func<Ticket, GroupInput> input, Wo
 /// <summary>A request that only reads the group.</summary>
 internal abstract class GroupQuery(string group) : GroupRequest(group)
 {
-    /// <param name="group">Null if the group does not exist. It belongs to its actor, so the query may not keep it.</param>
+    /// <param name="group">The group, or null if it does not exist. It belongs to its actor, so the query must not keep it.</param>
     public abstract void Read(Group? group);
 }
 

@@ -38,7 +38,8 @@ internal sealed class PartitionAppend(PendingProduce request) : AppendRequest(Ap
     /// <summary>Releases the reference to the frame.</summary>
     public void End() => Batch = default;
 
-    /// <summary>From now on the connection may use this object for another batch.</summary>
+    /// <summary>Delayed records, on the way to the log where they wait or from there to their topic. They passed the topic's rules when
+    /// they were acknowledged, so these rules no longer refuse them. They get the topic's codec.</summary>
     protected override void Answered() => request.PartAnswered();
 
     private static ProduceResponse.RecordError[] ToResponse(ImmutableArray<RecordError> errors)

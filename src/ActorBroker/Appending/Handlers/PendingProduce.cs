@@ -35,10 +35,10 @@ internal sealed class PendingProduce(WorkPool pool)
 
     public TimeSpan Timeout { get; private set; }
 
-    /// <summary>A timestamp of the connection's clock.</summary>
+    /// <summary>When the request started, as a timestamp of the connection's clock.</summary>
     public long StartedAt { get; private set; }
 
-    /// <summary>By its quotas, the client must wait for so long before its next request.</summary>
+    /// <summary>How long the client's quotas make it wait before its next request.</summary>
     public TimeSpan Throttle { get; set; }
 
     public bool IsDone => Volatile.Read(ref _unanswered) == 0;
@@ -55,7 +55,7 @@ internal sealed class PendingProduce(WorkPool pool)
     /// <param name="partitions">The number of parts that will be answered.</param>
     public void Expect(int partitions, short acks, TimeSpan timeout) => (_unanswered, Acks, Timeout) = (partitions, acks, timeout);
 
-    /// <param name="name">The position of the name in the frame; empty from version 13 on.</param>
+    /// <param name="name">The position of the name in the frame. It is empty from version 13 on.</param>
     public void AddTopic(ByteRange name, TopicId id, int partitions) => _topics.Add(new(name, id, partitions));
 
     /// <summary>Returns a part that the caller fills and sends to a replica, or refuses.</summary>
@@ -67,7 +67,7 @@ internal sealed class PendingProduce(WorkPool pool)
         return part;
     }
 
-    /// <summary>Parts in the order of the request.</summary>
+    /// <summary>The parts, in the order of the request.</summary>
     public ReadOnlySpan<PartitionAppend> Parts => CollectionsMarshal.AsSpan(_parts)[.._partCount];
 
     internal void PartAnswered()
@@ -81,7 +81,7 @@ internal sealed class PendingProduce(WorkPool pool)
         while (!IsDone) await _done.WaitAsync().ConfigureAwait(false);
     }
 
-    /// <summary>The first error of a partition. It closes the connection if acks=0.</summary>
+    /// <summary>Returns the first error of any partition. With acks=0, an error closes the connection.</summary>
     public ErrorCode FirstError()
     {
         foreach (var part in Parts)

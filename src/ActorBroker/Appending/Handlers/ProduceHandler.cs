@@ -16,8 +16,8 @@ internal interface IProduceHandler : IApiRights
     /// Sends the batches to the replicas and returns without waiting for them. Calls <see cref="PendingProduce.Expect"/> first.
     /// </summary>
     /// <param name="body">A reader at the start of the request's body.</param>
-    /// <param name="rights">The client's; null: it may write to all topics.</param>
-    /// <exception cref="WireException">The request is malformed, and no replica got a batch.</exception>
+    /// <param name="rights">The client's rights. Null means that the client may write to all topics.</param>
+    /// <exception cref="WireException">The request is malformed, and no replica has received a batch.</exception>
     void Start(PendingProduce request, WireReader body, ClientRights? rights);
 }
 
@@ -26,16 +26,17 @@ internal interface IProduceHandler : IApiRights
 internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appender, Func<string, ErrorCode>? failure = null)
     : IProduceHandler
 {
-    /// <summary>KIP-110.</summary>
+    /// <summary>The first version that allows zstd (KIP-110).</summary>
     private const short FirstVersionWithZstd = 7;
 
-    /// <summary>The first batch adds the partition to the transaction (KIP-890). Before, clients send AddPartitionsToTxn.</summary>
+    /// <summary>From this version on, the first batch adds the partition to the transaction (KIP-890). Older clients send
+    /// AddPartitionsToTxn.</summary>
     private const short FirstVersionThatAddsPartition = 12;
 
     private const short FirstVersionWithTopicIds = 13;
 
-    /// <summary>One kilobyte of zstd can have 32 MiB of records. When a request's batches have expanded to so many bytes, and
-    /// <see cref="ScanRatio"/> more for each byte of the request, its other batches get an error after which clients repeat them.</summary>
+    /// <summary>One kilobyte of zstd can hold 32 MiB of records. When a request's batches have expanded to this many bytes, plus
+    /// <see cref="ScanRatio"/> for each byte of the request, its other batches get a retriable error.</summary>
     private const long ScanBytes = 32 << 20;
 
     private const long ScanRatio = 64;
@@ -48,7 +49,7 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
     public void Start(PendingProduce request, WireReader body, ClientRights? rights)
     {
         var produce = new ProduceRequestReader(body, request.Version);
-        var partitions = produce.CountPartitions(); // Throws if the request is malformed, before a replica gets a batch.
+        var partitions = produce.CountPartitions(); // It throws for a malformed request, before a replica gets a batch.
         request.Expect(partitions, produce.Acks, TimeSpan.FromMilliseconds(Math.Max(produce.TimeoutMs, 0)));
         var scanBytesLeft = ScanBytes + (ScanRatio * request.Frame.Length);
         while (produce.NextTopic())
@@ -87,7 +88,7 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
         ? replicas.Metadata.Current.Topic(produce.TopicId)?.Name
         : Encoding.UTF8.GetString(produce.TopicNameUtf8);
 
-    /// <summary>A client that may not write to the topic does not learn whether it exists.</summary>
+    /// <summary>Does not reveal whether the topic exists to a client that may not write to it.</summary>
     private BatchError WhyMissing(string? topic, int partition, ClientRights? rights) =>
         topic is null ? new(ErrorCode.UnknownTopicId, null)
         : LogAppender.CheckRight(rights, topic) is { IsNone: false } forbidden ? forbidden

@@ -73,7 +73,7 @@ internal sealed class IncrementalAlterConfigsHandler(IController controller, Bro
     {
         var verdict = loggers.Check(resource);
         if (validateOnly) return verdict;
-        // Before the change, because it can switch off the audit log.
+        // The audit entry is written before the change, because the change can switch off the audit log.
         AuditLog.Changed(
             context,
             $"change of {string.Join(", ", resource.Configs.Select(c => c.Name))} of {resource.ResourceType} {resource.ResourceName}",

@@ -10,7 +10,7 @@ namespace ActorBroker.Configs.Handlers;
 /// A restart resets the levels.</summary>
 internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
 {
-    /// <summary>Kafka's names of the values of <see cref="LogLevel"/>. Clients can't set the last one.</summary>
+    /// <summary>Kafka's names of the values of <see cref="LogLevel"/>. Clients can't set the last level.</summary>
     private static readonly string[] Names = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", "OFF"];
 
     public Verdict Check(string broker) => broker == self.ToString()
@@ -25,7 +25,7 @@ internal sealed class BrokerLoggers(BrokerId self, LoggerLevels levels)
         Synonyms = [],
     });
 
-    /// <summary>Can all levels of the request be changed?</summary>
+    /// <summary>Checks whether all levels of the request can be changed.</summary>
     public Verdict Check(IncrementalAlterConfigsRequest.Resource resource)
     {
         var verdict = Check(resource.ResourceName);

@@ -12,7 +12,7 @@ namespace ActorBroker.Configs.Handlers;
 internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptions options, BrokerLoggers loggers)
     : ApiHandler<DescribeConfigsRequest, DescribeConfigsResponse>
 {
-    /// <summary>Any name is that of a group with the default configs, so the existing resources do not limit such a response.</summary>
+    /// <summary>Every name is a valid group with the default configs, so the number of existing groups does not limit a response.</summary>
     private const int MaxGroups = 1000;
 
     private static readonly Verdict TooManyGroups = new(ErrorCode.PolicyViolation, $"One request describes at most {MaxGroups} groups.");
@@ -58,7 +58,7 @@ internal sealed class DescribeConfigsHandler(MetadataCache metadata, BrokerOptio
             ? loggers.Describe()
             : Entries(resource, image).Select(entry => ToResponse(entry, request));
 
-    /// <summary>Only the broker itself knows its configuration file.</summary>
+    /// <summary>Refuses the configs of another broker, because only that broker knows its configuration file.</summary>
     private Verdict Check(ConfigResource resource, MetadataImage image)
     {
         if (resource.Type == ConfigResourceType.BrokerLogger) return loggers.Check(resource.Name);

@@ -8,7 +8,7 @@ using ActorBroker.Security;
 
 namespace ActorBroker.Controller.Handlers;
 
-/// <summary>The observers are the serving brokers that are no voters. They get each committed change as metadata and store no journal, so
+/// <summary>The observers are the serving brokers that are not voters. They get each committed change as metadata and store no journal, so
 /// they are shown at the high watermark, without a directory.</summary>
 internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController controller, TimeProvider time)
     : ApiHandler<DescribeQuorumRequest, DescribeQuorumResponse>
@@ -36,8 +36,8 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
         }
     }
 
-    /// <summary>A controller that was removed from the voters resigns soon. Kafka's tool fails if the leader is no voter, so this waits for
-    /// the next one.</summary>
+    /// <summary>A controller that was removed from the voters resigns soon. Kafka's tool fails if the leader is not a voter, so this method
+    /// waits for the next controller.</summary>
     private async Task<ControllerCommand.DescribeQuorum.Answer> AskAsync()
     {
         var started = time.GetTimestamp();
@@ -57,7 +57,7 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
         var voters = status.Voters.Select(voter =>
         {
             var answeredMs = voter.End == Offset.None ? -1 : nowMs - (long)voter.Silence.TotalMilliseconds;
-            // The controller fences a node some seconds before the quorum misses it.
+            // The controller fences a node some seconds before the quorum detects the node's absence.
             var isFenced = metadata.Current.Brokers.GetValueOrDefault(voter.Address.Id) is { IsFenced: true };
             var caughtUpMs = !voter.Counts || isFenced ? -1 : voter.Address.Id == status.Leader ? nowMs : answeredMs;
             return new DescribeQuorumResponse.Replica(voter.Address.Id, new TopicId(voter.Disk), voter.End, answeredMs, caughtUpMs);
@@ -73,7 +73,7 @@ internal sealed class DescribeQuorumHandler(MetadataCache metadata, IController 
     }
 }
 
-/// <summary>The directory id of the request is not needed: the broker tells the controller its own.</summary>
+/// <summary>Ignores the directory id of the request, because the broker sends its own id to the controller.</summary>
 internal sealed class AddRaftVoterHandler(VoterRequests requests) : ApiHandler<AddRaftVoterRequest, RaftVoterResponse>
 {
     protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (_, need) => new(need.Error, need.Message));
@@ -96,13 +96,13 @@ internal sealed class RemoveRaftVoterHandler(VoterRequests requests) : ApiHandle
             new ControllerCommand.RemoveVoter(request.VoterId, request.VoterDirectoryId.Value), static answer => answer.Outcome);
 }
 
-/// <summary>Repeats a change of the voters while it is pending. So the controller decides other commands meanwhile, and after a failover
-/// the next controller gets the change.</summary>
+/// <summary>Retries a change of the voters while it is pending. This lets the controller decide other commands meanwhile, and after a
+/// failover the next controller gets the change.</summary>
 internal sealed class VoterRequests(MetadataCache metadata, IController controller, TimeProvider time)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    /// <param name="what">For the audit log.</param>
+    /// <param name="what">Describes the change for the audit log.</param>
     public async ValueTask<RaftVoterResponse> ChangeAsync<TAnswer>(
         RequestContext context, string? clusterId, int timeoutMs, string what, ControllerCommand command,
         Func<TAnswer, VoterOutcome> outcomeOf)
@@ -126,7 +126,7 @@ internal sealed class VoterRequests(MetadataCache metadata, IController controll
             {
                 var outcome =
                     outcomeOf(await controller.AskAsync<TAnswer>(command, timeout - time.GetElapsedTime(started)).ConfigureAwait(false));
-                // The last tenth of the time is left, so that the sender gets this reason before its own timeout.
+                // The loop ends after nine tenths of the time, so that the client gets this reason before its own timeout.
                 if (!outcome.IsPending || time.GetElapsedTime(started) + Pause > 0.9 * timeout) return outcome.Verdict;
                 await Task.Delay(Pause, time).ConfigureAwait(false);
             }

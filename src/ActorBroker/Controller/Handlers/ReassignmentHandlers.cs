@@ -67,7 +67,7 @@ internal sealed class ListPartitionReassignmentsHandler(MetadataCache metadata)
         partition.Index, [.. partition.Replicas], [.. partition.Adding], [.. partition.Removing]);
 }
 
-/// <summary>Elects preferred leaders, or leaders that are not in sync.</summary>
+/// <summary>Runs preferred or unclean leader elections.</summary>
 internal sealed class ElectLeadersHandler(IController controller) : ApiHandler<ElectLeadersRequest, ElectLeadersResponse>
 {
     protected override Rule Rights => new Rule().Cluster(AclOperation.Alter, (request, need) => new(

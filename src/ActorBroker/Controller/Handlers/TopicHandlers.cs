@@ -12,7 +12,7 @@ using ActorBroker.Security.Quotas;
 
 namespace ActorBroker.Controller.Handlers;
 
-/// <summary>Each topic is created or refused by itself.</summary>
+/// <summary>Creates or refuses each topic independently of the others.</summary>
 internal sealed class CreateTopicsHandler(MetadataCache metadata, IController controller, TopicIds ids, BrokerOptions options)
     : ApiHandler<CreateTopicsRequest, CreateTopicsResponse>
 {

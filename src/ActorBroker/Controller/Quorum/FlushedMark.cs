@@ -16,7 +16,7 @@ namespace ActorBroker.Controller.Quorum;
 /// </remarks>
 internal sealed class FlushedMark : IDisposable
 {
-    /// <summary>Count of writes, offset, CRC-32C of both.</summary>
+    /// <summary>A slot has the number of writes, the offset, and a CRC-32C of both.</summary>
     private const int SlotBytes = sizeof(long) + sizeof(long) + sizeof(uint);
 
     private readonly ILogFile _file;
@@ -42,13 +42,13 @@ internal sealed class FlushedMark : IDisposable
         return mark;
     }
 
-    /// <summary>The log was flushed up to <paramref name="end"/>.</summary>
+    /// <summary>Records that the log was flushed up to <paramref name="end"/>.</summary>
     public void Raise(Offset end)
     {
         if (end > End) Write(end);
     }
 
-    /// <summary>The log will be truncated to <paramref name="end"/>.</summary>
+    /// <summary>Lowers the mark durably before the log is truncated to <paramref name="end"/>.</summary>
     public void Lower(Offset end)
     {
         if (end >= End) return;

@@ -4,9 +4,9 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Controller.Quorum;
 
-/// <summary>The voters as far as this broker knows them; see <see cref="RecordedVoters.Known"/>. Any thread reads them. Only
-/// <see cref="QuorumVoterActor"/> sets those of its log, and only <see cref="VotersFile"/> those of the metadata.</summary>
-/// <param name="configured"><c>controller.quorum.voters</c>.</param>
+/// <summary>The voters as far as this broker knows them; see <see cref="RecordedVoters.Known"/>. Any thread may read them. Only
+/// <see cref="QuorumVoterActor"/> sets the voters of its log, and only <see cref="VotersFile"/> sets the voters of the metadata.</summary>
+/// <param name="configured">The voters of <c>controller.quorum.voters</c>.</param>
 internal sealed class KnownVoters(BrokerId self, ImmutableArray<VoterAddress> configured)
 {
     private volatile OwnLog _own = new(null, default);
@@ -14,7 +14,8 @@ internal sealed class KnownVoters(BrokerId self, ImmutableArray<VoterAddress> co
 
     private sealed record OwnLog(VoterSet? Voters, LogTail Tail);
 
-    /// <summary>Empty: a new broker that has only <c>controller.quorum.bootstrap.servers</c>.</summary>
+    /// <summary>The voters with their addresses. A new broker that has only <c>controller.quorum.bootstrap.servers</c> knows
+    /// none.</summary>
     public ImmutableArray<VoterAddress> Current => [.. Stored.Select(Locate)];
 
     private ImmutableArray<VoterAddress> Stored
@@ -26,11 +27,11 @@ internal sealed class KnownVoters(BrokerId self, ImmutableArray<VoterAddress> co
         }
     }
 
-    /// <summary>From the newest metadata that this broker has had, also in an earlier process.</summary>
+    /// <summary>The voters of the newest metadata that this broker has received, in this process or an earlier process.</summary>
     public RecordedVoters Recorded { get => _recorded; set => _recorded = value; }
 
-    /// <summary>Where a voter is asked. If this broker is configured at another address than its disk has stored, the disk was moved or
-    /// copied, for example into a cluster for tests. Then only the configuration counts, because the stored addresses may be another
+    /// <summary>Returns the address of a voter. If this broker is configured at another address than its disk has stored, the disk was
+    /// moved or copied, for example into a test cluster. Then only the configuration counts, because the stored addresses may be another
     /// cluster's.</summary>
     public VoterAddress Locate(VoterAddress voter) =>
         Configured(self) is { IsKnown: true } here && Stored.Any(stored => stored.Id == self && stored.IsKnown && stored != here)

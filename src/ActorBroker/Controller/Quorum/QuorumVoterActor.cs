@@ -8,33 +8,30 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Controller.Quorum;
 
-/// <summary>What a <see cref="QuorumVoterActor"/> works with.</summary>
-/// <param name="Folder">Of the journal.</param>
+/// <summary>The settings and dependencies of a <see cref="QuorumVoterActor"/>.</summary>
+/// <param name="Folder">The folder of the journal.</param>
 /// <param name="NewDisk">Draws a number that no disk had before.</param>
 internal sealed record VoterParts(
     BrokerId Self, ILogFileSystem Files, string Folder, Func<UInt128> NewDisk, QuorumLimits Limits, TimeProvider Time,
     ILogger Log)
 {
-    /// <summary>Not null: there is no other voter, so a damaged journal must not be replaced by an empty one. Called when the journal
-    /// can't be opened.</summary>
+    /// <summary>Is called when the journal can't be opened. It is set only if there is no other voter, and then a damaged journal must not
+    /// be replaced by an empty journal.</summary>
     public Action<Exception>? OpenFailed { get; init; }
 
-    /// <summary>Gets the voters of the log. Null: the broker has no cluster.</summary>
+    /// <summary>Receives the voters of the log. It is null if the broker has no cluster.</summary>
     public KnownVoters? Known { get; init; }
 }
 
-/// <summary>
-/// <c>/user/controller-voter</c>: runs <see cref="QuorumVoter"/> on a <see cref="VoterStore"/>. Each broker has one, because the
-/// controller may
-/// add it to the voters; it creates no file before its first request. Everything that it acknowledges is
-/// durable. When a disk operation fails, for example as the disk is full, the voter ignores all requests for a while
-/// (<see cref="DiskBackoff"/>), then reads the journal again and goes on; the leader repeats its requests.
-/// </summary>
+/// <summary><c>/user/controller-voter</c>: runs <see cref="QuorumVoter"/> on a <see cref="VoterStore"/>. Each broker has this actor,
+/// because the controller may add any broker to the voters. It creates no file before its first request. Everything that it acknowledges is
+/// durable. When a disk operation fails, for example because the disk is full, the voter ignores all requests for a while
+/// (<see cref="DiskBackoff"/>), then reads the journal again and continues. The leader retries its requests.</summary>
 internal sealed class QuorumVoterActor : ReceiveActor
 {
     public const string Name = "controller-voter";
 
-    /// <summary>Its thread may wait for a disk.</summary>
+    /// <summary>The voter has its own dispatcher, because its thread may wait for a disk.</summary>
     public const string Dispatcher = "voter-dispatcher";
 
     private readonly VoterParts _parts;
@@ -43,7 +40,7 @@ internal sealed class QuorumVoterActor : ReceiveActor
     private (VoterStore Store, QuorumVoter Voter)? _open;
     private bool _isConfirmed;
 
-    /// <summary>The flushed end of the log before the last failure; null: unknown.</summary>
+    /// <summary>The flushed end of the log before the last failure, or null if it is unknown.</summary>
     private Offset? _durableEnd;
 
     public static Props Props(VoterParts parts) =>
@@ -66,7 +63,7 @@ internal sealed class QuorumVoterActor : ReceiveActor
 
     private long NowMs => _parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <param name="request">Null: only read the journal, if there is one.</param>
+    /// <param name="request">The request, or null to only read the journal if there is one.</param>
     private void Handle(QuorumRequest? request)
     {
         if (_backoff.IsPausing(Now)) return;
@@ -91,7 +88,7 @@ internal sealed class QuorumVoterActor : ReceiveActor
         }
     }
 
-    /// <summary>Closes the journal and keeps its files under another name, so that the voter goes on with an empty disk.</summary>
+    /// <summary>Closes the journal and keeps its files under another name, so that the voter continues with an empty disk.</summary>
     /// <returns>The new name.</returns>
     private string RenameFolder(VoterStore store, string reason)
     {
@@ -102,7 +99,7 @@ internal sealed class QuorumVoterActor : ReceiveActor
         return newName;
     }
 
-    /// <summary>Closes the journal: the disk may lack changes that the voter has in memory.</summary>
+    /// <summary>Closes the journal, because the disk may lack changes that the voter has in memory.</summary>
     private void Pause(Exception cause)
     {
         if (_open is var (store, _))
@@ -152,7 +149,7 @@ internal sealed class QuorumVoterActor : ReceiveActor
             RunEffects(store, voter);
             return (store, voter);
         }
-        catch // The folder must be unlocked for the next attempt; the exception goes on.
+        catch // The folder must be unlocked for the next attempt.
         {
             store.Abandon();
             throw;
@@ -173,7 +170,7 @@ internal sealed class QuorumVoterActor : ReceiveActor
         }
         catch (InvalidDataException e) when (_parts.OpenFailed is null)
         {
-            // As after the loss of the disk: with a new number, so that its vote does not count until it has the journal again.
+            // As after the loss of a disk, the voter gets a new disk number, so its vote does not count until it has the journal again.
             Log.DamagedJournal(_parts.Log, e, _parts.Folder, RenameFolder(store, "damaged"));
             store = VoterStore.Open(_parts.Files, _parts.Folder, () => NowMs, _parts.Log);
         }

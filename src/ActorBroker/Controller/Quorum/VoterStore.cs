@@ -33,15 +33,15 @@ internal sealed class VoterStore : IDisposable
     private readonly Func<long> _nowMs;
     private bool _isFlushed = true;
 
-    /// <summary>Everything that was found at the start is durable. Before the first flush, a part may be only in the system's cache, from
-    /// a process that crashed or whose flush failed.</summary>
+    /// <summary>True if everything that was found at the start is durable. Before the first flush, a part may be only in the page cache,
+    /// left by a process that crashed or whose flush failed.</summary>
     private bool _isDurable;
 
     private VoterStore(
         ILogFileSystem files, string folder, LogDirectory directory, PartitionLog log, FlushedMark mark, Func<long> nowMs) =>
         (_files, _folder, _directory, _log, _mark, _nowMs) = (files, folder, directory, log, mark, nowMs);
 
-    /// <summary>The flushed end of the log; null before the first flush.</summary>
+    /// <summary>The flushed end of the log, or null before the first flush.</summary>
     public Offset? DurableEnd => _isDurable ? _mark.End : null;
 
     /// <exception cref="LogStorageException">The folder is in use, or can't be read.</exception>
@@ -61,23 +61,23 @@ internal sealed class VoterStore : IDisposable
             var mark = FlushedMark.Open(files, Path.Combine(folder, MarkFile));
             return new VoterStore(files, folder, directory, log, mark, nowMs);
         }
-        catch // The directory must be unlocked; the exception goes on.
+        catch // The directory must be unlocked for the next attempt.
         {
             directory.Dispose();
             throw;
         }
     }
 
-    /// <summary>Truncates entries that a failed flush has left in the system's cache. The system takes them for written, so no later flush
-    /// would write them. They were never acknowledged.</summary>
-    /// <param name="durableEnd"><see cref="DurableEnd"/> of the store before this one.</param>
+    /// <summary>Truncates entries that a failed flush has left in the page cache. The operating system marks them as written, so no later
+    /// flush would write them. They were never acknowledged.</summary>
+    /// <param name="durableEnd">The <see cref="DurableEnd"/> of the previous store.</param>
     public void TruncateTo(Offset durableEnd)
     {
         var end = Offset.Max(durableEnd, _log.LogStartOffset);
         if (end < _log.LogEndOffset) Changed(() => _log.TruncateTo(end, _nowMs()));
     }
 
-    /// <returns>Null: the folder is new.</returns>
+    /// <returns>Null if the folder is new.</returns>
     /// <exception cref="InvalidDataException">A file is damaged, or flushed entries are missing.</exception>
     public StoredVoter? Load()
     {
@@ -204,7 +204,7 @@ internal sealed class VoterStore : IDisposable
         return _files.FileExists(path) ? Content(WholeFile.Read(_files, path), file) : null;
     }
 
-    /// <summary>A record batch, whose CRC detects damage.</summary>
+    /// <summary>Wraps the content in a record batch, whose CRC detects damage.</summary>
     public static byte[] Batch(Action<WireWriter> write, long timestampMs)
     {
         using var wire = new WireWriter();
@@ -214,7 +214,7 @@ internal sealed class VoterStore : IDisposable
         return batch.Build();
     }
 
-    /// <returns>Null: the batch is damaged.</returns>
+    /// <returns>Null if the batch is damaged.</returns>
     public static byte[]? Content(ReadOnlySpan<byte> batch)
     {
         if (!RecordBatchHeader.IsWholeBatch(batch)) return null;

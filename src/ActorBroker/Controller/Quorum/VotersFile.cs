@@ -7,14 +7,14 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Controller.Quorum;
 
-/// <summary>Takes the voters from each image, and stores them. So a broker without the journal finds its cluster after a restart, even if
-/// all voters of its configuration were removed. The configuration can replace the file, so the broker goes on if it can't be read or
+/// <summary>Stores the voters of each image, so that a broker without the journal finds its cluster after a restart, even if all voters of
+/// its configuration were removed. The configuration is the fallback, so the broker continues if the file can't be read or
 /// written.</summary>
 internal sealed class VotersFile : ReceiveActor
 {
     public const string FileName = "voters";
 
-    /// <param name="folder">Null: the voters are not stored.</param>
+    /// <param name="folder">The folder of the file, or null if the voters are not stored.</param>
     public static Props Props(KnownVoters known, ILogFileSystem files, string? folder, ILogger log) =>
         Akka.Actor.Props.Create(() => new VotersFile(known, files, folder, log)).WithDispatcher(QuorumVoterActor.Dispatcher);
 

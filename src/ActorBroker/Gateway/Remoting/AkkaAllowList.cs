@@ -6,10 +6,11 @@ using static ActorBroker.Gateway.Remoting.AkkaFrames;
 
 namespace ActorBroker.Gateway.Remoting;
 
-/// <summary>What follows from a frame of the peer. Both frames are null if it only shows that the peer is alive.</summary>
+/// <summary>The result of checking a frame of the peer. Both frames are null if the peer's frame only shows that the peer is
+/// alive.</summary>
 /// <param name="ToAkka">A frame for the gateway's actor system.</param>
 /// <param name="Cost">The <see cref="Encoded.Cost"/> of the message in <paramref name="ToAkka"/>.</param>
-/// <param name="Ends">The peer ends the connection.</param>
+/// <param name="Ends">True if the peer ends the connection.</param>
 internal readonly record struct Admission(byte[]? ToAkka = null, int Cost = 0, byte[]? ToPeer = null, bool Ends = false);
 
 /// <summary>Stands between one peer and Akka.Remote, which gets only frames that this type has written.</summary>
@@ -20,17 +21,18 @@ internal readonly record struct Admission(byte[]? ToAkka = null, int Cost = 0, b
 /// <para>The peer sees one actor, <c>/user/gateway</c>, at whatever address it has dialled. No such actor exists in the system, so this
 /// type answers Identify and Watch for it.</para>
 /// </remarks>
-/// <param name="uid">The peer takes each connection for a new process, so it neither repeats system messages nor keeps a
+/// <param name="uid">The peer treats each connection as a new process, so it neither resends system messages nor keeps a
 /// quarantine.</param>
 internal sealed partial class AkkaAllowList(PeerPaths paths, ulong uid)
 {
-    /// <summary>Together they leave room for the rest of an envelope within <see cref="Messages.Wire.Frames.EnvelopeBytes"/>.</summary>
+    /// <summary>Together these limits leave room for the rest of an envelope within
+    /// <see cref="Messages.Wire.Frames.EnvelopeBytes"/>.</summary>
     private const int MaxPathBytes = 1500, MaxAddressBytes = 400;
 
     private const int MaxManifestBytes = 32, MaxIdentifyBytes = 1024, MaxSelectedNames = 8;
     private const string GatewayPath = "/user/gateway", WatcherPath = "/system/remote-watcher";
 
-    /// <summary>It is tcp or ssl.tcp, and null before the handshake.</summary>
+    /// <summary>The protocol is tcp or ssl.tcp, or null before the handshake.</summary>
     private volatile string? _protocol;
 
     /// <summary>The path of the gateway at the address that the peer has dialled. It is empty before the first message.</summary>
@@ -54,7 +56,7 @@ internal sealed partial class AkkaAllowList(PeerPaths paths, ulong uid)
     }
 
     /// <param name="frame">A frame of the gateway's actor system, without its size.</param>
-    /// <returns>The frame for the peer; null if it gets none.</returns>
+    /// <returns>The frame for the peer, or null if the peer gets no frame.</returns>
     public byte[]? Readdress(ReadOnlySpan<byte> frame)
     {
         var fields = new ProtobufFields(frame);
@@ -123,7 +125,7 @@ internal sealed partial class AkkaAllowList(PeerPaths paths, ulong uid)
     {
         if (payload.Is(MiscSerializer, "ID"u8) && payload.Content.Length <= MaxIdentifyBytes)
         {
-            // The id goes back as it has come, so it may have any type.
+            // The id is returned unchanged, so it may have any type.
             byte[] identity = [.. Field(1, new ProtobufFields(payload.Content).Bytes(1)), .. path == GatewayPath ? Field(2, _gateway) : []];
             return Reply(sender, new(identity, MiscSerializer, "AID"u8), _gateway);
         }

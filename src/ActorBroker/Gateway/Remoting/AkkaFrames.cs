@@ -42,7 +42,7 @@ internal readonly ref struct Envelope
 
     public Payload Payload { get; }
 
-    /// <summary>It is empty if the message has no sender.</summary>
+    /// <summary>The path of the sender. It is empty if the message has no sender.</summary>
     public ReadOnlySpan<byte> Sender { get; }
 
     public ulong Sequence { get; }
@@ -77,7 +77,7 @@ internal static class AkkaFrames
     public static byte[] Acknowledgement(ulong sequence) => Framed(Field(1, Field(1, Fixed64(1, sequence))));
 
     /// <summary>Writes a message with a single copy of its content.</summary>
-    /// <param name="sender">Empty: the message has none.</param>
+    /// <param name="sender">The path of the sender. It is empty if the message has no sender.</param>
     public static byte[] Message(ReadOnlySpan<byte> recipient, in Payload payload, ReadOnlySpan<byte> sender)
     {
         var serializer = (ulong)payload.Serializer;

@@ -15,7 +15,7 @@ internal sealed record Encoded(string Manifest, byte[] Bytes)
     /// <summary>The peer has sent a message of another serializer.</summary>
     public static ReadOnlySpan<byte> Foreign => "!foreign"u8;
 
-    /// <summary>The peer has sent a message to another actor than the gateway.</summary>
+    /// <summary>The peer has sent a message to an actor other than the gateway.</summary>
     public static ReadOnlySpan<byte> Misdirected => "!misdirected"u8;
 
     /// <summary>An actor of the peer has answered Identify, whose id is in the bytes.</summary>
@@ -43,7 +43,7 @@ internal sealed record Encoded(string Manifest, byte[] Bytes)
     public bool Is(ReadOnlySpan<byte> notice) => System.Text.Ascii.Equals(notice, Manifest);
 }
 
-/// <summary>Takes the place of <see cref="GatewaySerializer"/> in the gateway's actor system. Configured in reference.conf.</summary>
+/// <summary>Replaces <see cref="GatewaySerializer"/> in the gateway's actor system. It is configured in reference.conf.</summary>
 internal sealed class EncodedSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     public override int Identifier => GatewaySerializer.Id;

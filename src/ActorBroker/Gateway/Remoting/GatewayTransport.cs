@@ -6,14 +6,14 @@ using Akka.Remote.Transport;
 
 namespace ActorBroker.Gateway.Remoting;
 
-/// <summary>Passes connections from an <see cref="AkkaListener"/> to Akka.Remote. It never connects to a peer. Configured in
+/// <summary>Passes connections from an <see cref="AkkaListener"/> to Akka.Remote, and never connects to a peer. It is configured in
 /// reference.conf.</summary>
-/// <remarks>Akka's own transport would need a port of its own, at which anybody on this machine could bypass the allow-list.</remarks>
+/// <remarks>Akka's own transport would need its own port, at which any process on this machine could bypass the allow-list.</remarks>
 internal sealed class GatewayTransport : Transport
 {
     public static readonly Address OwnAddress = new("tcp", PeerPaths.SystemName, PeerPaths.OwnHost, PeerPaths.Port);
 
-    /// <summary>Called by Akka.</summary>
+    /// <summary>Akka calls this constructor.</summary>
     public GatewayTransport(ActorSystem system, Config config) =>
         (System, Config, SchemeIdentifier, MaximumPayloadBytes) = (system, config, OwnAddress.Protocol, 2 * Frames.MaxBytes);
 

@@ -14,7 +14,7 @@ namespace ActorBroker.Gateway.Remoting;
 /// does not read the answers.</remarks>
 internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
 {
-    /// <summary>The limit for the cost of unanswered requests, and that for the bytes of unread answers.</summary>
+    /// <summary>The limit for the cost of unanswered requests, which is also the limit for the bytes of unread answers.</summary>
     private const int WindowBytes = 4 << 20, WindowBytesBeforeLogin = 8 << 10;
 
     /// <summary>The limit for messages that Akka.Remote has not serialized yet.</summary>
@@ -37,7 +37,8 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     private readonly PeerOutput _output;
     private readonly TimeProvider _time;
     private readonly Signal _changed = new();
-    private readonly CancellationTokenSource _closed = new(); // Never disposed, because Close may be called late. It has no timer.
+    // This source has no timer. It is never disposed, because Close may be called late.
+    private readonly CancellationTokenSource _closed = new();
     private readonly ITimer _loginLimit;
     private IHandleEventListener? _akka;
     private long _cost;
@@ -59,7 +60,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
 
     /// <summary>Serves the peer until either side ends the connection.</summary>
     /// <param name="start">Starts the connection's actor for the name of the peer's system.</param>
-    /// <returns>Why the gateway has ended the connection; null if that is no fault of the peer.</returns>
+    /// <returns>Why the gateway has ended the connection, or null if the peer was not at fault.</returns>
     public async Task<Exception?> RunAsync(IAssociationEventListener associations, Func<string, IActorRef> start)
     {
         var sending = SendAsync();
@@ -110,10 +111,10 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
     public void Close(Exception? refusal)
     {
         if (!IsClosed) Interlocked.CompareExchange(ref _refusal, refusal, null);
-        _ = _closed.CancelAsync(); // The caller may be an actor, on whose thread the connection must not go on.
+        _ = _closed.CancelAsync(); // The caller may be an actor, and the connection must not continue on its thread.
     }
 
-    /// <summary>Called by Akka. It never refuses a frame, because Akka would keep it in a buffer without a limit.</summary>
+    /// <summary>Akka calls this method. It never refuses a frame, because Akka would keep the frame in an unlimited buffer.</summary>
     public override bool Write(ByteString payload)
     {
         if (AkkaFrames.HasMessage(payload.Span)) Interlocked.Decrement(ref _unwritten);
@@ -121,7 +122,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         return true;
     }
 
-    /// <summary>Called by Akka, for example when the peer's heartbeats have stopped.</summary>
+    /// <summary>Akka calls this method, for example when the peer's heartbeats have stopped.</summary>
     [Obsolete("Akka.Remote has marked this method so, but each transport must still have it.")]
     public override void Disassociate() => Close(null);
 
@@ -181,7 +182,8 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         else ShowAlive();
     }
 
-    /// <summary>The peer's heartbeats wait behind its requests. That is no sign of its death, unless it reads nothing either.</summary>
+    /// <summary>Waits for room. The peer's heartbeats wait behind its requests, so the peer counts as alive unless it also stops
+    /// reading.</summary>
     private async Task RoomAsync()
     {
         while (!HasRoom)
@@ -220,7 +222,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         _akka ??= await HandlerAsync().ConfigureAwait(false);
         Notify(_allowList.Notice(Encoded.Closed).ToAkka!);
         await ((Task)actor.WatchAsync().WaitAsync(Second, _time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        actor.Tell(PoisonPill.Instance); // Akka passes no notice on if it has ended the association itself.
+        actor.Tell(PoisonPill.Instance); // Akka delivers no notice if it has ended the association itself.
         // With another reason, Akka would keep the association's actors for days.
         _akka?.Notify(new Disassociated(DisassociateInfo.Shutdown));
     }
@@ -237,15 +239,15 @@ internal interface IPeerLink
 {
     bool IsClosed { get; }
 
-    /// <summary>The peer has logged in, or needs no login.</summary>
+    /// <summary>Records that the peer has logged in, or needs no login.</summary>
     void ConfirmLogin();
 
-    /// <summary>A message for the peer is about to enter the mailboxes of Akka.Remote.</summary>
+    /// <summary>Counts a message for the peer that is about to enter the mailboxes of Akka.Remote.</summary>
     void CountSent();
 
-    /// <summary>This much of the <see cref="Encoded.Cost"/> of a received message is free for the next ones.</summary>
+    /// <summary>Frees this much of the <see cref="Encoded.Cost"/> of a received message for the next messages.</summary>
     void Release(int cost);
 
-    /// <param name="refusal">The peer's fault, for the log; null if there is none.</param>
+    /// <param name="refusal">The peer's fault, for the log, or null if the peer is not at fault.</param>
     void Close(Exception? refusal);
 }

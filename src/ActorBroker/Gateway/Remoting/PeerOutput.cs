@@ -2,11 +2,12 @@ using System.Threading.Channels;
 
 namespace ActorBroker.Gateway.Remoting;
 
-/// <summary>Sends frames to a peer, several with one write. Any thread may add one.</summary>
-/// <param name="sent">Called after each write.</param>
+/// <summary>Sends frames to a peer, several in one write. Any thread may add a frame.</summary>
+/// <param name="sent">Is called after each write.</param>
 internal sealed class PeerOutput(Stream stream, Action sent)
 {
-    /// <summary>Answers to requests that were read before can add more. Above this size the connection ends.</summary>
+    /// <summary>The connection ends above this many waiting bytes. It exceeds the window, because requests that were already read still add
+    /// answers.</summary>
     private const int MaxBytes = 64 << 20;
 
     private const int WriteBytes = 32 << 10;
@@ -19,7 +20,7 @@ internal sealed class PeerOutput(Stream stream, Action sent)
 
     public long SentBytes => Volatile.Read(ref _sentBytes);
 
-    /// <returns><c>false</c>: the peer is too slow, so the caller must end the connection.</returns>
+    /// <returns>False if the peer is too slow. The caller must then end the connection.</returns>
     public bool Add(byte[] frame)
     {
         if (Interlocked.Add(ref _waitingBytes, frame.Length) > MaxBytes) return false;

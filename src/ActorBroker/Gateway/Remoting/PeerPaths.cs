@@ -4,10 +4,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Gateway.Remoting;
 
-/// <summary>The names that one connection has in the gateway's actor system. No peer chooses them, so a peer can't speak for another one,
-/// and two peers with the same address don't meet.</summary>
+/// <summary>The names that one connection has in the gateway's actor system. No peer chooses them, so a peer can't impersonate another
+/// peer, and two peers with the same address don't collide.</summary>
 /// <remarks>An actor of the peer has the path <c>akka.tcp://peer@slot-SLOT:1/ACTOR/BASE64</c>, where BASE64 is the path that the peer has
-/// sent. A later connection may have the same slot, but never the same ACTOR, so it gets no message for an earlier one.</remarks>
+/// sent. A later connection may have the same slot, but never the same ACTOR, so it gets no message for an earlier connection.</remarks>
 internal sealed class PeerPaths
 {
     public const string SystemName = "actorbroker", OwnHost = "gateway", PeerSystem = "peer";
@@ -41,7 +41,7 @@ internal sealed class PeerPaths
     public static int AddressLength(ReadOnlySpan<byte> path) =>
         path.IndexOf("://"u8) + 3 is > 3 and var start && path[start..].IndexOf((byte)'/') is > 0 and var rest ? start + rest : -1;
 
-    /// <param name="path">A path that the peer has sent; empty stays empty.</param>
+    /// <param name="path">A path that the peer has sent. An empty path stays empty.</param>
     public byte[] ToInner(ReadOnlySpan<byte> path)
     {
         if (path.IsEmpty) return [];
@@ -51,7 +51,7 @@ internal sealed class PeerPaths
         return inner;
     }
 
-    /// <returns>The path that the peer has sent; null if it was another connection.</returns>
+    /// <returns>The path that the peer has sent, or null if the path belongs to another connection.</returns>
     public byte[]? ToOuter(ReadOnlySpan<byte> inner) =>
         inner.StartsWith(_prefix) ? Base64Url.DecodeFromUtf8(inner[_prefix.Length..]) : null;
 }

@@ -1,7 +1,7 @@
 namespace ActorBroker.Gateway.Remoting;
 
-/// <summary>Gives out the addresses of connections. Akka.Remote keeps some state for each address that it has ever seen, so addresses are
-/// used again. Thread-safe.</summary>
+/// <summary>Assigns the addresses of connections. Akka.Remote keeps some state for each address that it has ever seen, so addresses are
+/// reused. Thread-safe.</summary>
 /// <param name="gate">Akka.Remote's <c>retry-gate-closed-for</c>.</param>
 internal sealed class PeerSlots(TimeSpan gate, TimeProvider time)
 {

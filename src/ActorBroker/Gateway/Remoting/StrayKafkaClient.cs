@@ -10,7 +10,7 @@ internal static class StrayKafkaClient
     private const int MinRequestBytes = 10, MaxRequestBytes = 1024;
 
     /// <param name="size">The first four bytes of the connection. Kafka writes sizes in big-endian order, Akka in little-endian.</param>
-    /// <exception cref="WireException">The bytes are no request of Kafka's protocol either.</exception>
+    /// <exception cref="WireException">The bytes are not a request of Kafka's protocol either.</exception>
     public static async Task AnswerAsync(Stream input, Stream output, byte[] size, CancellationToken cancellation)
     {
         var length = BinaryPrimitives.ReadInt32BigEndian(size);

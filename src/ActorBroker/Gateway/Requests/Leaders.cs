@@ -7,8 +7,8 @@ namespace ActorBroker.Gateway.Requests;
 /// <summary>Sends requests about one partition to its leader.</summary>
 internal static class Leaders
 {
-    /// <summary>A partition that does not exist fails at once, while a change of its leader is waited for.</summary>
-    /// <exception cref="KafkaException">The partition does not exist, or the peer may not know it.</exception>
+    /// <summary>Fails at once for a partition that does not exist. A change of the partition's leader is no reason to fail.</summary>
+    /// <exception cref="KafkaException">The partition does not exist, or the peer may not describe it.</exception>
     public static async Task RequireAsync(this KafkaClient client, TopicPartition partition, CancellationToken cancellation)
     {
         if (client.Metadata.Partition(partition) is not null) return;
@@ -19,7 +19,7 @@ internal static class Leaders
             throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"{partition.Topic} has no partition {partition.Partition}");
     }
 
-    /// <summary>Repeats a request with new metadata until it succeeds, fails for good, or its time is over.</summary>
+    /// <summary>Retries a request with new metadata until it succeeds, fails permanently, or times out.</summary>
     /// <inheritdoc cref="RequireAsync"/>
     public static async Task<T> AtLeaderAsync<T>(
         this KafkaClient client, TopicPartition partition, Purpose purpose, Func<BrokerConnection, CancellationToken, Task<T>> send,

@@ -10,7 +10,7 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Gateway.Requests;
 
-/// <summary>Answers the Fetch requests of one connection. Each has a client for itself, because a broker answers the requests of a
+/// <summary>Answers the Fetch requests of one connection. Each fetch has its own client, because a broker answers the requests of a
 /// connection one after the other, and a fetch may wait for records.</summary>
 internal sealed class PeerFetcher(Func<KafkaClient> clients, Func<ReaderSlots.Slot> takeSlot) : IAsyncDisposable
 {
@@ -19,7 +19,7 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients, Func<ReaderSlots.Sl
     /// <summary>From version 13 on, requests have topic ids instead of names.</summary>
     private const short MaxVersion = 12;
 
-    /// <summary>An answer has more only if its first record is larger.</summary>
+    /// <summary>An answer exceeds this size only if its first record is larger.</summary>
     private const int MaxAnswerBytes = 512 << 10;
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
@@ -27,7 +27,7 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients, Func<ReaderSlots.Sl
     private readonly ConcurrentStack<KafkaClient> _idle = new();
     private readonly ConcurrentDictionary<KafkaClient, bool> _all = [];
 
-    /// <summary>One caller at a time starts fetches.</summary>
+    /// <summary>Starts a fetch. Only one caller at a time may start fetches.</summary>
     public async Task<Fetched> FetchAsync(Fetch request, PeerRef peer, CancellationToken cancellation)
     {
         Failures.Require(
@@ -70,7 +70,7 @@ internal sealed class PeerFetcher(Func<KafkaClient> clients, Func<ReaderSlots.Sl
     private static async Task<Fetched> FetchAsync(KafkaClient client, Fetch request, PeerRef peer, CancellationToken cancellation)
     {
         var (partition, from) = (new TopicPartition(request.Topic, request.Partition), new Offset(request.Offset));
-        if (request.Offset < 0) // ListOffsets has the same two numbers.
+        if (request.Offset < 0) // ListOffsets uses the same two numbers for earliest and latest.
         {
             await client.RequireAsync(partition, cancellation).ConfigureAwait(false);
             var wanted = new Dictionary<TopicPartition, long> { [partition] = request.Offset };

@@ -13,7 +13,8 @@ namespace ActorBroker.Gateway.Requests;
 /// <param name="owner">The name under which <paramref name="outcomes"/> has the peer's requests.</param>
 internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes, string owner) : IAsyncDisposable
 {
-    /// <summary>A frame has room for ten times as many, whose objects would need far more memory than a connection may have.</summary>
+    /// <summary>A frame has room for ten times as many headers, whose objects would need far more memory than a connection may
+    /// have.</summary>
     private const int MaxHeaders = 50_000;
 
     private const int Lanes = 64;
@@ -27,7 +28,8 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
 
     private readonly RecordProducer _producer = new(client, Options);
 
-    /// <summary>The last requests with a sequence, by a hash of their partitions. The next one waits, so that it can't overtake.</summary>
+    /// <summary>The last request with a sequence in each lane, by a hash of the partition. The next request waits, so that it can't
+    /// overtake.</summary>
     private readonly Task[] _sequenced = [.. Enumerable.Repeat(Task.CompletedTask, Lanes)];
 
     /// <summary>The last stored request of each lane, with a hash of its records. Only the lane's running request uses it.</summary>
@@ -58,10 +60,10 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
         return first;
     }
 
-    /// <summary>Waits for the records that were sent, because their requests may be repeated on another connection.</summary>
+    /// <summary>Waits for the records that were sent, because their requests may be retried on another connection.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAll(_sequenced).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Their requests have got the failures.
+        await Task.WhenAll(_sequenced).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Each request has received its own failure.
         await _producer.FlushAsync(CancellationToken.None).ConfigureAwait(false);
         await _producer.DisposeAsync().ConfigureAwait(false);
     }
@@ -114,11 +116,11 @@ internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes,
         }
     }
 
-    /// <summary>Sends the records as one batch with the peer's own producer id, so the gateway needs no state to repeat it.</summary>
+    /// <summary>Sends the records as one batch with the peer's own producer id, so the gateway needs no state to retry it.</summary>
     private async Task<Produced> AppendAsync(uint lane, Produce request, ProducerSequence sequence)
     {
         var waiting = client.Options.Time.GetTimestamp();
-        await _sequenced[lane].ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The earlier request has got its own failure.
+        await _sequenced[lane].ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The earlier request has received its own failure.
         if (client.Options.Time.GetElapsedTime(waiting) > client.Options.RetryTimeout)
             throw new TimeoutException("Earlier requests of this connection have taken too long.");
         var (partition, hash, last) = (new TopicPartition(request.Topic, request.Partition!.Value), HashOf(request), _stored[lane]);

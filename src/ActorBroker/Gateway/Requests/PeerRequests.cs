@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Gateway.Requests;
 
-/// <summary>Carries out the requests of one connection that need no subscription. One caller at a time starts them.</summary>
+/// <summary>Executes the requests of one connection that need no subscription. Only one caller at a time may start requests.</summary>
 /// <inheritdoc cref="PeerProducer" path="/param"/>
 internal sealed class PeerRequests : IAsyncDisposable
 {

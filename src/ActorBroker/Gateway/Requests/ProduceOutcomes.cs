@@ -2,9 +2,9 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Gateway.Requests;
 
-/// <summary>Remembers the outcomes of Produce requests by their ids, so that a repetition stores nothing. Thread-safe.</summary>
-/// <remarks>Each owner has its own ids and its own limit. When all together have too many, the owner with the most loses its oldest
-/// ones.</remarks>
+/// <summary>Remembers the outcomes of Produce requests by their ids, so that a retry stores nothing. Thread-safe.</summary>
+/// <remarks>Each owner has its own ids and its own limit. Above the total limit, the owner with the most outcomes loses its oldest
+/// outcomes.</remarks>
 /// <param name="maxOfOwner">The limit of requests. A request with many records counts as several.</param>
 internal sealed class ProduceOutcomes(TimeProvider time, int maxOfOwner = 100_000, int maxOfAll = 500_000)
 {
@@ -39,7 +39,7 @@ internal sealed class ProduceOutcomes(TimeProvider time, int maxOfOwner = 100_00
         }
     }
 
-    /// <summary>The request has stored nothing, so its repetition is a new attempt.</summary>
+    /// <summary>Forgets a request that has stored nothing, so that its retry is a new attempt.</summary>
     public void Forget(string owner, Produce request)
     {
         lock (_lock) _owners.GetValueOrDefault(owner)?.ByKey.Remove(new(request.Id, request.Topic));

@@ -27,7 +27,7 @@ internal sealed class ConsumerSource : IRecordSource
                 StartAt.Latest => OffsetReset.Latest,
                 _ => defaults.OffsetReset,
             },
-            // The subscription's own limit comes first, because the subscriber is told about it.
+            // The subscription's own limit must expire first, because the subscriber is notified of that limit.
             MaxPollInterval = defaults.MaxPollInterval + request.ConfirmTimeout,
         });
         _consumer.Subscribe([request.Topic]);

@@ -10,8 +10,8 @@ internal sealed class DeliveryWindow<T>(int credit)
     /// <summary>The last delivery may exceed this limit.</summary>
     public const int MaxBytes = 1 << 20;
 
-    /// <summary>A consumer remembers each offset after the oldest unconfirmed one, so confirming all others must not go on for
-    /// ever.</summary>
+    /// <summary>Limits the distance from the oldest unconfirmed delivery, because a consumer remembers each offset after that
+    /// delivery.</summary>
     public const int MaxSpan = 100_000;
 
     private readonly Dictionary<long, (T Item, int SizeBytes)> _unconfirmed = [];
@@ -33,7 +33,7 @@ internal sealed class DeliveryWindow<T>(int credit)
         return Next++;
     }
 
-    /// <returns><c>false</c>: the delivery is confirmed already, or was never sent.</returns>
+    /// <returns>False if the delivery is already confirmed, or was never sent.</returns>
     public bool TryConfirm(long number, [MaybeNullWhen(false)] out T item)
     {
         var isFound = _unconfirmed.Remove(number, out var found);

@@ -28,7 +28,7 @@ internal sealed class PeerSubscriptions(
     private readonly Dictionary<Guid, Task> _closing = [];
     private long _numbers;
 
-    /// <returns>The answer; null if it was sent already, because it must precede the first delivery.</returns>
+    /// <returns>The answer, or null if it was sent already, because it must precede the first delivery.</returns>
     public async Task<Subscribed?> SubscribeAsync(SubscribeRequest request, PeerRef subscriber)
     {
         var known = _open.Values.FirstOrDefault(each => each.Subscriber.Actor.Equals(subscriber.Actor)
@@ -60,7 +60,7 @@ internal sealed class PeerSubscriptions(
         return new(request.Id);
     }
 
-    /// <summary>The peer has answered an Identify.</summary>
+    /// <summary>Handles the peer's answer to an Identify.</summary>
     public void Identified(long number, bool isAlive)
     {
         if (_open.Values.FirstOrDefault(each => each.Number == number) is not { } subscription) return;
@@ -158,7 +158,7 @@ internal sealed class PeerSubscriptions(
         }
     }
 
-    /// <param name="why">Null: the subscriber has left, so it needs no message.</param>
+    /// <param name="why">The reason, or null if the subscriber has left and needs no message.</param>
     private void End(Subscription subscription, GatewayException? why)
     {
         var id = subscription.Id;
@@ -168,7 +168,7 @@ internal sealed class PeerSubscriptions(
         (_closing[id] = subscription.DisposeAsync().AsTask()).ContinueWith(
             closed =>
             {
-                if (closed.Exception is { } cause) explain(cause); // It logs an unexpected failure.
+                if (closed.Exception is { } cause) explain(cause); // This call logs an unexpected failure.
                 inActor(() => _closing.Remove(id));
             },
             TaskScheduler.Default);

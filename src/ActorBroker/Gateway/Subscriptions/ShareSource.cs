@@ -6,16 +6,17 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Gateway.Subscriptions;
 
-/// <summary>A member of a share group. It acquires as many records as the subscriber has credit, and the next ones when all are
-/// confirmed. Meanwhile it renews their locks.</summary>
-/// <remarks>The reader allows one caller at a time. So acknowledgements follow each other, and the reader receives only after the last one
-/// of a batch.</remarks>
+/// <summary>A member of a share group. It acquires as many records as the subscriber has credit for, and more when all are confirmed.
+/// Meanwhile it renews their locks.</summary>
+/// <remarks>The reader allows one caller at a time. So acknowledgements run in sequence, and the reader receives only after the last
+/// acknowledgement of a batch.</remarks>
 /// <param name="client">The source disposes it.</param>
 internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) : IRecordSource
 {
     private readonly ShareReader _reader = new(client, PeerClients.Consuming with { GroupId = request.Group }, [request.Topic]);
 
-    /// <summary>The next acknowledgement takes these answers, because the running one may still change its records.</summary>
+    /// <summary>The answers for the next acknowledgement. They wait here, because the running acknowledgement may still change its
+    /// records.</summary>
     private readonly ConcurrentQueue<(AcquiredRange Range, AcknowledgeType Answer)> _answers = [];
 
     /// <summary>The records that other leaders have returned while the subscriber had a batch.</summary>
@@ -70,7 +71,7 @@ internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) 
     {
         await Acknowledge().WaitAsync(cancellation).ConfigureAwait(false);
         if (Interlocked.Exchange(ref _refusal, null) is not { } refusal) return;
-        // A repetition of the commit would succeed without storing these answers.
+        // The failure is not retriable, because a retry of the commit would succeed without storing these answers.
         throw Failures.From(refusal) is { } known
             ? Failures.Of(known.Error, $"{known.Message} The group delivers records again.")
             : refusal;
@@ -98,7 +99,7 @@ internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) 
             if (renews) await RenewAsync().ConfigureAwait(false);
             await _reader.AcknowledgeAsync(CancellationToken.None).ConfigureAwait(false);
         }
-        catch (Exception e) // The next commit reports it.
+        catch (Exception e) // The next commit reports the failure.
         {
             _refusal = e;
         }

@@ -10,7 +10,7 @@ namespace ActorBroker.Gateway.Subscriptions;
 /// it.</summary>
 /// <remarks>Akka's Watch of a remote actor would need system messages from the peer, and ends in a quarantine. So the subscription sends
 /// Identify, which a living actor answers from its mailbox, and the peer's system for an actor that has ended.</remarks>
-/// <param name="number">The id of its Identify messages.</param>
+/// <param name="number">The id of the subscription's Identify messages.</param>
 /// <param name="slot">The subscription returns it when it has left its group.</param>
 /// <param name="after">Runs an action in the actor when a task has succeeded. A failure of either ends the subscription.</param>
 internal sealed class Subscription(
@@ -25,7 +25,7 @@ internal sealed class Subscription(
     /// <summary>When the oldest unconfirmed delivery became the oldest.</summary>
     private long _oldestSince;
 
-    /// <summary>Since when an Identify is unanswered and nothing was confirmed; null if none is on its way.</summary>
+    /// <summary>Since when an Identify is unanswered and nothing was confirmed, or null if no Identify is in flight.</summary>
     private long? _silentSince;
 
     public Guid Id => id;
@@ -36,7 +36,7 @@ internal sealed class Subscription(
 
     public PeerRef Subscriber => subscriber;
 
-    /// <summary>The subscriber has got <see cref="Subscribed"/>.</summary>
+    /// <summary>True if <see cref="Subscribed"/> was sent to the subscriber.</summary>
     public bool IsStarted { get; private set; }
 
     public Task JoinedAsync(TimeSpan limit) => source.JoinedAsync(_ended.Token).WaitAsync(limit, time);
@@ -47,7 +47,7 @@ internal sealed class Subscription(
         Deliver();
     }
 
-    /// <exception cref="GatewayException">The subscriber has got no such delivery, or its group has no such outcome.</exception>
+    /// <exception cref="GatewayException">The subscriber has received no such delivery, or its group has no such outcome.</exception>
     public void Confirm(Confirm confirm)
     {
         Failures.Require(confirm.Number >= 0 && confirm.Number < _window.Next, "The subscription has had no delivery with this number.");
@@ -61,7 +61,7 @@ internal sealed class Subscription(
         if (_silentSince is not null) _silentSince = time.GetTimestamp(); // Identify waits behind the deliveries in the mailbox.
     }
 
-    /// <exception cref="Exception">The subscription can't go on.</exception>
+    /// <exception cref="Exception">The subscription can't continue.</exception>
     public void Deliver()
     {
         while (!_isWaiting && _window.Room > 0)
@@ -92,7 +92,7 @@ internal sealed class Subscription(
     {
         using var held = slot;
         await _ended.CancelAsync().ConfigureAwait(false);
-        await _waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // It has been cancelled.
+        await _waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The wait was cancelled.
         await source.DisposeAsync().ConfigureAwait(false);
         _ended.Dispose();
     }

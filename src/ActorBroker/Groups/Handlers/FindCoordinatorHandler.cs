@@ -11,8 +11,8 @@ using ActorBroker.Security.Acls;
 namespace ActorBroker.Groups.Handlers;
 
 /// <summary>The coordinator is the leader of the group's partition of <c>__consumer_offsets</c>, or of the transactional id's partition of
-/// <c>__transaction_state</c>. The first request creates the topic. Known gap: not the coordinators of share partitions, which only brokers
-/// use.</summary>
+/// <c>__transaction_state</c>. The first request creates the topic. Known gap: it does not find the coordinators of share partitions, which
+/// only brokers use.</summary>
 internal sealed class FindCoordinatorHandler(MetadataCache metadata, InternalTopicCreation internalTopics)
     : ApiHandler<FindCoordinatorRequest, FindCoordinatorResponse>
 {

@@ -10,7 +10,7 @@ namespace ActorBroker.Groups.Handlers;
 
 internal sealed class DescribeGroupsHandler(GroupGateway groups) : ApiHandler<DescribeGroupsRequest, DescribeGroupsResponse>
 {
-    /// <summary>From this version on, an unknown group is an error (KIP-1043). Before, it is described as dead.</summary>
+    /// <summary>From this version on, an unknown group is an error (KIP-1043). Older versions describe it as dead.</summary>
     private const short FirstVersionWithUnknownGroup = 6;
 
     protected override Rule Rights => new Rule(none: new([]))
@@ -124,7 +124,7 @@ internal sealed class ListGroupsHandler(GroupGateway groups) : ApiHandler<ListGr
 internal sealed class DeleteGroupsHandler(GroupGateway groups, ShareOffsets shareOffsets)
     : ApiHandler<DeleteGroupsRequest, DeleteGroupsResponse>
 {
-    /// <summary>Each deletion starts an actor, also for a name that no group has.</summary>
+    /// <summary>Limits concurrent deletions, because each starts an actor, even for a name that no group has.</summary>
     private const int MaxAtOnce = 100;
 
     protected override Rule Rights => new Rule(none: new([])).Parts(

@@ -11,8 +11,8 @@ namespace ActorBroker.Groups.Handlers;
 /// <summary>Describes groups of the consumer protocol and share groups.</summary>
 internal static class GroupDescriptions
 {
-    /// <param name="describe">Null: the group is of another kind.</param>
-    /// <param name="kind">For the message that there is no such group.</param>
+    /// <param name="describe">Describes a group, or returns null if the group is of another kind.</param>
+    /// <param name="kind">Names the kind of group in the message that there is no such group.</param>
     public static async ValueTask<DescribedGroup<TMember>[]> DescribeAsync<TMember>(
         this GroupGateway groups, string[] ids, bool withOperations, string kind, Func<Group, ConsumerGroupDescription?> describe,
         Func<ConsumerDescription, TMember> memberOf, CancellationToken closed)
