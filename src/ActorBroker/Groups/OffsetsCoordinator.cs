@@ -33,7 +33,7 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
     private long _lastGroup;
 
     /// <summary>The event of a record.</summary>
-    /// <param name="ProducerId">The record belongs to the transaction of this producer; null: to none.</param>
+    /// <param name="ProducerId">The producer whose transaction contains the record, or null outside of a transaction.</param>
     private sealed record RecordStored(OffsetsRecord Record, long? ProducerId, bool IsCommitted);
 
     public static Props Props(Leadership leadership, GroupsEnvironment environment) =>
@@ -87,7 +87,7 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
                 _listings.Remove(group);
                 Context.Unwatch(Sender).Tell(PoisonPill.Instance);
                 break;
-            case Terminated: Context.Stop(Self); break; // A group does not know whether the log has its last write.
+            case Terminated: Context.Stop(Self); break; // A group has stopped, because it is unknown whether the log has its last write.
         }
     }
 
@@ -96,11 +96,12 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
             ? new(known, batch.Attributes.IsTransactional ? batch.ProducerId : null, isCommitted)
             : null;
 
-    /// <summary>The marker is in the log, and the groups have received the answers to all appends before it.</summary>
+    /// <summary>Ends a transaction in the groups. Its marker is in the log, and the groups have received the answers to all appends before
+    /// it.</summary>
     private void EndTransaction(GroupInput.TransactionEnded ended)
     {
         foreach (var stored in _unstable.Values) stored.EndTransaction(ended.ProducerId, ended.Commits, isCommitted: true);
-        // The coordinator may abort a transaction while a group appends offsets, before it is known here.
+        // All groups get an abort, because a group may be appending offsets of the transaction before this actor knows of them.
         if (!ended.Commits) TellAll(ended);
         if (!_transactions.Remove(ended.ProducerId, out var groups) || !ended.Commits) return;
         foreach (var name in groups)
@@ -126,13 +127,13 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
     {
         var (group, start) = Group.Restore(
             stored, environment.Settings, environment.Time.GetUtcNow(), environment.Metadata.Current);
-        if (!group.IsUnknown) _listings[group.Id] = group.List(); // Its actor starts later.
+        if (!group.IsUnknown) _listings[group.Id] = group.List(); // The group's actor reports its listing only later.
         StartGroup(group, start);
     }
 
     private IActorRef StartGroup(Group group, ImmutableArray<GroupEffect> start)
     {
-        // Numbered, because the last actor of this group may still be stopping.
+        // The name has a number, because the previous actor of this group may still be stopping.
         var name = string.Create(CultureInfo.InvariantCulture, $"{Uri.EscapeDataString(group.Id)}-{++_lastGroup}");
         var actor = Context.Watch(Context.ActorOf(GroupActor.Props(group, start, Leadership, environment), name));
         _groups.Add(group.Id, actor);

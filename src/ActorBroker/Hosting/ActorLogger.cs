@@ -13,11 +13,11 @@ internal sealed class LoggingSetup(ILoggerFactory factory) : Setup
     public ILoggerFactory Factory { get; } = factory;
 }
 
-/// <summary>Forwards the log of the actor system to Microsoft.Extensions.Logging, with the logging class as category. Configured in
+/// <summary>Forwards the log of the actor system to Microsoft.Extensions.Logging, with the logging class as category. It is configured in
 /// reference.conf.</summary>
 internal sealed class ActorLogger : ReceiveActor
 {
-    /// <summary>How the lines start that Akka.Remote logs every few seconds about a node that is paused or cut off.</summary>
+    /// <summary>The prefixes of the lines that Akka.Remote logs every few seconds about a node that is paused or cut off.</summary>
     private static readonly string[] OfSilentNode = ["No response from remote", "Half-close failed"];
 
     private readonly ConcurrentDictionary<Type, ILogger> _loggers = new();

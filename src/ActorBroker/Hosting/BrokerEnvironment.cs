@@ -18,8 +18,8 @@ namespace ActorBroker.Hosting;
 /// <param name="NewId">Returns 128 random bits, for ids.</param>
 internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time, ILoggerFactory Logging, Func<UInt128> NewId)
 {
-    /// <summary>The clock for long polls and idle connections. It is the machine's clock, as that of the clients, even if a test controls
-    /// the broker's clock.</summary>
+    /// <summary>The clock for long polls and idle connections. It is the machine's clock, as for the clients, even if a test controls the
+    /// broker's clock.</summary>
     public TimeProvider ClientTime { get; init; } = Time;
 
     /// <summary>Connects to leaders on other brokers.</summary>
@@ -36,14 +36,14 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
     /// <summary>Runs work outside of actors.</summary>
     public WorkPool Pool { get; init; } = WorkPool.Real;
 
-    /// <summary>Creates the meter of the broker's metrics. .NET keeps a meter until it is disposed, which a broker that crashes in a
-    /// simulation does not do.</summary>
+    /// <summary>Creates the meter of the broker's metrics. .NET keeps a meter until it is disposed, and a broker that crashes in a
+    /// simulation never disposes it.</summary>
     public Func<Meter> NewMeter { get; init; } = static () => new Meter(BrokerMetrics.MeterName);
 
-    /// <summary>The program's actor system, in which the broker runs; null: the broker starts its own.</summary>
+    /// <summary>The program's actor system in which the broker runs, or null if the broker starts its own.</summary>
     public ActorSystem? System { get; init; }
 
-    /// <summary>For tests: returns the error with which the broker refuses a client's batch for a topic, or none.</summary>
+    /// <summary>A hook for tests. It returns the error with which the broker refuses a client's batch for a topic, or none.</summary>
     public Func<string, ErrorCode>? ProduceFailure { get; init; }
 
     public static BrokerEnvironment Real(ILogFileSystem files, ILoggerFactory? logging = null, TimeProvider? time = null) =>

@@ -145,7 +145,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         RackOf = ReadsFromNearest(parts) ? broker => RackOf(parts.Metadata.Current, broker) : null,
     };
 
-    /// <summary>The only allowed value is Kafka's RackAwareReplicaSelector.</summary>
+    /// <summary>Only checks that the key is set, because its only allowed value is Kafka's RackAwareReplicaSelector.</summary>
     private static bool ReadsFromNearest(BrokerParts parts) => BrokerConfigs.ReplicaSelectorClass.Of(parts.Options.Settings) is not null;
 
     private static string? RackOf(MetadataImage image, BrokerId broker) =>
@@ -182,7 +182,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         return new FollowerParts(
             parts.Options.Id, parts.Incarnation, controller, _metadata, parts.Options.Cluster.HeartbeatInterval,
             image => parts.FirstImage.Set(image),
-            // If that process lives, the next registration is refused, and this one ends with the reason.
+            // If the other process is alive, the next registration is refused, and this process exits with the reason.
             other => ControllerStart.Rejoin(
                 parts,
                 $"the metadata have another registration, at {string.Join(", ", other.Endpoints.Select(e => $"{e.Host}:{e.Port}"))}"),
@@ -199,8 +199,8 @@ internal sealed class BrokerGuardian : ReceiveActor
         };
     }
 
-    /// <summary>A new folder would hide that the one with the journal is in a failed directory, so the voters are not stored
-    /// then.</summary>
+    /// <summary>The voters are not stored if the journal's folder may be in a failed directory, because a new folder would hide that
+    /// loss.</summary>
     private static Props VotersFileOf(BrokerParts parts)
     {
         var (files, directories) = (parts.Environment.Files, parts.Directories);
@@ -228,7 +228,8 @@ internal sealed class BrokerGuardian : ReceiveActor
         parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Metadata, parts.Appender, BrokersOf(parts, SharesName),
         parts.Environment.Time, parts.LogOf<ShareCoordinators>());
 
-    /// <summary>Finds the child of that name on any broker; null: the broker's node is not known.</summary>
+    /// <summary>Returns a function that finds the child of this name on any broker, or returns null if the broker's node is not
+    /// known.</summary>
     private static Func<BrokerId, ICanTell?> BrokersOf(BrokerParts parts, string name)
     {
         var (system, self) = (Context.System, Context.Self);
@@ -260,7 +261,7 @@ internal sealed class BrokerFailedReason : CoordinatedShutdown.Reason
 }
 
 /// <summary>What the broker's actors and its Kafka handlers share.</summary>
-/// <param name="Coordinators">Those of groups.</param>
+/// <param name="Coordinators">The coordinators of groups.</param>
 internal sealed record BrokerParts(
     BrokerOptions Options, BrokerEnvironment Environment, DataDirectories Directories,
     MetadataCache Metadata, LocalReplicas Replicas, LocalCoordinators Coordinators, BrokerSystem System)
@@ -270,7 +271,7 @@ internal sealed record BrokerParts(
     public DiskQueues Disks { get; } = new(
         System.ActorSystem.Dispatchers.Lookup(ReplicaDispatchers.Log), Options.Logs.ThreadsPerDirectory, Environment.Time);
 
-    /// <summary>A broker without a cluster is its only voter.</summary>
+    /// <summary>The voters that this broker knows. A broker without a cluster is its only voter.</summary>
     public KnownVoters Voters { get; } = new(
         Options.Id, Options.Cluster.IsClustered ? Options.Cluster.Voters : [VoterAddress.Unknown(Options.Id)]);
 

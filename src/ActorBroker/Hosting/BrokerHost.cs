@@ -32,8 +32,8 @@ internal sealed class BrokerHost : IAsyncDisposable
 {
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromMinutes(5);
 
-    /// <summary>By Akka's own use of seed nodes, only the first one could start a cluster, and it would start a second one if it restarts
-    /// while it is cut off. The broker asks them for the controller instead, which says where to join.</summary>
+    /// <summary>With Akka's own use of seed nodes, only the first seed could start a cluster, and it would start a second cluster if it
+    /// restarted while it is cut off. The broker instead asks the seeds for the controller, which names the node to join.</summary>
     private static readonly Config WithoutSeedNodes = ConfigurationFactory.ParseString("akka.cluster.seed-nodes = []");
 
     private readonly BrokerParts _parts;
@@ -45,8 +45,8 @@ internal sealed class BrokerHost : IAsyncDisposable
     private readonly ILogger _log;
     private bool _logsAreClosed;
 
-    /// <summary>-1 before the registration. It is needed as soon as the broker is registered, because the broker may stop before it
-    /// serves.</summary>
+    /// <summary>The broker epoch, or -1 before the registration. It is set as soon as the broker is registered, because the broker may stop
+    /// before it serves.</summary>
     private long _brokerEpoch = -1;
 
     private BrokerHost(BrokerParts parts, string metadataFolder)
@@ -65,7 +65,8 @@ internal sealed class BrokerHost : IAsyncDisposable
         _joining = new BrokerJoining(parts, _controller, _listeners.Endpoints);
         Groups = gateways.Groups;
         ShareOffsets = new ShareOffsets(parts.Shares, Groups, parts.Metadata);
-        Metrics = new BrokerMetrics(parts, _listeners, Handlers.Requests); // Last, because .NET keeps a meter until it is disposed.
+        // The metrics come last, because .NET keeps a meter until it is disposed.
+        Metrics = new BrokerMetrics(parts, _listeners, Handlers.Requests);
     }
 
     public BrokerOptions Options => _parts.Options;
@@ -89,7 +90,7 @@ internal sealed class BrokerHost : IAsyncDisposable
 
     public ShareOffsets ShareOffsets { get; }
 
-    /// <summary><c>host:port</c> for a Kafka client on this machine.</summary>
+    /// <summary>The address for a Kafka client on this machine, as <c>host:port</c>.</summary>
     public string BootstrapServers => _listeners.LocalAddress;
 
     public bool HasFullDisk => _parts.Directories.Healthy.Any(directory => directory.Reserve.IsFull);
@@ -100,7 +101,7 @@ internal sealed class BrokerHost : IAsyncDisposable
     /// <summary>Completes when the broker has stopped, for any reason.</summary>
     public Task Stopped => _parts.System.Stopped;
 
-    /// <summary>The broker stops in order to start again, because it needs a new actor system to join its cluster.</summary>
+    /// <summary>True if the broker stops in order to start again, because it needs a new actor system to join its cluster.</summary>
     public bool Rejoins => _parts.Rejoins.Task.IsCompleted;
 
     /// <summary>Starts a broker, and returns when it serves clients.</summary>
@@ -115,11 +116,12 @@ internal sealed class BrokerHost : IAsyncDisposable
         {
             cancellation.ThrowIfCancellationRequested();
             if (await TryStartAsync(options, environment, cancellation).ConfigureAwait(false) is { } host) return host;
-            await environment.Pool.SwitchTo(); // Creating an actor system blocks, and this thread may be the one that ended the last one.
+            // Creating an actor system blocks, and this thread may have terminated the previous actor system.
+            await environment.Pool.SwitchTo();
         }
     }
 
-    /// <returns>Null: the broker has stopped before it served, and <see cref="Rejoins"/>.</returns>
+    /// <returns>Null if the broker has stopped before it served, and <see cref="Rejoins"/>.</returns>
     private static async Task<BrokerHost?> TryStartAsync(
         BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation)
     {
@@ -178,7 +180,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops the broker, until <see cref="Stopped"/>.</summary>
+    /// <summary>Begins to stop the broker. <see cref="Stopped"/> completes when the stop has ended.</summary>
     public void BeginStop() => _parts.System.StopAsync(CoordinatedShutdown.ActorSystemTerminateReason.Instance);
 
     /// <summary>Stops the broker, and returns when all its files are closed.</summary>
@@ -188,7 +190,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         await Stopped.ConfigureAwait(false);
     }
 
-    /// <exception cref="IOException">The address at which other brokers reach this one can't be used.</exception>
+    /// <exception cref="IOException">The address at which other brokers reach this broker can't be used.</exception>
     private static ActorSystem CreateSystem(BrokerOptions options, ActorSystemSetup setup, TimeProvider time)
     {
         try
@@ -203,7 +205,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         }
     }
 
-    /// <summary>Akka.Remote wraps the exception in others.</summary>
+    /// <summary>Finds the socket error, which Akka.Remote wraps in other exceptions.</summary>
     private static SocketException? SocketErrorIn(Exception e) =>
         e as SocketException ?? (e.InnerException is { } cause ? SocketErrorIn(cause) : null);
 
@@ -218,7 +220,8 @@ internal sealed class BrokerHost : IAsyncDisposable
             .WithClusterTls(options, environment.Logging.CreateLogger<BrokerHost>());
     }
 
-    /// <summary>The roles of a node contain the id of its broker. The configuration may be that of the last release.</summary>
+    /// <summary>The roles of a node contain the id of its broker. The previous release's role is removed, because the configuration may
+    /// still have it.</summary>
     private static Config RolesOf(BrokerOptions options)
     {
         var roles = options.Config.GetStringList("akka.cluster.roles", []).Where(role => role != LastRelease.Role)
@@ -229,7 +232,7 @@ internal sealed class BrokerHost : IAsyncDisposable
     private void PlanStop() => _parts.System.PlanStop(new StopSteps(
         MoveLeaders: async () =>
         {
-            // Only with the epoch of its last registration does the broker's stop count as clean.
+            // The stop counts as clean only with the epoch of the broker's last registration.
             if (!_joining.Registration.IsCompleted)
                 await Task.WhenAny(_joining.Registration, Task.Delay(Options.Cluster.ControllerRetry, _parts.Environment.Time))
                     .ConfigureAwait(false);

@@ -19,20 +19,21 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
     private readonly BrokerOptions _options = parts.Options;
     private readonly ILogger _log = parts.LogOf<BrokerJoining>();
 
-    /// <summary>Not completed while the controller may have a registration whose epoch this broker does not know yet.</summary>
+    /// <summary>This task is incomplete while the controller may have a registration whose epoch this broker does not know yet.</summary>
     public Task Registration { get; private set; } = Task.CompletedTask;
 
-    /// <param name="foundId">The cluster's id in the data directories; null if they are new.</param>
+    /// <param name="foundId">The cluster's id in the data directories, or null if they are new.</param>
     /// <param name="newId">The cluster's id if this is its first broker.</param>
     /// <param name="stopped">Completes when the broker has stopped.</param>
-    /// <param name="registered">Called with the broker epoch when the broker is registered.</param>
+    /// <param name="registered">Is called with the broker epoch when the broker is registered.</param>
     /// <exception cref="LogStorageException">The data directories belong to another cluster, or the controller's journal can't be
     /// read.</exception>
     /// <exception cref="BrokerConfigException">Another broker has the id.</exception>
     /// <returns>The cluster's id.</returns>
     public async Task<string> RunAsync(string? foundId, string newId, Task stopped, Action<long> registered)
     {
-        // Before the registration: a broker of another cluster must not replace the broker with its id in this cluster.
+        // These checks precede the registration, because a broker of another cluster must not replace this cluster's broker with the same
+        // id.
         var image = await UnlessStopped(parts.FirstImage.Task, stopped).ConfigureAwait(false);
         if (foundId is not null && image.ClusterId.Length > 0) CheckIs(foundId, image.ClusterId);
         if (BrokerConfigs.ClusterId.Of(_options.Settings) is { } wanted && (image.ClusterId.Length > 0 ? image.ClusterId : newId) is var id
@@ -68,7 +69,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
                 _options.Id, endpoints, _options.Rack, newId, parts.Incarnation, parts.Directories.ClosedInEpoch,
                 IsFenced: _options.Cluster.IsClustered)
             { Versions = MetadataVersions.Supported, Settings = SharedSettings.Of(_options.Settings) };
-            // Not AskAsync, which also waits until this broker has the metadata: if the registration is refused, it never gets them.
+            // AskAsync would also wait for the metadata, which this broker never gets if the registration is refused.
             var response = await UnlessStopped(controller.SendAsync(command, Forever, stopped), stopped).ConfigureAwait(false);
             var answer = (ControllerCommand.RegisterBroker.Answer)response.Answer;
             if (answer.Verdict.IsOk)
@@ -79,7 +80,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
             if (answer.Verdict.Error != ErrorCode.DuplicateBrokerRegistration
                 || time.GetElapsedTime(started) > limit)
                 throw new BrokerConfigException([$"broker.id = {_options.Id}: {answer.Verdict.Message}"]);
-            // It may be the last process of this broker, whose end the controller has not noticed yet.
+            // The other process may be the previous process of this broker, whose end the controller has not detected yet.
             if (!hasLogged) Log.WaitsForOtherProcess(_log, _options.Id, limit);
             hasLogged = true;
             await Task.Delay(_options.Cluster.HeartbeatInterval, time).ConfigureAwait(false);

@@ -13,7 +13,7 @@ internal abstract class BrokerSystem(ActorSystem system)
 
     public abstract IActorRef Start(Props props, string name);
 
-    /// <summary>Called once, when all actors have started.</summary>
+    /// <summary>Registers the steps of the stop. It is called once, when all actors have started.</summary>
     public abstract void PlanStop(StopSteps steps);
 
     /// <summary>Stops the broker, and returns when it has stopped.</summary>
@@ -24,7 +24,7 @@ internal abstract class BrokerSystem(ActorSystem system)
 }
 
 /// <summary>The steps in which a broker stops, in this order.</summary>
-/// <param name="Finish">Called when all actors have stopped.</param>
+/// <param name="Finish">Is called when all actors have stopped.</param>
 internal sealed record StopSteps(
     Func<Task<Done>> MoveLeaders, Func<Task<Done>> CloseListeners, Func<Task<Done>> CloseLogs, Action Finish);
 

@@ -8,13 +8,13 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>TLS between the actor systems of brokers, with the same certificates as listeners. Both sides must have one. New connections
-/// use changed files.</summary>
+/// <summary>TLS between the actor systems of brokers, with the same certificates as listeners. Both sides must have a certificate. New
+/// connections use changed certificate files.</summary>
 internal static class ClusterTls
 {
     private const string Akka = "akka.remote.dot-netty.tcp";
 
-    /// <summary>The name by which this connection has <c>ssl.</c> keys of its own, as a listener has:
+    /// <summary>The listener name under which these connections have their own <c>ssl.</c> keys, with the prefix
     /// <c>listener.name.cluster.</c></summary>
     public const string Name = "CLUSTER";
 

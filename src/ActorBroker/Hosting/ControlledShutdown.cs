@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>Has the controller elect other leaders for the partitions of a broker that stops. Otherwise clients would wait until the broker
-/// is fenced.</summary>
+/// <summary>Asks the controller to elect other leaders for the partitions of a stopping broker. Otherwise clients would wait until the
+/// broker is fenced.</summary>
 internal sealed class ControlledShutdown(BrokerParts parts, IController controller, ILogger log)
 {
     /// <summary>How often the broker checks if there is a controller.</summary>
@@ -40,8 +40,8 @@ internal sealed class ControlledShutdown(BrokerParts parts, IController controll
     }
 
     /// <summary>Waits for a task unless there is no controller for longer than an election takes. When a whole cluster stops, the last
-    /// brokers have none.</summary>
-    /// <returns><c>false</c>: there is no controller.</returns>
+    /// brokers have no controller.</summary>
+    /// <returns>False if there is no controller.</returns>
     private async Task<bool> WhileAnswerableAsync(Task task)
     {
         for (var without = TimeSpan.Zero; !task.IsCompleted; without = parts.Metadata.Controller.IsNone

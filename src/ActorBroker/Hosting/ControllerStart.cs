@@ -80,7 +80,7 @@ internal static class ControllerStart
         ];
     }
 
-    /// <returns>Null: the disk with this broker's journal may have failed.</returns>
+    /// <returns>Null if the disk with this broker's journal may have failed.</returns>
     private static IActorRef? StartVoter(BrokerParts parts, string metadataFolder)
     {
         var (id, cluster, environment) = (parts.Options.Id, parts.Options.Cluster, parts.Environment);
@@ -106,7 +106,8 @@ internal static class ControllerStart
 
     private static bool IsOnlyVoter(BrokerParts parts) => parts.Voters.Current is [var only] && only.Id == parts.Options.Id;
 
-    /// <summary>With other voters, another broker may be able to read the journal, or this one later.</summary>
+    /// <summary>Only the single voter fails its start. With other voters, another broker may be able to read the journal, or this broker
+    /// later.</summary>
     private static void StartFailed(BrokerParts parts, Exception cause)
     {
         if (IsOnlyVoter(parts)) parts.StartFailed.Set(cause);

@@ -11,25 +11,25 @@ internal static class ControllerStorage
 {
     private const string Folder = DirectoryOwnership.MetadataFolder;
 
-    /// <summary>The journal of a single broker.</summary>
+    /// <summary>The folder name of a single broker's journal.</summary>
     private const string Journal = "journal";
 
-    /// <summary>The journal of a voter in a cluster.</summary>
+    /// <summary>The folder name of a voter's journal in a cluster.</summary>
     private const string Quorum = "quorum";
 
-    /// <summary>The existing folder in any working directory; for a new broker, a folder in the first directory.</summary>
+    /// <summary>Returns the existing folder in any working directory, or for a new broker a folder in the first directory.</summary>
     public static string FolderIn(ILogFileSystem files, DataDirectories directories) => Path.Combine(
         (directories.All.FirstOrDefault(d => files.DirectoryExists(Path.Combine(d.Path, Folder))) ?? directories.All[0]).Path,
         Folder);
 
-    /// <summary>The folder does not exist, but may be in a directory that has failed. So the broker may not be new.</summary>
+    /// <summary>True if the folder does not exist, but may be in a directory that has failed. Then the broker may not be new.</summary>
     public static bool MayBeLost(ILogFileSystem files, string folder, DataDirectories directories) =>
         directories.FailedCount > 0 && !files.DirectoryExists(folder);
 
     /// <summary>Checks that the metadata fit the configuration, and that they are not lost. Without this check, the broker would treat all
     /// its partitions as stray.</summary>
-    /// <remarks>A single broker that starts as the only voter of a cluster keeps its journal: it is a journal with one voter
-    /// already.</remarks>
+    /// <remarks>A single broker that starts as the only voter of a cluster keeps its journal, which already is a journal with one
+    /// voter.</remarks>
     /// <exception cref="LogStorageException">The metadata are lost, or belong to another kind of broker.</exception>
     public static void Prepare(ILogFileSystem files, string folder, DataDirectories directories, BrokerOptions options)
     {
@@ -41,7 +41,7 @@ internal static class ControllerStorage
                 + "Correct the configuration or log.dirs.");
         if (isClustered && files.DirectoryExists(single))
         {
-            // With other voters in the list, several single brokers would each go on as a cluster of its own.
+            // With other voters in the list, several single brokers would each continue as a separate cluster.
             if (options.Cluster.Voters is not [var only] || only.Id != options.Id || files.DirectoryExists(quorum))
                 throw new LogStorageException(LogStorageFailure.Directory, folder,
                     $"{folder} has the metadata of a single broker, which can't join another cluster. Correct the "
@@ -60,7 +60,7 @@ internal static class ControllerStorage
     }
 
     /// <summary>Checks that a broker whose cluster has no metadata yet has no partitions.</summary>
-    /// <exception cref="LogStorageException">It has partitions, so the journal is lost.</exception>
+    /// <exception cref="LogStorageException">The broker has partitions, so the journal is lost.</exception>
     public static void CheckIsNew(DataDirectories directories)
     {
         if (directories.All.SelectMany(d => d.Found).FirstOrDefault() is not { } orphan) return;
@@ -70,9 +70,9 @@ internal static class ControllerStorage
             + $"{Folder}, or move the partitions to another place.");
     }
 
-    /// <summary>Checks that the cluster knows a topic of a broker that it does not know. After the loss of all journals, a node without
-    /// partitions begins an empty cluster, which has the old id if <c>cluster.id</c> is set.</summary>
-    /// <exception cref="LogStorageException">The broker has partitions, and would set them all aside.</exception>
+    /// <summary>Checks that the cluster knows at least one topic of an unknown broker. After the loss of all journals, a node without
+    /// partitions starts an empty cluster, which has the old id if <c>cluster.id</c> is set.</summary>
+    /// <exception cref="LogStorageException">The broker has partitions, and would treat them all as stray.</exception>
     public static void CheckIsKnown(DataDirectories directories, MetadataImage image)
     {
         var found = directories.All.SelectMany(d => d.Found).ToList();

@@ -24,7 +24,7 @@ namespace ActorBroker.Hosting;
 /// <summary>Collects the handlers of all features. A new API needs no line here.</summary>
 internal static class KafkaHandlers
 {
-    /// <summary>The handlers share these with the exchanges.</summary>
+    /// <summary>Creates the gateways that the handlers share with the exchanges.</summary>
     public static CoordinatorGateways GatewaysOf(BrokerParts parts, IController controller)
     {
         var (options, environment, _, metadata, _, groups, _) = parts;

@@ -15,14 +15,14 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>Where clients connect. The ports are bound first, so that they are known. Connections are accepted when the broker is
-/// ready, and closed by disposal.</summary>
+/// <summary>The ports at which clients connect. They are bound first, so that their numbers are known. Connections are accepted when the
+/// broker is ready, and closed by disposal.</summary>
 internal interface IKafkaListeners : IAsyncDisposable
 {
     /// <summary>The addresses that the broker registers. An empty host means the address that the client connected to.</summary>
     ImmutableArray<BrokerEndpoint> Endpoints { get; }
 
-    /// <summary><c>host:port</c> of the first listener, for a client on this machine.</summary>
+    /// <summary>The <c>host:port</c> of the first listener, for a client on this machine.</summary>
     string LocalAddress { get; }
 
     /// <summary>The actor that opens connections for clients in this process. <see cref="Open"/> starts it.</summary>
@@ -39,7 +39,7 @@ internal interface IKafkaListeners : IAsyncDisposable
 internal sealed class KafkaListeners : IKafkaListeners
 {
     private readonly ImmutableArray<(ListenerOptions Options, IClientListener Listener)> _all;
-    private readonly int _between; // The listener that other brokers use.
+    private readonly int _between; // This is the index of the listener that other brokers use.
     private readonly BrokerSystem _system;
     private readonly ClientConnections _inProcess;
     private readonly MetadataAnnouncer _announcer;
@@ -80,7 +80,7 @@ internal sealed class KafkaListeners : IKafkaListeners
         try
         {
             foreach (var listener in options.Listeners) bound.Add((listener, Bind(listener)));
-            // Clients in this process find other brokers where this broker itself does.
+            // Clients in this process reach other brokers at the same listener as this broker does.
             var between = Math.Max(0, options.Listeners.Select(listener => listener.Name).ToList().IndexOf(options.InterBroker.Listener));
             var inProcess = Connections(options.Listeners[between]);
             return all = new KafkaListeners(
@@ -141,7 +141,7 @@ internal sealed class KafkaListeners : IKafkaListeners
     public async ValueTask DisposeAsync()
     {
         _announcer.Dispose();
-        // Listeners for Akka come last in the list. They stop first, because their subscribers commit by the other connections.
+        // Listeners for Akka come last in the list. They stop first, because their subscribers commit through the other connections.
         foreach (var (_, listener) in _all.Reverse()) await listener.DisposeAsync().ConfigureAwait(false);
         await _inProcess.DisposeAsync().ConfigureAwait(false);
     }

@@ -7,18 +7,19 @@ using Akka.Actor;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>Clients in the broker's process. They connect to this broker by its gateway, and to others over TCP.</summary>
+/// <summary>Creates the options of clients in the broker's process. They connect to this broker through its gateway, and to others over
+/// TCP.</summary>
 internal static class LocalClients
 {
-    /// <summary>A client with all rights. To other brokers it connects as this broker does.</summary>
+    /// <summary>Returns the options of a client with all rights. It connects to other brokers as this broker does.</summary>
     public static ClientOptions OptionsOf(BrokerOptions options, IActorRef gateway)
     {
         var settings = SettingsOf(options, options.InterBroker.User, isBroker: true);
         return InProcessConnector.OptionsFor(gateway, settings, TlsTransport.ConnectorOf(settings), SuperUserOf(options));
     }
 
-    /// <param name="login">The login at other brokers; null: none.</param>
-    /// <param name="isBroker">The client has the certificate of this broker.</param>
+    /// <param name="login">The login at other brokers, or null for no login.</param>
+    /// <param name="isBroker">True if the client uses the certificate of this broker.</param>
     public static ClientSettings SettingsOf(BrokerOptions options, SaslUser? login, bool isBroker)
     {
         var own = options.Settings.OfListener(options.InterBroker.Listener);

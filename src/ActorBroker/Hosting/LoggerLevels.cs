@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Hosting;
 
 /// <summary>Gives loggers levels that Kafka's admin clients can change while the broker runs (KIP-412).</summary>
-/// <remarks>A logger without its own level has that of the root. The wrapped factory may have a filter of its own, which still
-/// applies. All lines of a broker pass these loggers, so they also escape the names that clients have chosen.</remarks>
+/// <remarks>A logger without its own level has the root's level. A filter of the wrapped factory still applies. All log lines of a broker
+/// pass these loggers, so the loggers also escape the names that clients have chosen.</remarks>
 internal sealed class LoggerLevels : ILoggerFactory
 {
     /// <summary>The name of the root, whose level applies to all loggers without their own.</summary>
@@ -16,7 +16,7 @@ internal sealed class LoggerLevels : ILoggerFactory
     private readonly ILoggerFactory _inner;
     private readonly LeveledLogger _root;
 
-    /// <param name="root">The level of the root; null: only the wrapped factory filters.</param>
+    /// <param name="root">The level of the root. With null, only the wrapped factory filters.</param>
     public LoggerLevels(ILoggerFactory inner, LogLevel? root = null)
     {
         _inner = inner;
@@ -28,7 +28,7 @@ internal sealed class LoggerLevels : ILoggerFactory
     internal IEnumerable<(string Name, LogLevel Level)> All =>
         _loggers.OrderBy(l => l.Key, StringComparer.Ordinal).Select(l => (l.Key, l.Value.Level));
 
-    /// <summary>The factory itself if it has levels already.</summary>
+    /// <summary>Wraps a factory, or returns the factory itself if it has levels already.</summary>
     internal static LoggerLevels Of(ILoggerFactory factory) => factory as LoggerLevels ?? new LoggerLevels(factory);
 
     public ILogger CreateLogger(string categoryName) => _loggers.GetOrAdd(
@@ -40,7 +40,7 @@ internal sealed class LoggerLevels : ILoggerFactory
 
     internal bool Exists(string name) => _loggers.ContainsKey(name);
 
-    /// <param name="level">Null: that of the root.</param>
+    /// <param name="level">The level, or null to use the root's level.</param>
     internal void Set(string name, LogLevel? level) => _loggers[name].Own = level;
 
     private sealed class LeveledLogger(ILogger inner, LeveledLogger? root) : ILogger

@@ -54,7 +54,7 @@ internal sealed class OfflineJournal : IDisposable
         }
     }
 
-    /// <summary>Replaces the journal by the recovered one.</summary>
+    /// <summary>Replaces the journal with the recovered journal.</summary>
     /// <param name="random">See <see cref="JournalId.After"/>.</param>
     public void Recover(uint random)
     {

@@ -1,7 +1,7 @@
 namespace ActorBroker.Hosting;
 
 /// <summary>Counts an event that may occur very often, so that it is logged only once in an interval. Thread-safe.</summary>
-/// <param name="interval">Null: ten seconds.</param>
+/// <param name="interval">The interval, or null for ten seconds.</param>
 /// <param name="lines">How often the event is logged in one interval.</param>
 internal sealed class RepeatedEvent(TimeProvider time, TimeSpan? interval = null, int lines = 1)
 {
@@ -12,7 +12,7 @@ internal sealed class RepeatedEvent(TimeProvider time, TimeSpan? interval = null
     private long? _began;
 
     /// <param name="count">How often the event has occurred since the last log line.</param>
-    /// <returns><c>true</c>: log it now.</returns>
+    /// <returns>True if the caller must log the event now.</returns>
     public bool Occurred(out int count)
     {
         lock (_gate)

@@ -8,11 +8,9 @@ using Akka.Configuration;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>
-/// A program's own actor system, in which a broker runs. The names of the broker's actors have a number, so that they differ from those of
-/// the program and of an earlier broker. The system runs on when the broker stops. Before the system stops,
-/// <see cref="SharedSystemBroker"/> stops the broker.
-/// </summary>
+/// <summary>A program's own actor system, in which a broker runs. The names of the broker's actors have a number, so that they differ from
+/// the names of the program's actors and of an earlier broker. The system keeps running when the broker stops. Before the system stops,
+/// <see cref="SharedSystemBroker"/> stops the broker.</summary>
 internal sealed class SharedSystem : BrokerSystem
 {
     private static readonly TimeSpan ActorTimeout = TimeSpan.FromSeconds(30);
@@ -78,7 +76,7 @@ internal sealed class SharedSystem : BrokerSystem
                 await StopAllAsync().ConfigureAwait(false);
                 _stopped.SetResult();
             }
-            catch (Exception e) // The callers of StopAsync get it.
+            catch (Exception e) // The callers of StopAsync get the exception.
             {
                 _stopped.SetException(e);
             }
@@ -92,7 +90,7 @@ internal sealed class SharedSystem : BrokerSystem
             await _steps.CloseListeners().ConfigureAwait(false);
             await UnlessTerminated(_steps.CloseLogs()).ConfigureAwait(false);
         }
-        // In reverse order, because an actor may send messages to those that started before it.
+        // The actors stop in reverse order, because an actor may send messages to actors that started before it.
         foreach (var actor in Enumerable.Reverse(_actors)) await StopAsync(actor).ConfigureAwait(false);
         _steps?.Finish();
         _slot.Leave(this);
@@ -103,7 +101,7 @@ internal sealed class SharedSystem : BrokerSystem
     /// <summary>If the system was terminated without its coordinated shutdown, its actors no longer answer.</summary>
     private Task UnlessTerminated(Task task) => Task.WhenAny(task, ActorSystem.WhenTerminated);
 
-    /// <summary>The broker's dispatchers, journal plugin and serializers. Its other Akka settings would change the program's
+    /// <summary>Selects the broker's dispatchers, journal plugin and serializers. Its other Akka settings would change the program's
     /// actors.</summary>
     private static Config PartFor(Config config) =>
         ProgramsJson.WithFallback(config.GetValue(ReplicaDispatchers.Partition).AtKey(ReplicaDispatchers.Partition))
@@ -117,7 +115,7 @@ internal sealed class SharedSystem : BrokerSystem
         config.GetValue($"akka.actor.{key}").AtKey(key).Root.AtKey("actor").Root.AtKey("akka");
 }
 
-/// <summary>The broker of a program's actor system, at most one. Stops the broker before the system stops.</summary>
+/// <summary>Holds the broker of a program's actor system, which has at most one. Stops the broker before the system stops.</summary>
 internal sealed class SharedSystemBroker : IExtension
 {
     private SharedSystem? _shared;
@@ -125,7 +123,7 @@ internal sealed class SharedSystemBroker : IExtension
 
     private SharedSystemBroker(ExtendedActorSystem system)
     {
-        // Sharded entities and singletons stop in the phases before, and may persist events until then.
+        // Sharded entities and singletons stop in earlier phases, and may persist events until then.
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShutdown, "stop-broker", async () =>
         {
             if (Broker is { } broker) await broker.DisposeAsync().ConfigureAwait(false);
@@ -136,7 +134,7 @@ internal sealed class SharedSystemBroker : IExtension
         system.RegisterOnTermination(() => _ = _shared?.StopAsync());
     }
 
-    /// <summary>Null if no broker runs in the system.</summary>
+    /// <summary>The broker, or null if no broker runs in the system.</summary>
     public EmbeddedBroker? Broker { get => _shared is null ? null : field; set; }
 
     public static SharedSystemBroker Get(ActorSystem system) => system.WithExtension<SharedSystemBroker, Provider>();

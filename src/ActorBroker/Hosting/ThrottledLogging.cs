@@ -2,8 +2,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 
-/// <summary>Limits the log of a library that faces clients. Akka.Remote logs each connection that breaks, and Kestrel each one that it
-/// refuses, so a stranger could fill the log. Each level has one line in ten seconds. The level Debug has no limit, because an operator
+/// <summary>Limits the log of a library that faces clients. Akka.Remote logs each connection that breaks, and Kestrel each connection that
+/// it refuses, so an attacker could fill the log. Each level has one line in ten seconds. The level Debug has no limit, because an operator
 /// switches it on to see everything.</summary>
 internal sealed class ThrottledLogging(ILoggerFactory inner, TimeProvider time) : ILoggerFactory
 {
@@ -13,7 +13,7 @@ internal sealed class ThrottledLogging(ILoggerFactory inner, TimeProvider time) 
 
     public void AddProvider(ILoggerProvider provider) => inner.AddProvider(provider);
 
-    /// <summary>The broker owns the wrapped factory.</summary>
+    /// <summary>Does nothing, because the broker owns the wrapped factory.</summary>
     public void Dispose()
     {
     }

@@ -9,7 +9,7 @@ internal sealed class InProcessGateway : ReceiveActor
 {
     private const string Client = "this process", ClientHost = "127.0.0.1";
 
-    /// <param name="host">With <paramref name="port"/>: the broker's address for these clients.</param>
+    /// <param name="host">Together with <paramref name="port"/>, the broker's address for these clients.</param>
     public static Props Props(ClientConnections connections, string host, int port) =>
         Akka.Actor.Props.Create(() => new InProcessGateway(connections, host, port));
 

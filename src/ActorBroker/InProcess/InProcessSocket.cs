@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Connections;
 namespace ActorBroker.InProcess;
 
 /// <summary>The connection of a client in the broker's process.</summary>
-/// <param name="user">The user that the client acts for, without a login. Null: the client is anonymous.</param>
+/// <param name="user">The user that the client acts for, without a login, or null if the client is anonymous.</param>
 internal sealed class InProcessSocket(DuplexStream stream, string? user) : ClientSocket
 {
     public override ValueTask<KafkaPrincipal?> OpenAsync() => new(user is null ? null : new KafkaPrincipal(KafkaPrincipal.User, user));

@@ -4,8 +4,8 @@ using ActorBroker.Metadata;
 
 namespace ActorBroker.InProcess;
 
-/// <summary>Announces other leaders, topics and brokers to clients in this process, so that they request metadata at once. Kafka's
-/// protocol has no such message: its clients see a new leader only by an error of the old one.</summary>
+/// <summary>Announces changes of leaders, topics and brokers to clients in this process, so that they request metadata at once. Kafka's
+/// protocol has no such message: its clients detect a new leader only by an error of the old leader.</summary>
 internal sealed class MetadataAnnouncer : IDisposable
 {
     /// <summary>Changes within this time are announced together.</summary>

@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Groups.Handlers;
 
-/// <summary>The response may take as long as a rebalance.</summary>
+/// <summary>Joins a member to its group. The response may take as long as a rebalance.</summary>
 /// <param name="newId">Creates ids for new members.</param>
 internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : ApiHandler<JoinGroupRequest, JoinGroupResponse>
 {
@@ -17,7 +17,8 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
     /// <summary>From this version on, a client can be the leader without sending an assignment (KIP-814).</summary>
     private const short FirstVersionWithSkipAssignment = 9;
 
-    /// <summary>Clients have a few protocols. A group compares each of them with those of all its members.</summary>
+    /// <summary>Real clients have only a few protocols. The limit matters, because a group compares each protocol with those of all its
+    /// members.</summary>
     private const int MaxProtocols = 100;
 
     protected override Rule Rights => new Rule()
@@ -31,7 +32,7 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
         return reply is GroupReply.Joined joined ? ResponseOf(joined) : Failed(request, reply.Error);
     }
 
-    /// <summary>The name of the client or instance is a part of a new member's id, unless it is too long for one.</summary>
+    /// <summary>The name of the client or instance is a part of a new member's id, unless the name is longer than this.</summary>
     private const int MaxNameLength = 1000;
 
     private Func<Ticket, GroupInput> Input(JoinGroupRequest request, RequestContext context)
@@ -40,7 +41,7 @@ internal sealed class JoinGroupHandler(GroupGateway groups, Func<Guid> newId) : 
         var newMemberId = name.Length <= MaxNameLength ? $"{name}-{newId()}" : newId().ToString();
         var session = TimeSpan.FromMilliseconds(request.SessionTimeoutMs);
         var rebalance = request.RebalanceTimeoutMs >= 0 ? TimeSpan.FromMilliseconds(request.RebalanceTimeoutMs) : session;
-        // The connection uses the context again.
+        // The connection reuses the context, so these values are copied.
         var (clientId, version, principal) = (context.ClientId, context.Version, context.Principal);
         return ticket => new GroupInput.Join(ticket, request.MemberId, request.GroupInstanceId, clientId, context.Client.Host,
             session, rebalance, request.ProtocolType,
@@ -114,7 +115,7 @@ internal sealed class HeartbeatHandler(GroupGateway groups) : ApiHandler<Heartbe
     }
 }
 
-/// <summary>Until v2 a request names one member, whose error is that of the response.</summary>
+/// <summary>Up to v2, a request names one member, and the response carries that member's error.</summary>
 internal sealed class LeaveGroupHandler(GroupGateway groups) : ApiHandler<LeaveGroupRequest, LeaveGroupResponse>
 {
     private const short FirstVersionWithMembers = 3;

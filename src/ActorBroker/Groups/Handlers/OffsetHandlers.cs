@@ -9,12 +9,12 @@ using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Groups.Handlers;
 
-/// <summary>Commits for partitions that do not exist are refused, the others go to the group.</summary>
+/// <summary>Refuses commits for partitions that do not exist, and sends the other commits to the group.</summary>
 internal sealed class OffsetCommitHandler(GroupGateway groups) : ApiHandler<OffsetCommitRequest, OffsetCommitResponse>
 {
     private const short FirstVersionWithTopicIds = 10;
 
-    /// <summary>Longer retention times of clients are cut to this one.</summary>
+    /// <summary>A longer retention time of a client is reduced to this time.</summary>
     private static readonly TimeSpan MaxRetention = TimeSpan.FromDays(100 * 365);
 
     protected override Rule Rights => new Rule(none: new([]))
@@ -51,7 +51,7 @@ internal sealed class OffsetCommitHandler(GroupGateway groups) : ApiHandler<Offs
     }
 
     /// <summary>Logs that a client changes the offsets of a group without being a member. That is a reset, or a consumer that chooses its
-    /// partitions itself. Such a consumer may commit each record, so a connection has one line for a group.</summary>
+    /// partitions itself. Such a consumer may commit each record, so a connection logs only one line for a group.</summary>
     private static void Audit(string group, ErrorCode error, RequestContext context)
     {
         if (context.ChangedGroup == group) return;
@@ -90,7 +90,8 @@ internal sealed class OffsetCommitHandler(GroupGateway groups) : ApiHandler<Offs
             topic.Name, Array.ConvertAll(topic.Partitions, p => new OffsetCommitResponse.Partition(p.Index, error)), topic.TopicId));
 }
 
-/// <summary>An offset is unstable until the high watermark has passed its record. Known gap: no transactions.</summary>
+/// <summary>An offset is unstable until the high watermark has passed its record, and while an open transaction has an offset for its
+/// partition.</summary>
 internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<OffsetFetchRequest, OffsetFetchResponse>
 {
     /// <summary>Before <see cref="FirstVersionWithGroupError"/>, only partitions have an error.</summary>
@@ -111,7 +112,8 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
 
     protected override OffsetFetchRequest WithoutRepeats(OffsetFetchRequest request) => request with
     {
-        // An entry for all topics does not replace one that names partitions, because only that one reports missing offsets and topics.
+        // An entry for all topics does not replace an entry that names partitions, because only the latter reports missing offsets and
+        // topics.
         Groups = RequestRepeats.Merged(request.Groups, g => (g.GroupId, g.Topics is null), g => g.Topics, (group, topics) => group with
         {
             Topics = topics is null ? null : RequestRepeats.Once(
@@ -134,8 +136,8 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
         return new(asked.GroupId, hasGroupError ? [] : [.. (asked.Topics ?? []).Select(topic => Refused(topic, error))], error);
     }
 
-    /// <summary>Groups have their offsets by topic names. In a response with all topics, those that were deleted a moment ago are
-    /// left out, because they have no id.</summary>
+    /// <summary>Groups store their offsets by topic name. A response with all topics omits topics that were just deleted, because they have
+    /// no id.</summary>
     private async Task<OffsetFetchResponse.Group> FetchByIdAsync(
         OffsetFetchRequest.Group asked, bool requireStable, RequestContext context)
     {

@@ -22,22 +22,23 @@ internal sealed record BrokerOptions(
     Config Config,
     ImmutableArray<string> Warnings)
 {
-    /// <summary>TLS and login of the HTTP server. Its address is not in it.</summary>
+    /// <summary>The TLS and login of the HTTP server. The server's address is not included.</summary>
     public ListenerOptions Http { get; private init; } = new("HTTP", "", 0, null);
 
-    /// <summary><c>process.roles=controller</c>: the node has no listener for clients, and no replicas.</summary>
+    /// <summary>True with <c>process.roles=controller</c>: the node has no listener for clients, and no replicas.</summary>
     public bool IsOnlyController => Listeners.IsEmpty;
 
     public InterBrokerOptions InterBroker { get; private init; } = new("", null, false, null);
 
-    /// <summary>The subscriptions and fetches that all programs with Akka.Remote may have at a time.</summary>
+    /// <summary>The most subscriptions and fetches that all programs with Akka.Remote may have at a time.</summary>
     internal int MaxGatewayReaders { get; private init; }
 
-    /// <summary>Loads a configuration. Single keys override variables, these override the file, and the file overrides the defaults of
-    /// reference.conf.</summary>
-    /// <param name="file">HOCON, or a Kafka server.properties; may be null.</param>
-    /// <param name="keys">Single keys, as of <c>--set</c>. The value null sets the default.</param>
-    /// <param name="variables">Environment variables, of which those of Kafka's images count, such as <c>KAFKA_NUM_PARTITIONS</c>.</param>
+    /// <summary>Loads a configuration. Individual keys override variables, variables override the file, and the file overrides the defaults
+    /// of reference.conf.</summary>
+    /// <param name="file">The path of a HOCON file or of a Kafka server.properties, or null for no file.</param>
+    /// <param name="keys">Individual keys, as given by <c>--set</c>. The value null restores the default.</param>
+    /// <param name="variables">Environment variables. Only the variables of Kafka's images count, such as
+    /// <c>KAFKA_NUM_PARTITIONS</c>.</param>
     /// <exception cref="BrokerConfigException">The configuration is invalid.</exception>
     public static BrokerOptions Load(
         string? file = null, IEnumerable<KeyValuePair<string, string?>>? keys = null, IReadOnlyDictionary<string,
@@ -65,7 +66,7 @@ internal sealed record BrokerOptions(
         return limit;
     }
 
-    /// <summary>Kafka's file for a single broker names that broker as the only voter, and needs no login at others.</summary>
+    /// <summary>Kafka's file for a single broker names that broker as the only voter, and needs no login at other brokers.</summary>
     private BrokerOptions WithInterBroker(Action<string, string> problem) => this with
     {
         InterBroker = InterBrokerOptions.From(

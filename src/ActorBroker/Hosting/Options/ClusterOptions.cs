@@ -9,12 +9,14 @@ using static ActorBroker.Core.Configs.BrokerConfigs;
 namespace ActorBroker.Hosting.Options;
 
 /// <summary>The configs of a cluster.</summary>
-/// <param name="IsClustered">The actor system is a node of an Akka cluster.</param>
-/// <param name="Voters">The first voters; empty without a cluster, and for a broker that has only <see cref="BootstrapServers"/>.</param>
-/// <param name="SessionTimeout">For how long a broker or the controller may be silent, and a broker serves without a reply of the
-/// controller or of half of the brokers: <c>broker.session.timeout.ms</c>, and at least three heartbeat intervals.</param>
-/// <param name="ControllerRetry">The interval after which an unanswered request to the controller is repeated.</param>
-/// <param name="ShutdownRetries">Null: a stopping broker does not first move its leaderships.</param>
+/// <param name="IsClustered">True if the actor system is a node of an Akka cluster.</param>
+/// <param name="Voters">The first voters. The list is empty without a cluster, and for a broker that has only
+/// <see cref="BootstrapServers"/>.</param>
+/// <param name="SessionTimeout">How long a broker or the controller may be silent, and how long a broker serves without a reply from the
+/// controller or from half of the brokers. It is <c>broker.session.timeout.ms</c>, and at least three heartbeat intervals.</param>
+/// <param name="ControllerRetry">The interval after which an unanswered request to the controller is retried.</param>
+/// <param name="ShutdownRetries">The retries of a controlled shutdown, or null if a stopping broker does not first move its
+/// leaderships.</param>
 internal sealed record ClusterOptions(
     bool IsClustered, ImmutableArray<VoterAddress> Voters, TimeSpan HeartbeatInterval, TimeSpan SessionTimeout,
     TimeSpan ControllerRetry, TimeSpan QuorumRequestTimeout, TimeSpan QuorumElectionTimeout, QuorumLimits QuorumLimits,
@@ -23,7 +25,7 @@ internal sealed record ClusterOptions(
     /// <summary>Nodes other than the voters that this broker asks for the controller.</summary>
     public ImmutableArray<Address> SeedNodes { get; init; } = [];
 
-    /// <summary>Brokers by which this one finds its cluster, beside the voters. Their ids are not known.</summary>
+    /// <summary>Brokers through which this broker finds its cluster, besides the voters. Their ids are not known.</summary>
     public ImmutableArray<VoterAddress> BootstrapServers { get; init; } = [];
 
     private const string MinMembersKey = "akka.cluster.min-nr-of-members";

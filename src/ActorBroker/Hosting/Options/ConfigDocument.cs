@@ -4,7 +4,7 @@ using Hocon;
 namespace ActorBroker.Hosting.Options;
 
 /// <summary>One key of a configuration.</summary>
-/// <param name="Value">Null: the default.</param>
+/// <param name="Value">The value, or null for the default.</param>
 /// <param name="Where">The file, with the line if it is known, or the option of the command line.</param>
 internal readonly record struct GivenValue(string Key, string? Value, string Where);
 
@@ -47,7 +47,7 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
         return new ConfigDocument(values, akka, problems);
     }
 
-    /// <summary>Is the key a setting of the actor system?</summary>
+    /// <summary>Returns whether the key is a setting of the actor system.</summary>
     public static bool IsOfAkka(string key) => AkkaRoots.Any(root => key.StartsWith(root + ".", StringComparison.Ordinal));
 
     /// <summary>Adds one setting of the actor system, or a problem if its value is not HOCON.</summary>
@@ -64,7 +64,7 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
         }
     }
 
-    /// <summary>Reads HOCON by a parser of ours, because Akka.NET's parser has no optional substitutions.</summary>
+    /// <summary>Reads HOCON with the parser of the Hocon package, because Akka.NET's parser has no optional substitutions.</summary>
     /// <exception cref="BrokerConfigException">The syntax is invalid.</exception>
     public static ConfigDocument Hocon(string text, string file)
     {

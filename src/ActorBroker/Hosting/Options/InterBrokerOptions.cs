@@ -6,14 +6,14 @@ using static ActorBroker.Core.Configs.BrokerConfigs;
 
 namespace ActorBroker.Hosting.Options;
 
-/// <summary>How this broker connects to the listeners of others, from which it fetches replicas.</summary>
-/// <param name="Listener">The name of their listener. Without it there, their first one is used.</param>
-/// <param name="Tls">Null: the connection is not encrypted.</param>
-/// <param name="ChecksName">The other broker's certificate must have the name of its address.</param>
-/// <param name="User">Null: there is no login.</param>
+/// <summary>How this broker connects to the listeners of other brokers, from which it fetches replicas.</summary>
+/// <param name="Listener">The name of their listener. If a broker lacks that listener, its first listener is used.</param>
+/// <param name="Tls">The TLS settings, or null if the connection is not encrypted.</param>
+/// <param name="ChecksName">True if the other broker's certificate must have the name of its address.</param>
+/// <param name="User">The user of the login, or null if there is no login.</param>
 internal sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, bool ChecksName, SaslUser? User)
 {
-    /// <param name="listeners">Those of this broker. The others have listeners with the same names.</param>
+    /// <param name="listeners">The listeners of this broker. The other brokers have listeners with the same names.</param>
     internal static InterBrokerOptions From(
         ImmutableArray<ListenerOptions> listeners, BrokerSettings settings, bool isClustered, Action<string, string> problem)
     {
@@ -52,7 +52,7 @@ internal sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, boo
         }
         catch (FormatException)
         {
-            return null; // SaslOptions has reported it.
+            return null; // SaslOptions has reported the error.
         }
     }
 }

@@ -7,8 +7,8 @@ using Akka.Configuration;
 
 namespace ActorBroker.Hosting.Options;
 
-/// <summary>Turns the keys by which Kafka's brokers form a cluster into the settings of the actor system, whose port takes the place of
-/// Kafka's controller listener. <c>akka.</c> keys of the user override the result.</summary>
+/// <summary>Translates the keys by which Kafka's brokers form a cluster into the settings of the actor system, whose port replaces Kafka's
+/// controller listener. The user's <c>akka.</c> keys override the result.</summary>
 internal sealed partial class KafkaCluster(BrokerSettings settings, List<string> warnings, Action<string, string> problem)
 {
     public const string VotersKey = "controller.quorum.voters";
@@ -23,7 +23,8 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
     private readonly string[] _roles = ConfigRule.Elements(settings[RolesKey] ?? "");
     private readonly (ListenerOptions? Listener, string Name, string Protocol) _controller = ListenerOptions.OfController(settings);
 
-    /// <summary>Their problems are reported when <see cref="BrokerOptions"/> reads them.</summary>
+    /// <summary>The problems of the listeners are ignored here, and reported when <see cref="BrokerOptions"/> reads the
+    /// listeners.</summary>
     private readonly ListenerOptions[] _listeners = [.. ListenerOptions.From(settings, static (_, _) => { })];
 
     private BrokerSettings _settings = settings;
@@ -72,8 +73,8 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
     }
 
     /// <summary>Kafka's own server.properties has only the address of its controller listener as bootstrap server. No other broker is known
-    /// then, so this one is the first voter. The first of several servers is not: after the loss of its disk it would start a second
-    /// cluster.</summary>
+    /// then, so this broker is the first voter. The first of several servers is not, because after the loss of its disk it would start a
+    /// second cluster.</summary>
     private void FindFirstVoter(string key, Config akka)
     {
         var servers = ConfigRule.Elements(_settings[BootstrapKey] ?? "");
@@ -118,7 +119,8 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
         $"{Tcp} {{ hostname = \"{address.GetString($"{Tcp}.hostname")}\", port = {address.GetInt($"{Tcp}.port")} }}");
 
     /// <summary>A listener without a host is advertised at the address that a client has connected to, which is wrong for brokers on other
-    /// machines. Kafka takes the machine's name; the host at which the other brokers reach this one is known to work.</summary>
+    /// machines. Kafka uses the machine's name. This method uses the host at which the other brokers reach this broker, which is known to
+    /// work.</summary>
     private void AdvertiseAt(string host)
     {
         static bool LacksHost(ListenerOptions l) => l.Advertised is { } given ? given.Host.Length == 0 : l.IsWildcard && l.Port > 0;
@@ -132,7 +134,7 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
 
     /// <summary>The port is never less protected than the file demands for the controller listener. Brokers authenticate only by
     /// certificates.</summary>
-    /// <param name="isAlone">This broker is the only voter, so it works without the port.</param>
+    /// <param name="isAlone">True if this broker is the only voter, so that it works without the port.</param>
     private Config Protection(Config akka, bool isAlone)
     {
         var (_, name, protocol) = _controller;

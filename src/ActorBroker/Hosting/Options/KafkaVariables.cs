@@ -5,9 +5,10 @@ using ActorBroker.Protocol.Configs;
 namespace ActorBroker.Hosting.Options;
 
 /// <summary>Reads environment variables as Kafka's images do: <c>KAFKA_NUM_PARTITIONS</c> of Apache and Confluent, and
-/// <c>KAFKA_CFG_NUM_PARTITIONS</c> of Bitnami, are <c>num.partitions</c>. Two underscores are one, and three are a dash.</summary>
-/// <remarks>An unknown name is only a warning, because other programs use the same prefix, unless it asks for a feature of
-/// security.</remarks>
+/// <c>KAFKA_CFG_NUM_PARTITIONS</c> of Bitnami, are <c>num.partitions</c>. Two underscores mean one underscore, and three mean a
+/// dash.</summary>
+/// <remarks>An unknown name is only a warning, because other programs use the same prefix. A name that asks for a missing security feature
+/// is an error.</remarks>
 internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string> variables, List<string> warnings, List<string> problems)
 {
     private const string Prefix = "KAFKA_";
@@ -16,7 +17,8 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
     /// <summary>Where the images of Apache and Confluent have key stores, and files with their passwords.</summary>
     private const string Secrets = "/etc/kafka/secrets";
 
-    /// <summary>Settings of clients. A shell may have them, and a broker must not take them for a security feature that it lacks.</summary>
+    /// <summary>Settings of clients. A shell may have them, and a broker must not mistake them for a security feature that it
+    /// lacks.</summary>
     private static readonly string[] OfClients =
         ["security.protocol", "sasl.mechanism", "sasl.mechanisms", "sasl.username", "sasl.password"];
 
@@ -26,8 +28,9 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
 
     private readonly List<GivenValue> _values = [];
 
-    /// <summary>A later value overrides an earlier one with the same key.</summary>
-    /// <param name="hasListeners">The user's file names the listeners, so they are not derived from the advertised ones.</param>
+    /// <summary>Returns the keys of the variables. A later value overrides an earlier value with the same key.</summary>
+    /// <param name="hasListeners">True if the user's file names the listeners, so that they are not derived from the advertised
+    /// listeners.</param>
     public List<GivenValue> Read(bool hasListeners)
     {
         ReadSecrets();
@@ -53,7 +56,8 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
     private static bool IsKnown(string key) => !OfClients.Contains(key) && (key == "node.id" || ConfigDocument.IsOfAkka(key)
         || BrokerConfigs.Find(key) is not null || ForeignKeys.WhyIgnored(key) is not null || ForeignKeys.WhyRefused(key) is not null);
 
-    /// <summary>The two keys belong together, so one of them never comes from a variable and the other from the image.</summary>
+    /// <summary><c>listeners</c> and <c>advertised.listeners</c> belong together, so one never comes from a variable and the other from the
+    /// image.</summary>
     private void CompleteListeners(bool hasListeners)
     {
         var (listeners, advertised) = (_values.FindLast(v => v.Key == "listeners"), _values.FindLast(v => v.Key == "advertised.listeners"));
@@ -79,7 +83,7 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
     {
         Take("KAFKA_KRAFT_CLUSTER_ID", "cluster.id", id => id);
         Take("KAFKA_CLUSTER_ID", "cluster.id", id => id);
-        // Each voter is ID@HOST:PORT:DIRECTORY there.
+        // This variable has each voter as ID@HOST:PORT:DIRECTORY.
         Take("KAFKA_INITIAL_CONTROLLERS", KafkaCluster.VotersKey, voters =>
             string.Join(',', ConfigRule.Elements(voters).Select(voter => voter[..Math.Max(0, voter.LastIndexOf(':'))])));
         Take("KAFKA_TLS_CLIENT_AUTH", "ssl.client.auth", auth => auth);

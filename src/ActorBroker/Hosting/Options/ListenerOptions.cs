@@ -5,9 +5,10 @@ using ActorBroker.Protocol.Sasl;
 namespace ActorBroker.Hosting.Options;
 
 /// <summary>One entry of <c>listeners</c>.</summary>
-/// <param name="Host">Name or address; empty: all interfaces.</param>
-/// <param name="Port">0: any free port.</param>
-/// <param name="Advertised">Its entry in <c>advertised.listeners</c>; may be null. With an empty host, only the port is given.</param>
+/// <param name="Host">The host name or address. An empty host means all interfaces.</param>
+/// <param name="Port">The port, or 0 for any free port.</param>
+/// <param name="Advertised">The listener's entry in <c>advertised.listeners</c>, or null. With an empty host, only the port is
+/// given.</param>
 internal sealed record ListenerOptions(string Name, string Host, int Port, (string Host, int Port)? Advertised)
 {
     private const string HttpName = "HTTP";
@@ -15,22 +16,22 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
     private static readonly ImmutableArray<string> Allowed =
         ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL", "AKKA", "AKKA_SSL", "SASL_AKKA", "SASL_AKKA_SSL"];
 
-    /// <summary>It is for clients over Akka.Remote, not for Kafka clients.</summary>
+    /// <summary>True if the listener is for clients over Akka.Remote, not for Kafka clients.</summary>
     public bool IsAkka { get; init; }
 
-    /// <summary>Null: clients do not authenticate by SASL.</summary>
+    /// <summary>The SASL options, or null if clients do not authenticate by SASL.</summary>
     public SaslOptions? Sasl { get; init; }
 
-    /// <summary>Null: the connections are not encrypted.</summary>
+    /// <summary>The TLS options, or null if the connections are not encrypted.</summary>
     public TlsOptions? Tls { get; init; }
 
-    /// <summary>Each client must authenticate, by SASL or by a certificate.</summary>
+    /// <summary>True if each client must authenticate, by SASL or by a certificate.</summary>
     public bool NeedsLogin => Sasl is not null || Tls is { NeedsClient: true };
 
-    /// <summary>It listens on all interfaces, so clients can't connect to its host.</summary>
+    /// <summary>True if the listener binds all interfaces, so that its host is not an address for clients.</summary>
     public bool IsWildcard => Host is "" or "0.0.0.0" or "::" or "[::]";
 
-    /// <param name="problem">Called with a key and the problem of its value.</param>
+    /// <param name="problem">Is called with a key and the problem of its value.</param>
     internal static ImmutableArray<ListenerOptions> From(BrokerSettings settings, Action<string, string> problem)
     {
         var ofController = BrokerConfigs.ControllerListenerNames.Of(settings);
@@ -70,10 +71,11 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
         }
         else if (listeners.All(l => l.IsAkka))
             problem("listeners", "at least one listener for Kafka clients is needed, such as PLAINTEXT://127.0.0.1:9092.");
-        return [.. listeners.OrderBy(l => l.IsAkka)]; // Brokers use the first one.
+        return [.. listeners.OrderBy(l => l.IsAkka)]; // Brokers use the first listener.
     }
 
-    /// <summary>The first of <c>controller.listener.names</c>. A broker that is no controller has only its name and protocol.</summary>
+    /// <summary>Returns the first of <c>controller.listener.names</c>. A broker that is not a controller has only its name and
+    /// protocol.</summary>
     internal static (ListenerOptions? Listener, string Name, string Protocol) OfController(BrokerSettings settings)
     {
         var name = BrokerConfigs.ControllerListenerNames.Of(settings).FirstOrDefault(ClusterTls.Name);

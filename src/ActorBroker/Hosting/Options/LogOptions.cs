@@ -17,20 +17,21 @@ internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSett
     public TimeSpan CheckpointInterval =>
         Shortest(BrokerConfigs.LogFlushOffsetCheckpointInterval, BrokerConfigs.LogFlushStartOffsetCheckpointInterval);
 
-    /// <summary>The folders of deleted partitions stay on disk at least for this time.</summary>
+    /// <summary>The folders of deleted partitions stay on disk for at least this time.</summary>
     public TimeSpan DeleteDelay =>
         TimeSpan.FromMilliseconds(Math.Clamp(TopicConfigs.FileDeleteDelayMs.Of(TopicSettings.AtStart(Settings)), 1000, int.MaxValue));
 
-    /// <summary>Null: logs are not compacted.</summary>
+    /// <summary>The options of compaction, or null if logs are not compacted.</summary>
     public CleanerOptions? Cleaner => !BrokerConfigs.LogCleanerEnable.Of(Settings) ? null : new(
         BrokerConfigs.LogCleanerBackoff.Of(Settings), BrokerConfigs.LogCleanerDedupeBufferSize.Of(Settings) / Directories.Length,
         BrokerConfigs.LogCleanerIoMaxBytesPerSecond.Of(Settings) is { } rate ? (long)Math.Min(rate, long.MaxValue) : long.MaxValue);
 
-    /// <summary>Threads for one data directory.</summary>
+    /// <summary>The number of threads for one data directory.</summary>
     internal int ThreadsPerDirectory =>
         Math.Max(MinDiskThreads / Directories.Length, BrokerConfigs.NumRecoveryThreadsPerDataDir.Of(Settings));
 
-    /// <summary>Threads for all data directories, for partitions that have no directory yet, and one for actors.</summary>
+    /// <summary>The number of threads for all data directories and for partitions that have no directory yet, plus one thread for
+    /// actors.</summary>
     internal int DiskThreads => ((Directories.Length > 1 ? Directories.Length + 1 : 1) * ThreadsPerDirectory) + 1;
 
     internal static LogOptions From(BrokerSettings settings, Action<string, string> problem)
@@ -45,8 +46,9 @@ internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSett
     private TimeSpan Shortest(params BrokerKey<TimeSpan>[] keys) => keys.Min(key => key.Of(Settings));
 }
 
-/// <summary>The compaction of logs.</summary>
-/// <param name="Backoff">Time between two searches for logs to compact.</param>
-/// <param name="KeyBytes">Memory for the keys of one log.</param>
-/// <param name="BytesPerSecond">Read and written, in all data directories; <see cref="long.MaxValue"/>: no limit.</param>
+/// <summary>The options of log compaction.</summary>
+/// <param name="Backoff">The time between two searches for logs to compact.</param>
+/// <param name="KeyBytes">The memory for the keys of one log, in bytes.</param>
+/// <param name="BytesPerSecond">The limit for reading and writing in all data directories. <see cref="long.MaxValue"/> means no
+/// limit.</param>
 internal sealed record CleanerOptions(TimeSpan Backoff, long KeyBytes, long BytesPerSecond);

@@ -5,7 +5,7 @@ using Akka.Configuration;
 
 namespace ActorBroker.Hosting.Options;
 
-/// <summary>Finds the ports at which a stranger could avoid the login that another port demands.</summary>
+/// <summary>Finds the ports at which an attacker could bypass the login that another port demands.</summary>
 /// <remarks>HTTP is never such a port: without its own login it then serves only metrics and health checks.</remarks>
 internal static class OpenPorts
 {
@@ -31,7 +31,8 @@ internal static class OpenPorts
         return warnings;
     }
 
-    /// <summary>The port may be open. The brokers' port also has the name of Kafka's controller listener.</summary>
+    /// <summary>True if the configuration allows the port to be open. The brokers' port also has the name of Kafka's controller
+    /// listener.</summary>
     public static bool IsMeant(BrokerSettings settings, string port) => ConfigRule.Elements(settings[Key] ?? "").Any(name =>
         name.Equals(port, StringComparison.OrdinalIgnoreCase)
         || (port == ClusterTls.Name && name.Equals(ListenerOptions.OfController(settings).Name, StringComparison.OrdinalIgnoreCase)));
@@ -48,7 +49,7 @@ internal static class OpenPorts
             $"This is the brokers' port {config.GetString($"{Tcp}.port")}, where a program can control the cluster. Set {Tcp}.enable-ssl");
     }
 
-    /// <summary>With the broker's certificates, <see cref="ClusterTls"/> always checks the peer. Akka's own settings can switch that
+    /// <summary>With the broker's certificates, <see cref="ClusterTls"/> always checks the peer. Akka's own settings can switch that check
     /// off.</summary>
     private static bool ChecksPeers(Config config) => config.GetBoolean($"{Tcp}.enable-ssl")
         && (config.GetString($"{Tcp}.ssl.certificate.path", "").Length == 0

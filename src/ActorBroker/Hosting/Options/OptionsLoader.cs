@@ -18,12 +18,12 @@ internal sealed class OptionsLoader
     public BrokerOptions Load(string? file, IEnumerable<KeyValuePair<string, string?>> keys, IReadOnlyDictionary<string, string> variables)
     {
         if (file is not null) Take(ConfigDocument.Read(file));
-        // The listeners of the files that the image has are only defaults.
+        // The listeners in the container image's own files are only defaults.
         var hasListeners = _given.ContainsKey("listeners")
             && Path.GetFileName(file) is not ("standalone.conf" or "cluster.conf" or "kubernetes.conf");
         Take(new KafkaVariables(variables, _warnings, _problems).Read(hasListeners));
         Take([.. keys.Select(key => new GivenValue(key.Key, key.Value, CommandLine))]);
-        ThrowIfInvalid(); // Before the values are parsed.
+        ThrowIfInvalid(); // Only valid values may be parsed.
 
         var valid = _given.Values.Where(v => v.Value is not null)
             .ToImmutableDictionary(v => v.Key, v => v.Value!, StringComparer.Ordinal);
@@ -40,7 +40,7 @@ internal sealed class OptionsLoader
         Take(document.Values);
     }
 
-    /// <summary>Takes the keys of one source, which override those of earlier sources.</summary>
+    /// <summary>Adds the keys of one source, which override the keys of earlier sources.</summary>
     private void Take(IReadOnlyList<GivenValue> source)
     {
         var (node, broker) = (source.LastOrDefault(v => v.Key == "node.id"), source.LastOrDefault(v => v.Key == "broker.id"));
@@ -58,13 +58,13 @@ internal sealed class OptionsLoader
         var name = given.Key.StartsWith(ConfigDocument.Root + ".", StringComparison.Ordinal)
             ? given.Key[(ConfigDocument.Root.Length + 1)..]
             : given.Key;
-        if (name == "node.id") name = "broker.id"; // Kafka's newer name.
+        if (name == "node.id") name = "broker.id"; // node.id is Kafka's newer name.
         if (BrokerConfigs.Find(name) is not { } key)
         {
             if (ForeignKeys.WhyIgnored(name) is { } why)
             {
                 _warnings.Add($"{given.Where}: {name} has no effect: {why}.");
-                _given[name] = given with { Key = name }; // DescribeConfigs lists it.
+                _given[name] = given with { Key = name }; // DescribeConfigs lists the ignored key.
             }
             else if (ForeignKeys.WhyRefused(name) is { } what)
                 _problems.Add(

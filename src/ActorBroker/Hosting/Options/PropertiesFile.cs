@@ -3,10 +3,10 @@ using System.Text;
 
 namespace ActorBroker.Hosting.Options;
 
-/// <summary>One key of a file with its line number, from 1.</summary>
+/// <summary>One key of a file with its line number, counted from 1.</summary>
 internal readonly record struct PropertyLine(string Key, string Value, int Line);
 
-/// <summary>Reads Java's properties format, as of Kafka's server.properties.</summary>
+/// <summary>Reads Java's properties format, which Kafka's server.properties has.</summary>
 internal static class PropertiesFile
 {
     public static List<PropertyLine> Parse(string text)

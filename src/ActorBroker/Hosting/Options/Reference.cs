@@ -36,7 +36,7 @@ internal static class ReferenceDocs
 {
     private static readonly Lazy<FrozenDictionary<string, string>> Docs = new(() => Read(Reference.Text));
 
-    /// <summary>Empty for a key without a comment.</summary>
+    /// <summary>Returns the comment of a key, or an empty string if the key has no comment.</summary>
     public static string Of(string key) => Docs.Value.GetValueOrDefault(key, "");
 
     internal static FrozenDictionary<string, string> Read(string text)

@@ -4,15 +4,15 @@ using ActorBroker.Protocol.Tls;
 
 namespace ActorBroker.Hosting.Options;
 
-/// <summary>TLS of a listener.</summary>
-/// <param name="AsksClient">Clients may authenticate by a certificate.</param>
-/// <param name="NeedsClient">Clients must do that.</param>
+/// <summary>The TLS options of a listener.</summary>
+/// <param name="AsksClient">True if clients may authenticate by a certificate.</param>
+/// <param name="NeedsClient">True if clients must authenticate by a certificate.</param>
 /// <param name="Names">Maps the subjects of their certificates to users.</param>
 internal sealed record TlsOptions(TlsSettings Settings, bool AsksClient, bool NeedsClient, PrincipalMappingRules Names)
 {
     private const string ClientKey = "ssl.client.auth";
 
-    /// <param name="settings">Those of the listener.</param>
+    /// <param name="settings">The settings of the listener.</param>
     internal static TlsOptions? From(string listener, string protocol, BrokerSettings settings, Action<string, string> problem)
     {
         try
