@@ -9,19 +9,20 @@ namespace ActorBroker.Kafka;
 internal abstract partial class ApiHandler<TRequest, TResponse>
 {
     /// <summary>A request after its check.</summary>
-    /// <param name="Request">What the client may do. The handler gets only this.</param>
-    /// <param name="Answer">Not null: nothing is left for the handler, and this is its response.</param>
+    /// <param name="Request">The part of the request that the client may send. The handler gets only this part.</param>
+    /// <param name="Answer">The response if nothing is left for the handler, otherwise null.</param>
     /// <param name="Complete">Adds the refusals to the response.</param>
     public readonly record struct Checked(TRequest Request, TResponse? Answer, Func<TResponse, TResponse> Complete);
 
-    /// <summary>Checks the requests of an API before its handler gets them, and removes from the responses what the client may not
-    /// know. The methods add checks, which run in this order.</summary>
-    /// <param name="none">The response if all parts of a request are refused. Null: the handler gets the request without parts.</param>
+    /// <summary>Checks the requests of an API before its handler gets them, and removes from the responses what the client may not see. The
+    /// methods add checks, which run in the order of the calls.</summary>
+    /// <param name="none">The response if all parts of a request are refused. With null, the handler gets the request without
+    /// parts.</param>
     protected sealed class Rule(TResponse? none = null)
     {
         private readonly List<Func<TRequest, Access, Checked>> _checks = [];
 
-        /// <summary>Each client may send the request.</summary>
+        /// <summary>The rule that lets every client send the request.</summary>
         public static Rule Anyone => new();
 
         public ImmutableArray<Need> Needs { get; private set; } = [];
@@ -60,7 +61,7 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
         /// <param name="name">Returns the part's resource, or null if the part has none of this type.</param>
         /// <param name="with">Returns the request with the allowed parts.</param>
         /// <param name="add">Adds the refused parts to the response.</param>
-        /// <param name="orCluster">The same right for the cluster is enough.</param>
+        /// <param name="orCluster">True if the same right for the cluster is enough.</param>
         public Rule Parts<TPart>(
             Right right, Func<TRequest, TPart[]?> parts, Func<TPart, Access, string?> name, Func<TRequest, TPart[], TRequest> with,
             Func<TResponse, TPart[], Need, TResponse> add, bool orCluster = false) =>
@@ -86,7 +87,7 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
         }
 
         /// <summary>The configs of a topic or group need a right for it, and all other configs need that right for the cluster.</summary>
-        /// <param name="changes">Returns the new values. It is null if the API changes none.</param>
+        /// <param name="changes">Returns the new values. It is null if the API changes no configs.</param>
         public Rule Configs<TPart>(
             AclOperation operation, Func<TRequest, TPart[]> parts, Func<TPart, ConfigResource> resourceOf,
             Func<TRequest, TPart[], TRequest> with, Func<TResponse, TPart[], Need, TResponse> add,
@@ -99,15 +100,15 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
                 .Parts(Right.WriteTopic, parts, (part, access) => access.MayBind(changes(part)), with, add);
         }
 
-        /// <summary>Replaces a request for all resources by one for those that the client may know.</summary>
-        /// <param name="narrow">Returns null if the client may know none.</param>
+        /// <summary>Replaces a request for all resources with a request for the resources that the client may see.</summary>
+        /// <param name="narrow">Returns null if the client may see no resource.</param>
         public Rule Narrows(Right right, Func<TRequest, Access, TRequest?> narrow)
         {
             Add(right, Refused.Hidden);
             return With((request, access) => narrow(request, access) is { } some ? Pass(some) : new(request, none, Same));
         }
 
-        /// <summary>Removes from the response what the client may not know.</summary>
+        /// <summary>Removes from the response what the client may not see.</summary>
         public Rule Hides(Right right, Func<TRequest, TResponse, Access, TResponse> without)
         {
             Add(right, Refused.Hidden);

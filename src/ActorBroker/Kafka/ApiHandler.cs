@@ -8,8 +8,8 @@ namespace ActorBroker.Kafka;
 /// <summary>Answers the requests of one API, for all connections.</summary>
 internal interface IApiHandler : IApiRights
 {
-    /// <summary>The connection calls this when all its earlier requests are answered, and sends <see cref="RequestContext.Output"/> when
-    /// the task ends. It logs an exception, and closes.</summary>
+    /// <summary>The connection calls this method when all its earlier requests are answered, and sends <see cref="RequestContext.Output"/>
+    /// when the task ends. After an exception, the connection logs it and closes.</summary>
     ValueTask HandleAsync(RequestContext context);
 }
 
@@ -25,7 +25,7 @@ internal abstract partial class ApiHandler<TRequest, TResponse> : IApiHandler
 
     public ImmutableArray<Need> Needs => (_rights ??= Rights).Needs;
 
-    /// <summary>Declares the rights that a client needs. They are those of Kafka's documentation.</summary>
+    /// <summary>Declares the rights that a client needs, as listed in Kafka's documentation.</summary>
     protected abstract Rule Rights { get; }
 
     public Checked Check(TRequest request, Access access) => (_rights ??= Rights).Check(request, access);

@@ -14,7 +14,7 @@ internal sealed class ApiHandlers
 {
     private readonly IApiHandler?[] _byKey;
 
-    /// <exception cref="ArgumentException">Two handlers for one API.</exception>
+    /// <exception cref="ArgumentException">There are two handlers for one API.</exception>
     public ApiHandlers(IProduceHandler produce, IEnumerable<IApiHandler> handlers)
     {
         Produce = produce;
@@ -29,16 +29,16 @@ internal sealed class ApiHandlers
 
     public IProduceHandler Produce { get; }
 
-    /// <summary>Null: clients may do everything.</summary>
+    /// <summary>The authorizer, or null if clients may do everything.</summary>
     public Authorizer? Authorizer { get; init; }
 
-    /// <summary>For what administrators change.</summary>
+    /// <summary>The log of what administrators change.</summary>
     public ILogger Audit { get; init; } = NullLogger.Instance;
 
     /// <inheritdoc cref="RequestContext.Refusals"/>
     public RefusalLines? Refusals { get; init; }
 
-    /// <summary>Null: clients have no quotas.</summary>
+    /// <summary>The quotas, or null if clients have none.</summary>
     public ClientQuotas? Quotas { get; init; }
 
     /// <summary>Counts the requests of all connections.</summary>

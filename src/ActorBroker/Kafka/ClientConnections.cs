@@ -38,11 +38,11 @@ internal sealed class ClientConnections : IAsyncDisposable
         _idleCheck = time.CreateTimer(static all => ((ClientConnections)all!).CloseIdle(), this, period, period);
     }
 
-    /// <summary><c>max.connections</c> and <c>max.connections.per.ip</c>, read for each connection, because both can change while the
-    /// broker runs.</summary>
+    /// <summary>Returns <c>max.connections</c> and <c>max.connections.per.ip</c>. They are read for each connection, because both can
+    /// change while the broker runs.</summary>
     public Func<(int All, int PerHost)> Limits { get; set; } = static () => (int.MaxValue, int.MaxValue);
 
-    /// <summary>Null: clients need no login.</summary>
+    /// <summary>The listener's logins, or null if clients need no login.</summary>
     public Logins? Logins { get; set; }
 
     public int Count => _counts.All;
@@ -62,7 +62,7 @@ internal sealed class ClientConnections : IAsyncDisposable
     }
 
     /// <summary>Returns the limit that another connection from this host would exceed, or null. Logs a refusal.</summary>
-    /// <param name="counts">The open connections; null: those that are served here.</param>
+    /// <param name="counts">The open connections, or null for the connections that are served here.</param>
     public string? LimitFor(string client, string host, ConnectionCounts? counts = null)
     {
         counts ??= _counts;
@@ -75,7 +75,7 @@ internal sealed class ClientConnections : IAsyncDisposable
     }
 
     /// <summary>Serves a client until either side closes.</summary>
-    /// <param name="client">Address and port.</param>
+    /// <param name="client">The client's address and port.</param>
     /// <param name="host">The address without the port, by which connections are counted.</param>
     /// <param name="localAddress">The address of this machine to which the client connected, without the port.</param>
     public void Serve(ClientSocket socket, string client, string host, string localAddress)
@@ -91,7 +91,8 @@ internal sealed class ClientConnections : IAsyncDisposable
         if (_isClosed) connection.Close(Stopping());
         _ = ServeAsync(connection, () => host, served);
 
-        // Otherwise one peer of another broker's gateway could use up the limit of that broker, whose replicas then could not connect.
+        // The connection counts for the host that it acts for. Otherwise one peer of another broker's gateway could use up the limit of
+        // that broker, whose replicas then could not connect.
         void CountFor(string other)
         {
             _counts.Add(other);
@@ -106,13 +107,13 @@ internal sealed class ClientConnections : IAsyncDisposable
         foreach (var (_, (connection, _)) in _connections) connection.AnnounceMetadata();
     }
 
-    /// <summary>Closes all connections and returns when none is served any more. Later ones are closed at once.</summary>
+    /// <summary>Closes all connections and returns when none is served any more. Later connections are closed at once.</summary>
     public async ValueTask DisposeAsync()
     {
         _isClosed = true;
         await _idleCheck.DisposeAsync().ConfigureAwait(false);
         var open = _connections.Values.ToArray();
-        // Closes all before it awaits any: one may wait for memory that another holds.
+        // All connections are closed before any is awaited, because one may wait for memory that another holds.
         foreach (var (connection, _) in open) connection.Close(Stopping());
         foreach (var (_, served) in open) await served.ConfigureAwait(false);
     }

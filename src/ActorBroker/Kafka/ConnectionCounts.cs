@@ -20,7 +20,7 @@ internal sealed class ConnectionCounts
 
     public void Remove(string host)
     {
-        // Removes the entry only while its count is 0: another connection may have been added since.
+        // The entry is removed only while its count is 0, because another connection may have been added since.
         if (_byHost.AddOrUpdate(host, 0, static (_, count) => count - 1) == 0) _byHost.TryRemove(new(host, 0));
         Interlocked.Decrement(ref _all);
     }

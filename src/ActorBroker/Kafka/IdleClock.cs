@@ -13,15 +13,15 @@ internal sealed class IdleClock(TimeProvider time)
     public TimeSpan Elapsed =>
         Volatile.Read(ref _pauses) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _since));
 
-    /// <summary>The client sent or read something.</summary>
+    /// <summary>Restarts the clock, because the client sent or read something.</summary>
     public void Restart() => Volatile.Write(ref _since, time.GetTimestamp());
 
-    /// <summary>The client waits for the broker until <see cref="Resume"/>.</summary>
+    /// <summary>Pauses the clock until <see cref="Resume"/>, while the client waits for the broker.</summary>
     public void Pause() => Interlocked.Increment(ref _pauses);
 
     public void Resume()
     {
-        Restart(); // Before the pause ends: otherwise its time would count for a moment.
+        Restart(); // The restart precedes the end of the pause, or the paused time would count for a moment.
         Interlocked.Decrement(ref _pauses);
     }
 }

@@ -34,7 +34,7 @@ internal sealed class KafkaConnection : IDisposable
     private readonly FrameReader _reader;
     private readonly ProducePipeline _produces;
     private readonly RequestContext _context;
-    // Never disposed, because Close may be called late. It holds no resources.
+    // This source holds no resources. It is never disposed, because Close may be called late.
     private readonly CancellationTokenSource _closed = new();
     private readonly IdleClock _idle;
     private readonly RepeatedEvent _malformed;
@@ -42,7 +42,7 @@ internal sealed class KafkaConnection : IDisposable
     private readonly WorkPool _pool;
     private readonly SocketOptions _options;
     private readonly Login? _login;
-    private ITimer? _loginLimit; // Null as soon as the client has logged in.
+    private ITimer? _loginLimit; // The timer is null as soon as the client has logged in.
     private Exception? _whyClosed;
     private bool _speaksKafka;
 
@@ -86,14 +86,14 @@ internal sealed class KafkaConnection : IDisposable
         }
         catch (Exception e) when (e is WireException or FrameException)
         {
-            await _produces.EmptyAsync().ConfigureAwait(false); // Answers the requests before the malformed one.
+            await _produces.EmptyAsync().ConfigureAwait(false); // The requests before the malformed request still get their responses.
             Close(e);
         }
         catch (Exception e) // A failure ends only this connection. Report logs it.
         {
             Close(e);
         }
-        Close(ByClient); // Has no effect if the connection was closed before.
+        Close(ByClient); // This call has no effect if the connection was closed before.
         Report(_whyClosed!);
         await _produces.EmptyAsync().ConfigureAwait(false); // Replicas may still write batches from the buffers.
         Dispose();
@@ -119,8 +119,8 @@ internal sealed class KafkaConnection : IDisposable
     }
 
     /// <remarks>Other connections may need the thread. In the executable, the thread that completes receives also polls the sockets of
-    /// other clients, so a loop that always finds requests leaves it after <see cref="MaxTurn"/>. A thread that another connection has lent
-    /// is left before the next request.</remarks>
+    /// other clients, so a loop that always finds requests leaves the thread after <see cref="MaxTurn"/>. The loop leaves a thread that it
+    /// has borrowed from another connection before the next request.</remarks>
     private async Task ServeAsync()
     {
         var began = _time.GetTimestamp();
@@ -135,7 +135,7 @@ internal sealed class KafkaConnection : IDisposable
         }
     }
 
-    /// <returns><c>false</c>: the client has closed the connection.</returns>
+    /// <returns>False if the client has closed the connection.</returns>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<bool> ServeNextAsync()
     {
@@ -188,7 +188,7 @@ internal sealed class KafkaConnection : IDisposable
         }
     }
 
-    /// <returns><c>false</c>: the request is of another API, and the caller must release the frame.</returns>
+    /// <returns>False if the request belongs to another API. The caller must then release the frame.</returns>
     private bool TryStartProduce(Frame frame)
     {
         if (_login is { ExpectsToken: true }) return false;
@@ -197,7 +197,7 @@ internal sealed class KafkaConnection : IDisposable
             var wire = new WireReader(frame.Span) { IsRequest = true };
             var header = RequestHeader.Read(ref wire);
             if (header.Key != ApiKey.Produce) return false;
-            _context.Identify(header); // For the log.
+            _context.Identify(header); // The log needs the API and the client id if the next check fails.
             CheckServed(header.Key, header.Version);
             _produces.Next.Begin(frame, header.CorrelationId, header.Version, _time.GetTimestamp());
             _context.Quotas?.StartWork();
@@ -251,7 +251,7 @@ internal sealed class KafkaConnection : IDisposable
         }
     }
 
-    /// <returns><c>null</c>: the request is answered already.</returns>
+    /// <returns>Null if the request is answered already.</returns>
     private IApiHandler? Start(Frame frame)
     {
         var wire = new WireReader(frame.Span);
@@ -285,7 +285,7 @@ internal sealed class KafkaConnection : IDisposable
             _ => Close(new LoginException($"no login within {limit.TotalSeconds:0.#} s")), null, limit, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Answers a token without a header by one without a header. A refusal has no answer.</summary>
+    /// <summary>Answers a SASL token without a header, also without a header. A refusal has no answer.</summary>
     private async ValueTask ReceiveTokenAsync(Login login, byte[] token)
     {
         var answer = await login.ContinueAsync(token).ConfigureAwait(false);
@@ -309,7 +309,7 @@ internal sealed class KafkaConnection : IDisposable
 
     private void Report(Exception why)
     {
-        var message = why.Message.TrimEnd('.'); // The log line continues after it.
+        var message = why.Message.TrimEnd('.'); // The log line continues after the message.
         switch (why)
         {
             case WireException or FrameException:
@@ -324,7 +324,7 @@ internal sealed class KafkaConnection : IDisposable
             case SocketException or StreamEndedException or ObjectDisposedException or OperationCanceledException:
                 Log.Closed(_log, Client.Id, Client.Address, why.Message);
                 break;
-            // A stranger who finds a way to cause an exception must not fill the log with stack traces.
+            // An attacker who finds a way to cause an exception must not fill the log with stack traces.
             case Exception when (!_speaksKafka || _login is { Principal: null }) && !_malformed.Occurred(out _): break;
             default: Log.Failed(_log, why, Client.Id, Client.Address, _context.Key, _context.Version, _context.ClientId); break;
         }

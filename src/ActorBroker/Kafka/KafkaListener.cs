@@ -15,7 +15,7 @@ internal interface IClientListener : IAsyncDisposable
     /// <summary>The bound address, with the actual port.</summary>
     IPEndPoint Address { get; }
 
-    /// <summary>Open connections.</summary>
+    /// <summary>The number of open connections.</summary>
     int ConnectionCount { get; }
 
     void Start();
@@ -55,7 +55,7 @@ internal sealed class KafkaListener : IClientListener
         init => _connections.Logins = value;
     }
 
-    /// <summary>Null: the connections are not encrypted.</summary>
+    /// <summary>The listener's TLS, or null if the connections are not encrypted.</summary>
     public ListenerTls? Tls { get; init; }
 
     public int ConnectionCount => _connections.Count;

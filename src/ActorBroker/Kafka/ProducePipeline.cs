@@ -37,8 +37,8 @@ internal sealed class ProducePipeline : IDisposable
     private int _draining;
     private volatile bool _broken;
 
-    /// <param name="maxRequests">A power of two.</param>
-    /// <param name="failed">Called once, when responses can no longer be sent.</param>
+    /// <param name="maxRequests">The most unanswered requests. It must be a power of two.</param>
+    /// <param name="failed">Is called once, when responses can no longer be sent.</param>
     /// <param name="pool">Sends responses when no thread of a replica or connection does.</param>
     public ProducePipeline(
         ClientSocket socket, int maxRequests, int maxBytes, IdleClock idle, Action<Exception> failed, WorkPool pool, RequestCounts counts,
@@ -49,10 +49,10 @@ internal sealed class ProducePipeline : IDisposable
         _ring = new PendingProduce[maxRequests];
     }
 
-    /// <summary>Requests that are not answered yet.</summary>
+    /// <summary>The number of requests that are not answered yet.</summary>
     public int Unanswered => Volatile.Read(ref _unanswered);
 
-    /// <summary>May the connection add a request? A single request may be larger than the limit.</summary>
+    /// <summary>True if the connection may add a request. A single request may be larger than the limit.</summary>
     public bool HasRoom => Unanswered < _ring.Length && (Unanswered == 0 || Volatile.Read(ref _unansweredBytes) < _maxBytes);
 
     /// <summary>The object for the next request, until <see cref="Add"/>.</summary>
@@ -66,7 +66,7 @@ internal sealed class ProducePipeline : IDisposable
         Volatile.Write(ref _tail, _tail + 1);
     }
 
-    /// <summary>Sends responses to the requests that are done, and to the others when they are.</summary>
+    /// <summary>Sends responses to the requests that are done, and to the other requests as they complete.</summary>
     public void Kick()
     {
         if (Unanswered > 0 && Interlocked.Exchange(ref _draining, 1) == 0) _ = DrainAsync();
@@ -92,8 +92,8 @@ internal sealed class ProducePipeline : IDisposable
         do
         {
             while (_head != Volatile.Read(ref _tail)) await AnswerSomeAsync().ConfigureAwait(false);
-            // A full barrier. After a plain write, the tail could be read first. A request that the loop adds in between would get no
-            // response, because its Kick still sees a running drain.
+            // This write must be a full barrier. After a plain write, the tail could be read first. A request that the loop adds in between
+            // would get no response, because its Kick still sees a running drain.
             Interlocked.Exchange(ref _draining, 0);
         }
         while (_head != Volatile.Read(ref _tail) && Interlocked.Exchange(ref _draining, 1) == 0);
@@ -145,7 +145,7 @@ internal sealed class ProducePipeline : IDisposable
             if (!_broken) await _socket.SendAllAsync(_output.WrittenMemory).ConfigureAwait(false);
             _idle.Restart();
         }
-        catch (Exception e) // The drain is not awaited, and the client must not wait for a response.
+        catch (Exception e) // No task awaits the drain, so it closes the connection itself. Otherwise the client would wait for a response.
         {
             Break(e);
         }

@@ -21,10 +21,10 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
 
     public ClientConnection Client { get; private set; } = client;
 
-    /// <summary>The address and port of the socket, also if the connection acts for another client.</summary>
+    /// <summary>The address and port of the socket, even if the connection acts for another client.</summary>
     public string Peer { get; } = client.Address;
 
-    /// <summary>Who the client is. Authentication sets it before any request that needs rights.</summary>
+    /// <summary>The client's identity. Authentication sets it before any request that needs rights.</summary>
     public KafkaPrincipal Principal
     {
         get;
@@ -34,36 +34,37 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     /// <summary>The name by which the client gets its share of a limit. Anonymous clients differ only by their hosts.</summary>
     public string Tenant => Principal == KafkaPrincipal.Anonymous ? Client.Host : Principal.Name;
 
-    /// <summary>Null: clients may do everything.</summary>
+    /// <summary>The authorizer, or null if clients may do everything.</summary>
     public Authorizer? Authorizer { get; init; }
 
-    /// <summary>The client's rights; null without an <see cref="Authorizer"/>.</summary>
+    /// <summary>The client's rights, or null without an <see cref="Authorizer"/>.</summary>
     public ClientRights? Rights => _rights ??= Authorizer?.RightsOf(this);
 
     /// <inheritdoc cref="Rights"/>
     public Access? Access => Rights is { } rights ? Authorizer!.AccessOf(rights) : null;
 
-    /// <summary>Null: the listener has no authentication by SASL.</summary>
+    /// <summary>The connection's login, or null if the listener has no authentication by SASL.</summary>
     public Login? Login { get; init; }
 
-    /// <summary>Called by <see cref="ActFor"/>.</summary>
+    /// <summary><see cref="ActFor"/> calls this with the new host.</summary>
     public Action<string>? HostChanged { get; init; }
 
     public ILogger Audit { get; init; } = NullLogger.Instance;
 
-    /// <summary>Limits the lines of <see cref="Audit"/>, for all connections together. Null: there is no limit.</summary>
+    /// <summary>Limits the lines of <see cref="Audit"/>, for all connections together. Null means no limit.</summary>
     public RefusalLines? Refusals { get; init; }
 
     /// <summary>The last group whose offsets the client has changed without being a member, for <see cref="Audit"/>.</summary>
     public string? ChangedGroup { get; set; }
 
-    /// <summary>Null: clients have no quotas.</summary>
+    /// <summary>The connection's quotas, or null if clients have none.</summary>
     public ConnectionQuotas? Quotas { get; init; }
 
-    /// <summary>By its quotas, the client must wait for so long before its next request. The response tells it (KIP-219).</summary>
+    /// <summary>How long the client's quotas make it wait before its next request. The response carries this time (KIP-219).</summary>
     public TimeSpan Throttle { get; private set; }
 
-    /// <summary>Paused until the response starts: a join or a long poll may take longer than <c>connections.max.idle.ms</c>.</summary>
+    /// <summary>The idle clock. It is paused until the response starts, because a join or a long poll may take longer than
+    /// <c>connections.max.idle.ms</c>.</summary>
     public IdleClock? Idle { get; init; }
 
     public ApiKey Key { get; private set; }
@@ -72,16 +73,16 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
 
     public int CorrelationId { get; private set; }
 
-    /// <summary>Empty if the client has none.</summary>
+    /// <summary>The client's id, or an empty string if it has none.</summary>
     public string ClientId { get; private set; } = "";
 
-    /// <summary>Cancelled when the connection closes.</summary>
+    /// <summary>Is cancelled when the connection closes.</summary>
     public CancellationToken Closed { get; } = closed;
 
     /// <summary>The response. The connection sends it when the handler's task ends.</summary>
     public WireWriter Output { get; } = new();
 
-    /// <summary>For a handler that sends its response itself. It must leave <see cref="Output"/> empty.</summary>
+    /// <summary>The stream for a handler that sends its response itself. Such a handler must leave <see cref="Output"/> empty.</summary>
     public ResponseStream Stream { get; } = stream;
 
     /// <summary>A reader at the start of the request's body.</summary>
@@ -95,7 +96,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
         }
     }
 
-    /// <summary>All further requests are those of another client.</summary>
+    /// <summary>Treats all further requests as the requests of another client.</summary>
     /// <param name="host">The address of that client without the port.</param>
     public void ActFor(KafkaPrincipal principal, string host)
     {
@@ -115,7 +116,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     public void Respond<TResponse>(TResponse response)
         where TResponse : IWireValue<TResponse> => Respond(response, Version);
 
-    /// <summary>Responds in another version than that of the request, which only ApiVersions does.</summary>
+    /// <summary>Responds in a version other than the request's, which only ApiVersions does.</summary>
     public void Respond<TResponse>(TResponse response, short version)
         where TResponse : IWireValue<TResponse>
     {
@@ -135,14 +136,14 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
         return start;
     }
 
-    /// <summary>The longest time counts.</summary>
+    /// <summary>Throttles the client. Of several calls, the longest time applies.</summary>
     public void ThrottleFor(TimeSpan wait)
     {
         // Many connections with one tiny quota can add up to more than a response or a timer can hold.
         if (wait > Throttle) Throttle = TimeSpan.FromTicks(Math.Min(wait.Ticks, int.MaxValue * TimeSpan.TicksPerMillisecond));
     }
 
-    /// <summary>Returns <see cref="Throttle"/> and ends it.</summary>
+    /// <summary>Returns <see cref="Throttle"/> and resets it.</summary>
     internal TimeSpan TakeThrottle()
     {
         var wait = Throttle;
@@ -178,7 +179,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
 
 /// <summary>The client of a connection.</summary>
 /// <param name="Id">The connection's number, unique on its listener.</param>
-/// <param name="Address">Address and port, for logs.</param>
+/// <param name="Address">The client's address and port, for logs.</param>
 /// <param name="Host">The address as Kafka shows a member's host: <c>/127.0.0.1</c>.</param>
 /// <param name="Listener">The name of the listener, for example <c>PLAINTEXT</c>.</param>
 /// <param name="LocalAddress">The address of this machine to which the client connected, without the port.</param>

@@ -16,11 +16,11 @@ internal sealed class RequestCounts
         foreach (var api in ApiVersionTable.All) _byKey[(int)api.Key] = new(api.Key);
     }
 
-    /// <summary>The APIs with requests.</summary>
+    /// <summary>The APIs that have had requests.</summary>
     public IEnumerable<OfApi> All => _byKey.OfType<OfApi>().Where(api => api.Durations.Count > 0);
 
-    /// <param name="took">From the request's arrival until the response was sent. A Fetch may wait for records.</param>
-    /// <param name="error">The first error in the response; 0: none.</param>
+    /// <param name="took">The time from the request's arrival until the response was sent. A Fetch may wait for records.</param>
+    /// <param name="error">The first error in the response, or none.</param>
     public void Answered(ApiKey key, TimeSpan took, ErrorCode error) => _byKey[(int)key]!.Answered(took, error);
 
     internal sealed class OfApi(ApiKey key)

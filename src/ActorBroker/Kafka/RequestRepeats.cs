@@ -6,7 +6,8 @@ namespace ActorBroker.Kafka;
 /// <summary>Helps handlers to remove the entries that a request repeats. Clients find the entries of a response by their names.</summary>
 internal static class RequestRepeats
 {
-    /// <summary>Most fetches have no more partitions, and are not searched. So few repeats cost little.</summary>
+    /// <summary>Most fetches have at most this many partitions. They are not searched for repeats, because so few repeats cost
+    /// little.</summary>
     private const int FewPartitions = 16;
 
     public static FetchRequest Without(FetchRequest request) => !MayRepeat(request) ? request : request with
@@ -58,7 +59,7 @@ internal static class RequestRepeats
         return [.. keptTopics];
     }
 
-    /// <summary>Makes one entry of those with the same key. It has the parts of all of them; null stands for every part.</summary>
+    /// <summary>Merges the entries with the same key into one entry with all their parts. Null parts stand for every part.</summary>
     public static TEntry[] Merged<TEntry, TKey, TPart>(
         TEntry[] entries, Func<TEntry, TKey> keyOf, Func<TEntry, TPart[]?> partsOf, Func<TEntry, TPart[]?, TEntry> with) =>
     [

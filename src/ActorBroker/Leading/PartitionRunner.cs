@@ -9,11 +9,9 @@ namespace ActorBroker.Leading;
 /// <summary>This broker leads the partition of <paramref name="Log"/> in <paramref name="Epoch"/>.</summary>
 internal sealed record Leadership(Epoch Epoch, LocalReplica Log);
 
-/// <summary>
-/// The one way to run an actor for each partition that this broker leads. A run lasts for one leader epoch and one actor of the replica.
-/// The runner ends it when either changes, and begins another one if the broker still leads the partition. It does the same, after a pause,
-/// when the run's actor stops or fails. The runner must subscribe to the metadata.
-/// </summary>
+/// <summary>The one way to run an actor for each partition that this broker leads. A run lasts for one leader epoch and one actor of the
+/// replica. The runner ends the run when either changes, and begins another run if the broker still leads the partition. It does the same,
+/// after a pause, when the run's actor stops or fails. The runner must subscribe to the metadata.</summary>
 internal abstract class PartitionRunner : ReceiveActor, IWithTimers
 {
     private readonly BrokerId _self;
@@ -21,7 +19,7 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     private readonly ILogger _log;
     private readonly Dictionary<RunKey, (Leadership Leadership, IActorRef Actor)> _runs = [];
 
-    /// <summary>The runs that end with an actor: that is their own one, or their replica's.</summary>
+    /// <summary>The runs that end when an actor stops. That actor is either the run's own actor or its replica's.</summary>
     private readonly Dictionary<IActorRef, List<RunKey>> _dependent = [];
 
     protected PartitionRunner(BrokerId self, LocalReplicas replicas, ILogger log)
@@ -42,7 +40,7 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     /// <param name="Group">Distinguishes several runs for one partition.</param>
     protected readonly record struct RunKey(TopicId Topic, int Partition, string Group = "");
 
-    /// <summary>To the runner itself, also as the key of its timer.</summary>
+    /// <summary>The runner sends this message to itself. It is also the key of its timer.</summary>
     private sealed record BeginAgain(RunKey Key);
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
@@ -53,7 +51,7 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     /// <summary>The time from the end of a run whose actor has stopped to the next run.</summary>
     protected virtual TimeSpan Pause => TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Whether the topic's partitions have runs at all times. Runs that begin only by <see cref="TryRun"/> need no such
+    /// <summary>Returns whether the topic's partitions have runs at all times. Runs that begin only by <see cref="TryRun"/> need no such
     /// topic.</summary>
     protected abstract bool Selects(TopicImage topic);
 
@@ -63,7 +61,7 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     /// <summary>Ends a run.</summary>
     protected virtual void End(IActorRef actor) => Context.Stop(actor);
 
-    /// <summary>Called after the runs have been adapted to new metadata.</summary>
+    /// <summary>Is called after the runs have been adapted to new metadata.</summary>
     protected virtual void Updated(MetadataImage before)
     {
     }
@@ -92,7 +90,7 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     /// <returns>Null if there is no such run.</returns>
     protected IActorRef? ActorOf(RunKey key) => _runs.TryGetValue(key, out var run) ? run.Actor : null;
 
-    /// <summary>Ends a run, and begins the next one at once if its topic is selected.</summary>
+    /// <summary>Ends a run, and begins the next run at once if its topic is selected.</summary>
     protected void Restart(RunKey key)
     {
         End(key);

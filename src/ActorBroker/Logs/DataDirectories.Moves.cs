@@ -8,14 +8,13 @@ namespace ActorBroker.Logs;
 /// them.</summary>
 internal sealed partial class DataDirectories
 {
-    /// <summary>The directory that a partition should have. For a partition without a folder, it is the directory of its first
-    /// one.</summary>
+    /// <summary>The directory that each partition should have. A partition without a folder is created in this directory.</summary>
     private readonly Dictionary<TopicPartition, LogDirectory> _targets = [];
 
     private LogMove? _move;
 
-    /// <summary>Requests a move. The directory that has the partition cancels an earlier request.</summary>
-    /// <returns><see cref="ErrorCode.ReplicaNotAvailable"/>: the broker has no such replica yet, and will create it in that
+    /// <summary>Requests a move. A request for the partition's current directory cancels an earlier request.</summary>
+    /// <returns><see cref="ErrorCode.ReplicaNotAvailable"/> if the broker has no such replica yet, and will create it in that
     /// directory.</returns>
     public ErrorCode RequestMove(TopicPartition partition, string path)
     {
@@ -36,7 +35,7 @@ internal sealed partial class DataDirectories
     }
 
     /// <summary>Starts the first of the requested moves. One log moves at a time.</summary>
-    /// <returns>Null: there is none.</returns>
+    /// <returns>Null if no move is requested.</returns>
     public LogMove? NextMove()
     {
         lock (_gate)
@@ -93,7 +92,7 @@ internal sealed partial class DataDirectories
     private static bool IsSame(string own, string given) => given.Length > 0 && !given.Contains('\0', StringComparison.Ordinal)
         && Path.TrimEndingDirectorySeparator(Path.GetFullPath(own)) == Path.TrimEndingDirectorySeparator(Path.GetFullPath(given));
 
-    /// <summary>In the order of their names, so that a simulation can be replayed.</summary>
+    /// <summary>Returns the moves in the order of their partitions, so that a simulation can be replayed.</summary>
     private IEnumerable<LogMove> RequestedMoves()
     {
         foreach (var (partition, target) in _targets.OrderBy(t => t.Key.Topic, StringComparer.Ordinal).ThenBy(t => t.Key.Partition))

@@ -9,10 +9,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Logs;
 
-/// <summary>
-/// The broker's data directories (<c>log.dirs</c>): finds the directory of a partition, chooses the one with the fewest
-/// partitions for a new one, and keeps track of failed directories. Safe for several threads; all calls may block.
-/// </summary>
+/// <summary>The broker's data directories (<c>log.dirs</c>): finds the directory of a partition, chooses the directory with the fewest
+/// partitions for a new partition, and tracks failed directories. Thread-safe; all calls may block.</summary>
 /// <remarks>When a directory fails, at the start or later, its partitions are offline until the broker restarts; the other
 /// directories still work. The partitions are not moved. They return with the repaired directory, or are replicated again when it
 /// is removed from <c>log.dirs</c>.</remarks>
@@ -33,8 +31,8 @@ internal sealed partial class DataDirectories : IDataDirectories
     private readonly Dictionary<string, Exception> _failures;
     private Action<DirectoryFailed> _whenFailed = static _ => { };
 
-    /// <summary>The directories that may have folders of deleted partitions; at the start all, as an earlier process may have
-    /// left some.</summary>
+    /// <summary>The directories that may have folders of deleted partitions. At the start these are all, because an earlier process may
+    /// have left some.</summary>
     private readonly HashSet<LogDirectory> _withDeleted;
 
     private DataDirectories(
@@ -52,8 +50,8 @@ internal sealed partial class DataDirectories : IDataDirectories
         foreach (var directory in Healthy) Write(directory, static directory => directory.ClearNewerCopies());
     }
 
-    /// <summary>Resolves a partition in two directories: one had failed while its replica was moved away and back, so the replica
-    /// was created again in another directory.</summary>
+    /// <summary>Resolves a partition that is in two directories. One directory had failed while the replica was moved away and back, so the
+    /// replica was created again in another directory.</summary>
     private LogDirectory Newer(FoundPartition found, LogDirectory one, LogDirectory other)
     {
         if (one.HasNewerCopy(found.Partition) == other.HasNewerCopy(found.Partition))
@@ -78,7 +76,7 @@ internal sealed partial class DataDirectories : IDataDirectories
 
     public bool AllFailed => FailedCount == _paths.Length;
 
-    /// <summary>The broker's epoch when it closed all directories cleanly; -1: it did not do so.</summary>
+    /// <summary>The broker's epoch when it closed all directories cleanly, or -1 if it did not close them cleanly.</summary>
     public long ClosedInEpoch
     {
         get
@@ -89,9 +87,9 @@ internal sealed partial class DataDirectories : IDataDirectories
         }
     }
 
-    /// <summary>Opens all directories. If a disk does not work, the broker starts without that directory, unless it is the only
-    /// one.</summary>
-    /// <param name="clusterId"><c>null</c>: unknown yet; see <see cref="Join"/>.</param>
+    /// <summary>Opens all directories. If a disk does not work, the broker starts without that directory, unless no other directory
+    /// works.</summary>
+    /// <param name="clusterId">The cluster's id, or null if it is not known yet; see <see cref="Join"/>.</param>
     /// <param name="newId">Creates ids for new directories.</param>
     /// <exception cref="LogStorageException">A directory is in use or belongs to another broker, or all have failed.</exception>
     public static DataDirectories Open(
@@ -140,7 +138,7 @@ internal sealed partial class DataDirectories : IDataDirectories
         }
     }
 
-    /// <summary>The cluster that the directories belong to; <c>null</c>: all are new.</summary>
+    /// <summary>Returns the cluster that the directories belong to, or null if all are new.</summary>
     public static string? ClusterIdOf(ILogFileSystem files, IEnumerable<string> paths) =>
         paths.Select(path => ClusterIdOf(files, path)).FirstOrDefault(id => id is not null);
 
@@ -227,7 +225,7 @@ internal sealed partial class DataDirectories : IDataDirectories
         LogDirectory? home;
         lock (_gate)
             if (!_homes.TryGet(partition, out home)) return _unopened.Contains(partition);
-        // If a file is missing, the whole directory may be.
+        // If a file is missing, the whole directory may be missing.
         if (LogStorageException.IsOfDisk(cause) || (LogStorageException.IsOfDirectory(cause) && !_files.DirectoryExists(home.Path)))
             Fail(home, cause);
         return HasFailed(home.Path);
@@ -242,7 +240,8 @@ internal sealed partial class DataDirectories : IDataDirectories
             if (!_homes.Remove(partition, out home)) return;
             _withDeleted.Add(home);
         }
-        if (!HasFailed(home.Path)) home.Delete(partition, topic.ToString()); // Otherwise the next start renames it as a stray.
+        // In a failed directory, the next start renames the folder as a stray.
+        if (!HasFailed(home.Path)) home.Delete(partition, topic.ToString());
     }
 
     /// <summary>The directories with their open logs, in the order of <c>log.dirs</c>.</summary>
@@ -299,9 +298,9 @@ internal sealed partial class DataDirectories : IDataDirectories
         }
     }
 
-    /// <summary>Closes all directories. A log that still has an owner is closed as it is. After a failure of one directory, the
-    /// others do not store the broker's epoch: if the failed one is missing at the next start, the broker must not claim that it
-    /// has all its records.</summary>
+    /// <summary>Closes all directories. A log that still has an owner is closed as it is. After one directory has failed, the others do not
+    /// store the broker's epoch: if the failed directory is missing at the next start, the broker must not claim that it has all its
+    /// records.</summary>
     public void Close(bool clean, long brokerEpoch)
     {
         if (FailedCount > 0) brokerEpoch = -1;
@@ -395,7 +394,7 @@ internal sealed partial class DataDirectories : IDataDirectories
     private long NowMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 }
 
-/// <summary>The broker no longer uses a directory and its logs.</summary>
+/// <summary>Reports that the broker no longer uses a directory and its logs.</summary>
 internal sealed record DirectoryFailed(LogDirectory Directory, Exception Cause);
 
 /// <summary>A data directory with its open logs.</summary>

@@ -10,16 +10,15 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Logs;
 
-/// <summary>
-/// Compacts the logs of one data directory, one after the other: first the one with the highest share of uncompacted bytes. Leaders and
-/// followers compact on their own, but remove tombstones and markers only below <see cref="PartitionLog.RemovableBelow"/>.
-/// </summary>
+/// <summary>Compacts the logs of one data directory one after the other, starting with the log that has the highest share of uncompacted
+/// bytes. Leaders and followers compact on their own, but remove tombstones and markers only below
+/// <see cref="PartitionLog.RemovableBelow"/>.</summary>
 /// <remarks>It reads and writes files on <c>log-dispatcher</c>, about a megabyte at a time, so that the disk's other work continues in
 /// between. The log's owner, the replica, only replaces the old segments by the new ones (<see cref="Replica.ReplaceSegments"/>).</remarks>
 internal sealed class LogCleaner : ReceiveActor, IWithTimers
 {
-    /// <summary>For a log whose compaction has failed. Each further failure doubles the delay: if a batch is damaged, each attempt reads
-    /// the log in vain.</summary>
+    /// <summary>The delays before a failed compaction is retried. Each further failure doubles the delay, because each attempt reads the
+    /// log in vain if a batch is damaged.</summary>
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMinutes(5), MaxRetryDelay = TimeSpan.FromDays(1);
 
     private readonly CleanerParts _parts;
@@ -52,14 +51,14 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
     /// <param name="Delay">The time between the failure and <paramref name="At"/>.</param>
     private readonly record struct Retry(TimeSpan At, TimeSpan Delay);
 
-    /// <param name="Log">Null: no log needs compaction.</param>
+    /// <param name="Log">The log to compact, or null if no log needs compaction.</param>
     private sealed record Found(PartitionLog? Log, CompactionRange Range, Exception? Failure);
 
-    /// <param name="Step">Null: the compaction is done, or has failed.</param>
+    /// <param name="Step">The step, or null if the compaction is done or has failed.</param>
     private sealed record Stepped(CompactionStep? Step, Exception? Failure);
 
     /// <summary>The last compaction has removed its unused files.</summary>
-    /// <param name="IsRefused">The replica did not replace its segments.</param>
+    /// <param name="IsRefused">True if the replica did not replace its segments.</param>
     private sealed record Ended(bool IsRefused, Exception? Failure);
 
     public static Props Props(CleanerParts parts, CleanerOptions options) => Akka.Actor.Props.Create(() => new LogCleaner(parts, options));
@@ -85,7 +84,7 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
         Receive<Ended>(ended =>
         {
             if (ended.Failure is { } failure) Log.CleanerFailed(_parts.Log, failure, _parts.Directory);
-            if (ended.IsRefused) _state = State.Idle; // At once, the replica would probably refuse again.
+            if (ended.IsRefused) _state = State.Idle; // The replica would probably refuse an immediate retry.
             else Search(); // Other logs may be due.
         });
     }
@@ -116,7 +115,7 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
                     if (log.FindDirty(nowMs) is not { } found || (dirtiest is not null && found.DirtyRatio <= range.DirtyRatio)) continue;
                     (dirtiest, range) = (log, found);
                 }
-                catch (Exception e) // Also a bug must not stop the compaction of other logs.
+                catch (Exception e) // Even a bug must not stop the compaction of other logs.
                 {
                     return new Found(log, default, e);
                 }
@@ -160,7 +159,7 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
             {
                 return new Stepped(compaction.Continue(), null);
             }
-            catch (Exception e) // The actor reports it, and compacts other logs.
+            catch (Exception e) // The actor reports the failure, and compacts other logs.
             {
                 return new Stepped(null, e);
             }
@@ -189,7 +188,7 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
 
     private void Report(PartitionLog log, Exception failure)
     {
-        // A full disk may soon have room again, and compaction makes more.
+        // The delay stays short for a full disk, which may soon have room again, and where compaction frees more.
         var delay = _failed.TryGetValue(log, out var last) && !LogStorageException.IsFull(failure) ? last.Delay * 2 : FirstRetryDelay;
         if (delay > MaxRetryDelay) delay = MaxRetryDelay;
         _failed[log] = new(Now + delay, delay);
@@ -226,10 +225,10 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
     }
 }
 
-/// <summary>What <see cref="LogCleaner"/> uses.</summary>
+/// <summary>The dependencies of a <see cref="LogCleaner"/>.</summary>
 /// <param name="Directory">The data directory's path.</param>
-/// <param name="Logs">Its open logs; none if the directory has failed.</param>
-/// <param name="Quota">Bytes per second that all cleaners of the broker read and write.</param>
+/// <param name="Logs">Returns the directory's open logs, or none if the directory has failed.</param>
+/// <param name="Quota">Limits the bytes per second that all cleaners of the broker read and write.</param>
 internal sealed record CleanerParts(
     string Directory, Func<IEnumerable<PartitionLog>> Logs, DiskQueues Disks, IReplicaRegion Region, RateQuota Quota, TimeProvider Time,
     ILogger Log);

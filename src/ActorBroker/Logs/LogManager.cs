@@ -33,7 +33,7 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
     /// <summary>An operator who lowers the retention for a full disk must not wait for the usual maintenance.</summary>
     private static readonly TimeSpan FullMaintenanceInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>The <see cref="DiskReserve.Changes"/> of each directory that its replicas know.</summary>
+    /// <summary>For each directory, the <see cref="DiskReserve.Changes"/> that was last announced to its replicas.</summary>
     private readonly Dictionary<LogDirectory, int> _roomChanges = [];
 
     /// <summary>Work that waits for a disk or runs. It is not started again meanwhile.</summary>

@@ -6,7 +6,7 @@ using ActorBroker.Replicas;
 namespace ActorBroker.Logs;
 
 /// <summary>The move of one log to another data directory. <see cref="LogMover"/> copies the log, and then its replica switches to the
-/// copy. All calls may block; they exclude each other, so a move that is given up never switches.</summary>
+/// copy. All calls may block. They exclude each other, so a move that is given up never switches.</summary>
 internal sealed class LogMove(DataDirectories directories, PartitionLog log, LogDirectory target) : ILogMove
 {
     private readonly Lock _gate = new();
@@ -42,7 +42,7 @@ internal sealed class LogMove(DataDirectories directories, PartitionLog log, Log
     }
 
     /// <summary>Removes the copy, unless the replica uses it.</summary>
-    /// <exception cref="LogStorageException">The next start removes the rest.</exception>
+    /// <exception cref="LogStorageException">The copy can't be removed completely. The next start removes the rest.</exception>
     public void End()
     {
         lock (_gate)

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Logs;
 
-/// <summary>What <see cref="LogMover"/> uses.</summary>
-/// <param name="Quota"><c>replica.alter.log.dirs.io.max.bytes.per.second</c>.</param>
+/// <summary>The dependencies of a <see cref="LogMover"/>.</summary>
+/// <param name="Quota">The limit of <c>replica.alter.log.dirs.io.max.bytes.per.second</c>.</param>
 internal sealed record MoverParts(
     DataDirectories Directories, DiskQueues Disks, IReplicaRegion Region, RateQuota Quota, TimeProvider Time, ILogger Log);
 
@@ -35,7 +35,7 @@ internal sealed class LogMover : ReceiveActor, IWithTimers
 
     private sealed record Tick;
 
-    /// <param name="Bytes">0: the copy is nearly complete.</param>
+    /// <param name="Bytes">The bytes that were copied, or 0 if the copy is nearly complete.</param>
     private sealed record Copied(long Bytes, Exception? Failure);
 
     private sealed record Ended(Exception? Failure);
@@ -49,7 +49,7 @@ internal sealed class LogMover : ReceiveActor, IWithTimers
         {
             if (_state == State.Idle) Next();
             else if (_state == State.AwaitsQuota) Continue();
-            // End waits for a switch that runs.
+            // End waits for a switch that is in progress.
             else if (_state == State.AwaitsReplica && (_move!.Log.IsClosed || _move.Log.IsAbandoned)) End();
         });
         Receive<Copied>(copied =>
@@ -67,7 +67,7 @@ internal sealed class LogMover : ReceiveActor, IWithTimers
         {
             if (switched.Move is LogMove move && switched.Failure is { } failure) GiveUp(move, failure);
             if (switched.Move != _move || _state != State.AwaitsReplica) return;
-            // After a refusal the next tick goes on: at once, the replica would probably refuse again.
+            // After a refusal the move continues at the next tick, because the replica would probably refuse an immediate retry.
             if (switched is { IsDone: false, Failure: null }) _state = State.AwaitsQuota;
             else End();
         });
@@ -101,7 +101,8 @@ internal sealed class LogMover : ReceiveActor, IWithTimers
         else Run(() => new Copied(move.Continue(), null), failure => new Copied(0, failure));
     }
 
-    /// <param name="failure">Null: the log was closed meanwhile. If its replica opens it again, the move starts again.</param>
+    /// <param name="failure">The failure, or null if the log was closed meanwhile. If its replica opens the log again, the move starts
+    /// again.</param>
     private void Fail(Exception? failure)
     {
         if (failure is not null) GiveUp(_move!, failure);
@@ -137,7 +138,7 @@ internal sealed class LogMover : ReceiveActor, IWithTimers
             {
                 self.Tell(work(), ActorRefs.NoSender);
             }
-            catch (Exception e) // Of any type: the actor logs it, and moves the other logs.
+            catch (Exception e) // The actor logs any exception, and moves the other logs.
             {
                 self.Tell(failed(e), ActorRefs.NoSender);
             }

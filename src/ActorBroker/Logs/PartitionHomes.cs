@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Logs;
 
-/// <summary>Which data directory has which partition, and how many partitions each has.</summary>
+/// <summary>Maps each partition to its data directory, and counts the partitions of each directory.</summary>
 internal sealed class PartitionHomes
 {
     private readonly Dictionary<TopicPartition, LogDirectory> _homes = [];

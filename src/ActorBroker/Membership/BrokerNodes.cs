@@ -16,11 +16,11 @@ internal sealed class BrokerNodes
     public IEnumerable<ICanTell> Others(ActorSystem system, string path) =>
         _addresses.Values.Select(address => (ICanTell)system.ActorSelection($"{address}{path}"));
 
-    /// <summary>The actor with this path on the node of another broker; null: its address is not known.</summary>
+    /// <summary>Returns the actor with this path on the node of another broker, or null if the node's address is not known.</summary>
     public ICanTell? Find(ActorSystem system, BrokerId broker, string path) =>
         _addresses.TryGetValue(broker, out var address) ? system.ActorSelection($"{address}{path}") : null;
 
-    /// <summary>The broker at that address; null: it is not known.</summary>
+    /// <summary>Returns the broker at this address, or null if it is not known.</summary>
     public BrokerId? At(Address address) =>
         _addresses.Where(known => known.Value == address).Select(known => (BrokerId?)known.Key).FirstOrDefault();
 }

@@ -9,10 +9,10 @@ internal static class BrokerRole
 {
     private const string Prefix = "broker-";
 
-    /// <summary>Of the broker with this id.</summary>
+    /// <summary>Returns the role of the broker with this id.</summary>
     public static string Of(BrokerId broker) => string.Create(CultureInfo.InvariantCulture, $"{Prefix}{broker.Value}");
 
-    /// <summary>The broker of that member; null: it has none.</summary>
+    /// <summary>Returns the broker of a member, or null if the member is not a broker.</summary>
     public static BrokerId? Of(Member member)
     {
         foreach (var role in member.Roles)

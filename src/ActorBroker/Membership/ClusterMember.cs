@@ -8,31 +8,29 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Membership;
 
-/// <summary>What a <see cref="ClusterMember"/> works with.</summary>
-/// <param name="Seeds">The nodes of the voters and <c>akka.cluster.seed-nodes</c>, without this one.</param>
-/// <param name="Rejoin">Called with the reason when the broker needs a new actor system.</param>
+/// <summary>The dependencies of a <see cref="ClusterMember"/>.</summary>
+/// <param name="Seeds">The nodes of the voters and <c>akka.cluster.seed-nodes</c>, without this node.</param>
+/// <param name="Rejoin">Is called with the reason when the broker needs a new actor system.</param>
 internal sealed record ClusterMemberParts(
     BrokerId Self, BrokerNodes Nodes, Func<ImmutableArray<Address>> Seeds, Action<string> Rejoin, ILogger Log);
 
-/// <summary>
-/// Makes Akka.Cluster follow the controller: carries out <see cref="NodeOrders"/>, and sends its parent a <see cref="Changed"/> when this
-/// node's cluster has changed. It decides nothing about brokers itself.
-/// </summary>
-/// <remarks>
-/// Akka admits a node only while all members agree on who is reachable. So the controller's word that a node is alive counts as a heartbeat
-/// of that node, and a bad link between two brokers blocks nothing. A member that is unreachable nevertheless is downed only when it keeps
-/// another node from joining or leaving. Until then it can return as it is, however long it was away.
-/// </remarks>
+/// <summary>Makes Akka.Cluster follow the controller: executes <see cref="NodeOrders"/>, and sends its parent a <see cref="Changed"/> when
+/// this node's cluster has changed. It decides nothing about brokers itself.</summary>
+/// <remarks>Akka admits a node only while all members agree on which nodes are reachable. So the controller's report that a node is alive
+/// counts as a heartbeat of that node, and a bad link between two brokers blocks nothing. A member that is still unreachable is downed only
+/// when it keeps another node from joining or leaving. Until then it can return as it is, however long it was away.</remarks>
 internal sealed class ClusterMember : ReceiveActor, IWithTimers
 {
-    /// <summary>Akka's own repetition goes by the time of day, and stops when the clock is set back.</summary>
+    /// <summary>This actor retries joins itself, because Akka's own retry uses the time of day, and stops when the clock is set
+    /// back.</summary>
     private static readonly TimeSpan JoinInterval = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>A node sends so many requests to one member. Requests to several at once could be admitted twice.</summary>
+    /// <summary>A node sends this many requests to one member before it tries the next. Requests to several members at once could be
+    /// admitted twice.</summary>
     private const int AttemptsPerMember = 10;
 
-    /// <summary>After so many intervals without orders, the node asks the seed nodes. A controller of the last release gives no orders, and
-    /// speaks only to members.</summary>
+    /// <summary>After this many intervals without orders, the node asks the seed nodes. A controller of the previous release sends no
+    /// orders, and contacts only members.</summary>
     private const int IntervalsUntilSeeds = 8;
 
     private readonly Cluster _cluster = Cluster.Get(Context.System);
@@ -46,16 +44,16 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
     private int _attempts;
     private int _intervalsWithoutOrders;
 
-    /// <summary>To the parent: this node's status, and the uids of the members.</summary>
+    /// <summary>Reports this node's status and the uids of the members to the parent.</summary>
     public sealed record Changed(long Uid, NodeStatus Status, ImmutableArray<long> Members, ImmutableArray<LastRelease.Node> OfLastRelease);
 
-    /// <summary>From the parent: another broker has answered whose controller gives orders, or that has none.</summary>
+    /// <summary>The parent reports an answer from a broker whose controller sends orders, or that has no controller.</summary>
     public sealed record OrdersWillCome
     {
         public static readonly OrdersWillCome Instance = new();
     }
 
-    /// <summary>From the parent: this broker has had no controller for longer than an election takes.</summary>
+    /// <summary>The parent reports that this broker has had no controller for longer than an election takes.</summary>
     public sealed record LacksController
     {
         public static readonly LacksController Instance = new();
@@ -77,7 +75,7 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         });
         Receive<ClusterEvent.IMemberEvent>(changed =>
         {
-            // Akka quarantines a downed member at its removal, but publishes that only if it has a connection to it.
+            // Akka quarantines a downed member at its removal, but publishes the quarantine only if it has a connection to that member.
             if (changed is ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down, Member.UniqueAddress: var node })
                 _quarantined[node.Address] = node.Uid;
             Update(changed.Member);
@@ -147,7 +145,7 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         {
             if (alive.Exists(node => node.Address == member.Address && (node.Uid == 0 || node.Uid == member.UniqueAddress.Uid)))
                 _cluster.FailureDetector.Heartbeat(member.Address);
-            // An earlier process of this broker has the shard coordinator that this one needs.
+            // An earlier process of this broker has the shard coordinator that this process needs.
             else if (isBlocking || BrokerRole.Of(member) == _parts.Self) DownIfUnreachable(member);
         }
         var hadTargets = !_joinAt.IsEmpty;
@@ -171,8 +169,8 @@ internal sealed class ClusterMember : ReceiveActor, IWithTimers
         if (Status == NodeStatus.Outside && !_joinAt.IsEmpty) _cluster.Join(_joinAt[_attempts++ / AttemptsPerMember % _joinAt.Length]);
     }
 
-    /// <summary>If the program has configured another <c>akka.cluster.downing-provider-class</c>, that one downs members. Of a
-    /// member that is no broker, the controller knows nothing.</summary>
+    /// <summary>If the program has configured another <c>akka.cluster.downing-provider-class</c>, that provider downs members. A member
+    /// that is not a broker is never downed here, because the controller knows nothing about it.</summary>
     private void DownIfUnreachable(Member member)
     {
         if (_cluster.DowningProvider is NoDowning && BrokerRole.Of(member) is not null && _cluster.State.Unreachable.Contains(member))

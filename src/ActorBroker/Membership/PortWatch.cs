@@ -69,7 +69,7 @@ internal sealed class PortWatch : ReceiveActor, IWithTimers
 }
 
 /// <summary>Tries to connect to a port of another machine.</summary>
-/// <returns>True: the machine refuses the connection, so no process listens there. False proves nothing.</returns>
+/// <returns>True if the machine refuses the connection, so that no process listens there. False proves nothing.</returns>
 internal delegate Task<bool> IsRefused(string host, int port);
 
 /// <summary>The <see cref="IsRefused"/> of a real network.</summary>

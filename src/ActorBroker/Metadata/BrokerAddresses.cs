@@ -16,16 +16,15 @@ internal static class BrokerAddresses
         return (endpoint.Host.Length == 0 ? client.LocalAddress : endpoint.Host, endpoint.Port);
     }
 
-    /// <summary>
-    /// The broker that clients see as the controller: the one on which the controller runs, or this broker if that one serves no clients.
-    /// Each broker accepts requests for the controller, so a client may use any of them, for example after the controller has moved.
-    /// </summary>
+    /// <summary>The broker that clients see as the controller: the broker on which the controller runs, or this broker if that broker
+    /// serves no clients. Each broker accepts requests for the controller, so a client may use any of them, for example after the
+    /// controller has moved.</summary>
     public static BrokerId Controller(MetadataCache metadata, BrokerId self) =>
         metadata.Shown.Brokers.GetValueOrDefault(metadata.Controller) is { IsFenced: false, IsOnlyController: false } broker
             ? broker.Id
             : self;
 
-    /// <summary>Replicas whose broker does not serve, or whose storage has failed.</summary>
+    /// <summary>Returns the replicas whose broker does not serve, or whose storage has failed.</summary>
     public static BrokerId[] Offline(PartitionImage partition, MetadataImage image) =>
         [.. partition.Replicas.Where(r => !image.IsServing(r) || partition.Offline.Contains(r))];
 }

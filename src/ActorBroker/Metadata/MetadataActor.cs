@@ -9,15 +9,13 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Metadata;
 
-/// <summary>
-/// <c>/user/broker/metadata</c>: applies each new image to this broker's replicas, and publishes it when they have answered. So a
+/// <summary><c>/user/broker/metadata</c>: applies each new image to this broker's replicas, and publishes it when they have answered. So a
 /// client that finds a partition can use it. Only new leaders are shown at once, as in Kafka: a client that has found the new leader
-/// through another broker must not find the old one here (librdkafka 2.0 to 2.15 then may stay with the old one until the next
-/// election).
-/// </summary>
-/// <remarks>A replica that does not answer, for example as its disk hangs, holds up the image for <see cref="MetadataParts.MaxWait"/>
-/// only. Then the image is published without a leader for its partition, and connections no longer find the replica, until it
-/// answers.</remarks>
+/// through another broker must not find the old leader here (librdkafka 2.0 to 2.15 then may stay with the old leader until the next
+/// election).</summary>
+/// <remarks>A replica that does not answer, for example because its disk hangs, delays the image only for
+/// <see cref="MetadataParts.MaxWait"/>. Then the image is published without a leader for its partition, and connections no longer find the
+/// replica, until it answers.</remarks>
 internal sealed class MetadataActor : ReceiveActor, IWithTimers
 {
     private readonly MetadataParts _parts;
@@ -30,20 +28,20 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
     private bool _hasAnswers;
     private bool _isApplying;
 
-    /// <summary>Replicas that answer again since the last publication, and one of them.</summary>
+    /// <summary>The number of stuck replicas that have answered again since the last publication, and one of them.</summary>
     private (int Count, TopicPartition One) _recovered;
 
-    /// <summary>The controller knows this process. Before that, the broker must lead nothing: the leader epochs of its last process
-    /// have ended.</summary>
+    /// <summary>True when this process is registered. Before that, the broker must lead nothing, because the leader epochs of its previous
+    /// process have ended.</summary>
     private bool _isRegistered;
 
     /// <summary>The newest image that the controller has sent.</summary>
     public sealed record Newest(MetadataImage Image);
 
-    /// <summary>The subscriber receives the published image, and then each new one.</summary>
+    /// <summary>The subscriber receives the published image, and then each new image.</summary>
     public sealed record Subscribe(IActorRef Subscriber);
 
-    /// <summary>Close the logs of all replicas. Answered by <see cref="ReplicasStopped"/>.</summary>
+    /// <summary>Asks to close the logs of all replicas. The answer is <see cref="ReplicasStopped"/>.</summary>
     public sealed record StopReplicas
     {
         public static readonly StopReplicas Instance = new();
@@ -60,7 +58,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
 
     private sealed record CheckProgress;
 
-    /// <summary>On threads that may wait for a disk: renaming stray folders does.</summary>
+    /// <summary>The actor runs on threads that may wait for a disk, because it renames stray folders.</summary>
     public static Props Props(MetadataParts parts) =>
         Akka.Actor.Props.Create(() => new MetadataActor(parts)).WithDispatcher(ReplicaDispatchers.Log);
 
@@ -76,7 +74,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
             _newest = newest.Image;
             if (!_isRegistered || _isApplying) return;
             _isApplying = true;
-            Self.Tell(new ApplyNewest()); // Behind all images that have arrived already: they are applied together.
+            Self.Tell(new ApplyNewest()); // This message follows all images in the mailbox, so they are applied together.
         });
         Receive<ApplyNewest>(_ =>
         {
@@ -104,7 +102,8 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
 
     private void Apply(MetadataImage image)
     {
-        // Before a replica refuses the requests of its last epoch: their clients ask at once where the new leader is.
+        // The new leaders are shown before a replica refuses the requests of its old epoch, because their clients ask for the new leader at
+        // once.
         _parts.Cache.ShowLeadersOf(WithoutStuck(image));
         var before = _plan;
         _plan = before.Next(image, _parts.Broker, _parts.Settings);
@@ -124,7 +123,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
         if (_updates.Answered(replica, hasStopped) is { } partition)
         {
             _parts.Replicas.SetStuck(partition, false);
-            if (_recovered.Count == 0) Self.Tell(new ShowRecovered()); // Behind the answers that have arrived already.
+            if (_recovered.Count == 0) Self.Tell(new ShowRecovered()); // This message follows the answers in the mailbox.
             _recovered = (_recovered.Count + 1, partition);
         }
         PublishCarriedOut();
@@ -173,7 +172,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
     private MetadataImage WithoutStuck(MetadataImage image) =>
         image.WithoutLeaders(_updates.Stuck.Where(partition => image.Partition(partition)?.Leader == _parts.Broker));
 
-    /// <summary>From now on new images are ignored.</summary>
+    /// <summary>Stops all replicas. From now on new images are ignored.</summary>
     private void Stop()
     {
         var asker = Sender;
@@ -194,7 +193,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
                 left.Remove(stopped.Replica);
                 AnswerWhenDone();
             });
-            Receive<Terminated>(_ => Answer()); // The region, and all replicas with it.
+            Receive<Terminated>(_ => Answer()); // The region has stopped, and all replicas with it.
             ReceiveAny(_ => { });
         });
 
@@ -212,7 +211,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
     }
 }
 
-/// <summary>What a <see cref="MetadataActor"/> works with.</summary>
+/// <summary>The dependencies of a <see cref="MetadataActor"/>.</summary>
 /// <param name="Incarnation">Identifies this process of the broker.</param>
 /// <param name="Replicas">Where connections find this broker's replicas.</param>
 /// <param name="RenameStrays">Receives the first plan, and renames folders of partitions that are not in it.</param>
@@ -220,7 +219,7 @@ internal sealed record MetadataParts(
     BrokerId Broker, UInt128 Incarnation, BrokerSettings Settings, MetadataCache Cache, LocalReplicas Replicas, IReplicaRegion Region,
     Action<ReplicaPlan> RenameStrays, ILogger Log)
 {
-    /// <summary>For how long an image waits for its replicas while none answers. Up to twice as long, as this is checked
-    /// periodically.</summary>
+    /// <summary>How long an image waits for its replicas while none answers. The wait can be up to twice as long, because the check is
+    /// periodic.</summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromSeconds(5);
 }

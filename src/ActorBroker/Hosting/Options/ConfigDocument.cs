@@ -64,7 +64,7 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
         }
     }
 
-    /// <summary>Reads HOCON with the parser of the Hocon package, because Akka.NET's parser has no optional substitutions.</summary>
+    /// <summary>Reads HOCON with the parser in src/Hocon, because Akka.NET's parser has no optional substitutions.</summary>
     /// <exception cref="BrokerConfigException">The syntax is invalid.</exception>
     public static ConfigDocument Hocon(string text, string file)
     {

@@ -7,8 +7,8 @@ namespace ActorBroker.Kafka.Sockets;
 /// <summary>
 /// An auto-reset event for one waiter without allocations. Any thread may set it.
 /// </summary>
-/// <param name="afterMailbox">For a signal that replicas set: the waiter continues after the replica's mailbox has run
-/// (<see cref="CallerThread.RunAfterMailbox"/>), otherwise on this pool. Null: the waiter continues within <see cref="Set"/>.</param>
+/// <param name="afterMailbox">The pool for a signal that replicas set. The waiter then continues after the replica's mailbox has run
+/// (<see cref="CallerThread.RunAfterMailbox"/>), otherwise on this pool. With null, the waiter continues within <see cref="Set"/>.</param>
 internal sealed class AsyncSignal(WorkPool? afterMailbox = null) : IValueTaskSource, IThreadPoolWorkItem
 {
     private const int Unset = 0, Signaled = 1, Waiting = 2;
@@ -16,10 +16,8 @@ internal sealed class AsyncSignal(WorkPool? afterMailbox = null) : IValueTaskSou
     private ManualResetValueTaskSourceCore<bool> _core;
     private int _state;
 
-    /// <summary>
-    /// Completes at the next <see cref="Set"/>, or at once if the signal is set. The signal may be an old one, so the waiter must check its
-    /// condition and wait again.
-    /// </summary>
+    /// <summary>Completes at the next <see cref="Set"/>, or at once if the signal is set. The signal may be stale, so the waiter must check
+    /// its condition and wait again.</summary>
     public ValueTask WaitAsync()
     {
         if (Interlocked.CompareExchange(ref _state, Unset, Signaled) == Signaled) return ValueTask.CompletedTask;
@@ -34,7 +32,7 @@ internal sealed class AsyncSignal(WorkPool? afterMailbox = null) : IValueTaskSou
     public void Set()
     {
         if (Interlocked.CompareExchange(ref _state, Signaled, Unset) != Waiting) return;
-        if (Interlocked.CompareExchange(ref _state, Unset, Waiting) != Waiting) return; // Another thread has set it.
+        if (Interlocked.CompareExchange(ref _state, Unset, Waiting) != Waiting) return; // Another thread has woken the waiter.
         if (afterMailbox is not null) CallerThread.RunAfterMailbox(this, afterMailbox);
         else _core.SetResult(true);
     }

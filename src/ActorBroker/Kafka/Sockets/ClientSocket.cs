@@ -9,22 +9,23 @@ namespace ActorBroker.Kafka.Sockets;
 /// at a time. Any thread may call <see cref="Dispose"/>, which ends both their waits.</summary>
 internal abstract class ClientSocket : IDisposable
 {
-    /// <summary>Called once, before any other method: does what the connection needs before its first bytes.</summary>
-    /// <returns>The user that the client's certificate names; null without one.</returns>
-    /// <exception cref="LoginException">The client does not do its part in time.</exception>
+    /// <summary>Prepares the connection for its first bytes. It is called once, before any other method.</summary>
+    /// <returns>The user that the client's certificate names, or null without a certificate.</returns>
+    /// <exception cref="LoginException">The client does not complete its handshake in time.</exception>
     public virtual ValueTask<KafkaPrincipal?> OpenAsync() => default;
 
-    /// <param name="buffer">If empty, the method waits until bytes have arrived and returns 0.</param>
-    /// <returns>The number of received bytes; 0: the client has closed the connection.</returns>
-    /// <exception cref="SocketException">The connection is broken or disposed; also <see cref="ObjectDisposedException"/> and
-    /// <see cref="Protocol.Connections.StreamEndedException"/>.</exception>
+    /// <param name="buffer">The target of the bytes. If it is empty, the method waits until bytes have arrived and returns 0.</param>
+    /// <returns>The number of received bytes, or 0 if the client has closed the connection.</returns>
+    /// <exception cref="SocketException">The connection is broken or disposed. <see cref="ObjectDisposedException"/> and
+    /// <see cref="Protocol.Connections.StreamEndedException"/> mean the same.</exception>
     public abstract ValueTask<int> ReceiveAsync(Memory<byte> buffer);
 
     /// <summary>Returns when the bytes are no longer needed.</summary>
     /// <inheritdoc cref="ReceiveAsync" path="/exception"/>
     public abstract ValueTask SendAllAsync(ReadOnlyMemory<byte> bytes);
 
-    /// <summary>Is <see cref="SendAsync"/> possible for this range, and faster than reading it into a buffer?</summary>
+    /// <summary>Returns whether <see cref="SendAsync"/> is possible for this range, and faster than reading the range into a
+    /// buffer.</summary>
     public virtual bool SendsFrom(LogRange range) => false;
 
     /// <summary>Sends a range directly from its file, if <see cref="SendsFrom"/> allows it.</summary>

@@ -4,9 +4,8 @@ using ActorBroker.Journal.Segments;
 
 namespace ActorBroker.Kafka.Sockets;
 
-/// <summary>
-/// Sends file ranges by <c>sendfile</c>, from the page cache to the socket without a copy in this process. One at a time.
-/// </summary>
+/// <summary>Sends file ranges by <c>sendfile</c>, from the page cache to the socket without a copy in this process. Calls must not
+/// overlap.</summary>
 internal sealed class FileSending : IValueTaskSource
 {
     /// <summary>Smaller ranges are sent faster from a buffer.</summary>
@@ -23,7 +22,7 @@ internal sealed class FileSending : IValueTaskSource
         _args.Completed += (_, _) => Complete();
     }
 
-    /// <summary>Is this a large range of a real file, on a system with <c>sendfile</c>?</summary>
+    /// <summary>Returns whether this is a large range of a real file, on a system with <c>sendfile</c>.</summary>
     public static bool Suits(LogRange range) =>
         range.LengthBytes >= MinBytes && range.Handle is { IsAsync: true } && OperatingSystem.IsLinux();
 

@@ -6,19 +6,18 @@ namespace ActorBroker.Kafka.Sockets;
 /// <summary>
 /// Receives frames (a 4-byte size, then that many bytes) without copying them. Not thread-safe.
 /// </summary>
-/// <remarks>
-/// Many small frames are received at once, into a buffer that is large while many arrive. Idle connections have small buffers, because
-/// there may be thousands. A large frame gets its own buffer, into which exactly the rest of the frame is received. This buffer grows in
-/// steps of <see cref="GrowthStep"/> with the received bytes, so that a client can't take memory by a large size alone.
-/// </remarks>
+/// <remarks>Many small frames are received at once, into a buffer that is large while many arrive. Idle connections have small buffers,
+/// because there may be thousands. A large frame gets its own buffer, into which exactly the rest of the frame is received. This buffer
+/// starts with at most <see cref="GrowthStep"/> bytes and grows with the received bytes, so that a client can't take memory by a large size
+/// alone.</remarks>
 internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, int maxFrameBytes, IdleClock idle) : IDisposable
 {
     private const int SizeBytes = sizeof(int);
 
-    /// <summary>The buffer of an idle connection.</summary>
+    /// <summary>The buffer size of an idle connection.</summary>
     private const int IdleBytes = SocketBufferPool.Smallest;
 
-    /// <summary>The buffer while many small frames arrive.</summary>
+    /// <summary>The buffer size while many small frames arrive.</summary>
     private const int BusyBytes = 256 << 10;
 
     /// <summary>Frames from this size on get a buffer of their own.</summary>
@@ -33,17 +32,17 @@ internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, in
     private const int TlsHandshake = 0x16_03_01;
 
     private SocketBuffer _buffer = pool.Rent(IdleBytes);
-    private int _start; // Of the next frame.
-    private int _end; // Of the received bytes.
+    private int _start; // The next frame starts here.
+    private int _end; // The received bytes end here.
     private bool _isBusy;
 
-    /// <summary>The largest frame of a client that has not logged in. Its frames do not count in <c>queued.max.request.bytes</c>, so that
-    /// strangers do not delay the requests of others. Null: the client has logged in.</summary>
+    /// <summary>The largest frame of a client that has not logged in, or null after the login. Such frames do not count in
+    /// <c>queued.max.request.bytes</c>, so that unauthenticated clients do not delay the requests of others.</summary>
     public int? LoginFrameBytes { get; set; }
 
     private int MaxFrameBytes => Math.Min(LoginFrameBytes ?? maxFrameBytes, maxFrameBytes);
 
-    /// <summary>Some of the next frame has been received.</summary>
+    /// <summary>True if a part of the next frame has been received.</summary>
     public bool HasBytes => _end > _start;
 
     /// <summary>Takes the next frame if it is complete. The caller must release it.</summary>
@@ -61,7 +60,7 @@ internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, in
     }
 
     /// <summary>Waits for more bytes, after <see cref="TryTake"/> returned no frame.</summary>
-    /// <returns><c>false</c>: the client has closed the connection.</returns>
+    /// <returns>False if the client has closed the connection.</returns>
     /// <exception cref="FrameException">The client has closed the connection in the middle of a frame.</exception>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<bool> ReceiveAsync()
@@ -140,7 +139,7 @@ internal sealed class FrameReader(ClientSocket socket, SocketBufferPool pool, in
         }
         var next = pool.Rent(Math.Max(capacity, have + 1));
         _buffer.Bytes.AsSpan(_start, have).CopyTo(next.Bytes);
-        if (have > 0) (next.Admitted, _buffer.Admitted) = (_buffer.Admitted, next.Admitted); // Moves with the frame.
+        if (have > 0) (next.Admitted, _buffer.Admitted) = (_buffer.Admitted, next.Admitted); // The admission moves with the frame.
         _buffer.Release();
         (_buffer, _start, _end) = (next, 0, have);
     }

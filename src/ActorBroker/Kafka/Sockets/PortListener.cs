@@ -21,16 +21,16 @@ internal sealed class PortListener : IAsyncDisposable
 
     /// <summary>Binds the address; clients wait in the backlog until <see cref="Start"/>.</summary>
     /// <param name="name">The listener's name, for example <c>PLAINTEXT</c>.</param>
-    /// <param name="address">Port 0: any free port.</param>
+    /// <param name="address">The address to bind. Port 0 means any free port.</param>
     /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
     public PortListener(string name, IPEndPoint address, SocketOptions options, TimeProvider time, ILogger log)
     {
         (_name, _options, _time, _log) = (name, options, time, log);
         _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         if (address.Address.Equals(IPAddress.IPv6Any)) _socket.DualMode = true; // As in Kafka, all interfaces include those of IPv4.
-        // Without ReuseAddress: on Linux it also sets SO_REUSEPORT, and two brokers would share a port. A port in TIME_WAIT can be
-        // bound without it.
-        if (options.ReceiveBufferBytes is { } bytes) _socket.ReceiveBufferSize = bytes; // Accepted sockets inherit it.
+        // ReuseAddress is not set, because on Linux it also sets SO_REUSEPORT, and two brokers would share a port. A port in TIME_WAIT can
+        // be bound without it.
+        if (options.ReceiveBufferBytes is { } bytes) _socket.ReceiveBufferSize = bytes; // Accepted sockets inherit this size.
         try
         {
             _socket.Bind(address);
@@ -47,7 +47,7 @@ internal sealed class PortListener : IAsyncDisposable
     /// <summary>The bound address, with the actual port.</summary>
     public IPEndPoint Address { get; }
 
-    /// <param name="serve">Owns the connection, unless it throws. Returns <c>false</c> to refuse it.</param>
+    /// <param name="serve">Serves and owns the connection, unless it throws or returns false to refuse the connection.</param>
     public void Start(Func<Socket, bool> serve)
     {
         Log.Listening(_log, _name, Address);
@@ -78,7 +78,7 @@ internal sealed class PortListener : IAsyncDisposable
             }
             catch (Exception e)
             {
-                // For example: no file handle is free, or the client has closed the connection already.
+                // For example, no file handle is free, or the client has already closed the connection.
                 if (failures.Occurred(out _)) Log.AcceptFailed(_log, e, _name);
                 await Task.Delay(Retry, _time).ConfigureAwait(false);
             }

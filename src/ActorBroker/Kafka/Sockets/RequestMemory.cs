@@ -4,7 +4,7 @@ namespace ActorBroker.Kafka.Sockets;
 /// Limits the bytes of large requests in memory (<c>queued.max.request.bytes</c>). Above the limit, requests stay in their sockets. The
 /// last admitted request may exceed the limit. Small requests do not count, because the buffer of each connection limits them.
 /// </summary>
-/// <param name="maxBytes"><see cref="long.MaxValue"/>: no limit.</param>
+/// <param name="maxBytes">The limit in bytes. <see cref="long.MaxValue"/> means no limit.</param>
 internal sealed class RequestMemory(long maxBytes)
 {
     private readonly Lock _gate = new();

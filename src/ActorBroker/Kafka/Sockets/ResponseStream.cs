@@ -2,13 +2,11 @@ using ActorBroker.Journal.Segments;
 
 namespace ActorBroker.Kafka.Sockets;
 
-/// <summary>
-/// Sends a response that does not fit into one buffer: that of a Fetch. Small pieces are collected in a buffer and sent together, as are
-/// records that are read from files. One writer at a time.
-/// </summary>
+/// <summary>Sends a Fetch response, which does not fit into one buffer. Small pieces are collected in a buffer and sent together, as are
+/// records that are read from files. It allows one writer at a time.</summary>
 internal sealed class ResponseStream(ClientSocket socket, SocketBufferPool buffers)
 {
-    /// <summary>With this buffer, sending is at most 10 % slower than <c>sendfile</c>. A larger one is not faster.</summary>
+    /// <summary>With this buffer, sending is at most 10 % slower than <c>sendfile</c>. A larger buffer is not faster.</summary>
     private const int ChunkBytes = 256 << 10;
 
     private SocketBuffer? _buffer;

@@ -20,12 +20,12 @@ internal sealed class SocketBuffer
 
     public int Capacity => Bytes.Length;
 
-    /// <summary>The caller is the only owner, so it may overwrite the bytes.</summary>
+    /// <summary>True if the caller is the only owner, so that it may overwrite the bytes.</summary>
     public bool IsHeldOnce => Volatile.Read(ref _holders) == 1;
 
     internal int SizeClass { get; }
 
-    /// <summary>Bytes to return to <see cref="RequestMemory"/> with the buffer.</summary>
+    /// <summary>The bytes to return to <see cref="RequestMemory"/> with the buffer.</summary>
     internal int Admitted { get; set; }
 
     public void Hold() => Interlocked.Increment(ref _holders);

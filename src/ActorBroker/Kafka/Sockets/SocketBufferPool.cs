@@ -22,7 +22,7 @@ internal sealed class SocketBufferPool(long maxIdleBytes, RequestMemory requests
     /// <summary>Admits large requests before they are received.</summary>
     public RequestMemory Requests { get; } = requests;
 
-    /// <summary>Bytes of the buffers that are in use.</summary>
+    /// <summary>The total size of the buffers that are in use.</summary>
     public long UsedBytes => Volatile.Read(ref _usedBytes);
 
     /// <summary>Returns a buffer of at least this capacity, which the caller must release.</summary>

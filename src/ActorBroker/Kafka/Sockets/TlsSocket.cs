@@ -21,11 +21,11 @@ internal class TlsSocket : ClientSocket
         _stream = new SslStream(_encrypted);
     }
 
-    /// <summary>For code that works with streams. Its disposal closes the connection too.</summary>
+    /// <summary>The connection as a stream. Its disposal closes the connection too.</summary>
     public Stream Stream => _stream;
 
     /// <summary>Authenticates one or both sides, before the first bytes are sent or received.</summary>
-    /// <remarks>Computes on the pool, because the thread that receives, or accepts, is needed by other connections.</remarks>
+    /// <remarks>The handshake runs on the pool, because other connections need the thread that receives or accepts.</remarks>
     /// <exception cref="StreamEndedException">The other side has closed the connection.</exception>
     public async Task HandshakeAsync(Func<SslStream, Task> authenticate)
     {
@@ -69,7 +69,7 @@ internal class TlsSocket : ClientSocket
 
     public override void Dispose()
     {
-        _socket.Dispose(); // First, so that the stream has no operation that waits.
+        _socket.Dispose(); // The socket is disposed first, so that the stream has no pending operation.
         _stream.Dispose();
     }
 

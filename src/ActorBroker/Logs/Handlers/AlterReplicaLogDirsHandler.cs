@@ -20,7 +20,8 @@ internal sealed class AlterReplicaLogDirsHandler(DataDirectories directories, Me
         var (image, seen) = (metadata.Current, new HashSet<TopicPartition>());
         return new(AlterReplicaLogDirsResponse.To(request, (partition, path) =>
         {
-            // As in Kafka, whose tool then asks again. Only partitions of the cluster are remembered, so the memory has a limit.
+            // Kafka gives the same error, and its tool then retries. Only partitions of the cluster are remembered, which limits the
+            // memory.
             if (image.Partition(partition) is null) return ErrorCode.ReplicaNotAvailable;
             if (!seen.Add(partition)) return ErrorCode.InvalidRequest;
             var error = directories.RequestMove(partition, path);

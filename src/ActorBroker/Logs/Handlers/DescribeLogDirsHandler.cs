@@ -18,7 +18,8 @@ internal sealed class DescribeLogDirsHandler(DataDirectories directories, Waitin
     protected override ValueTask<DescribeLogDirsResponse> HandleAsync(DescribeLogDirsRequest request, RequestContext context)
     {
         var requested = request.Topics?.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p))).ToHashSet();
-        var moves = directories.Moves().ToLookup(move => move.Target.Path); // First, so that a log that moves meanwhile is listed.
+        // The moves are read first, so that a log that moves meanwhile is listed.
+        var moves = directories.Moves().ToLookup(move => move.Target.Path);
         return new(new DescribeLogDirsResponse([.. directories.Describe().Select(d => Describe(d, moves[d.Path], requested))])
         {
             Waiting = [.. Waiting()],

@@ -7,11 +7,11 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Metadata.Handlers;
 
-/// <summary>The connection itself answers other versions, because it can't decode their requests.</summary>
-/// <param name="metadata">Null: the response has no metadata.version.</param>
+/// <summary>Answers ApiVersions. The connection itself answers unsupported versions, because it can't decode their requests.</summary>
+/// <param name="metadata">The broker's metadata. With null, the response has no metadata.version.</param>
 internal sealed class ApiVersionsHandler(MetadataCache? metadata = null) : ApiHandler<ApiVersionsRequest, ApiVersionsResponse>
 {
-    /// <summary>With the features whose levels never change.</summary>
+    /// <summary>The response with the features whose levels never change.</summary>
     public static readonly ApiVersionsResponse Advertised = ApiVersionsResponse.Advertised();
 
     private static readonly ApiVersionsResponse InvalidSoftware = new() { ErrorCode = ErrorCode.InvalidRequest };

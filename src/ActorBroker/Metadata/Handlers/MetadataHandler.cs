@@ -14,15 +14,15 @@ using ActorBroker.Security.Quotas;
 
 namespace ActorBroker.Metadata.Handlers;
 
-/// <summary>If client and broker allow it, the handler creates missing topics and waits for them, because some clients do not repeat the
+/// <summary>If client and broker allow it, the handler creates missing topics and waits for them, because some clients do not retry the
 /// request for long.</summary>
 internal sealed class MetadataHandler(MetadataCache metadata, IController controller, TopicIds ids, BrokerOptions options)
     : ApiHandler<MetadataRequest, MetadataResponse>
 {
     private static readonly TimeSpan CreateTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>A name has a few bytes, and a topic has folders, actors and entries in the journal. The client's next request creates
-    /// more.</summary>
+    /// <summary>Limits the topics that one request creates, because a name has a few bytes, while a topic has folders, actors and entries
+    /// in the journal. The client's next request creates more.</summary>
     private const int MaxCreatedTopics = 100;
 
     protected override Rule Rights => new Rule()
@@ -51,8 +51,8 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
             // Kafka ignores the name beside an id, and Java's admin client sends an empty name there.
             : request with { Topics = [.. topics.Select(t => t.TopicId.IsNone ? t : t with { Name = null }).Distinct()] };
 
-    /// <exception cref="OperationCanceledException">This broker is cut off, so others have newer metadata. Some clients (kafkajs) would ask
-    /// the same broker again after any answer, but turn to another one if the connection ends.</exception>
+    /// <exception cref="OperationCanceledException">This broker is cut off, so other brokers have newer metadata. Some clients (kafkajs)
+    /// would ask the same broker again after any answer, but turn to another broker if the connection ends.</exception>
     protected override async ValueTask<MetadataResponse> HandleAsync(MetadataRequest request, RequestContext context)
     {
         if (!metadata.Lease.IsHeld)
@@ -129,7 +129,7 @@ internal sealed class MetadataHandler(MetadataCache metadata, IController contro
         return new MetadataResponse.Topic { ErrorCode = error, Name = requested.Name, TopicAuthorizedOperations = Operations(request) };
     }
 
-    /// <summary>Kafka also returns them for a missing topic, and kafka-python fails without them.</summary>
+    /// <summary>Kafka also returns the operations for a missing topic, and kafka-python fails without them.</summary>
     private static int Operations(MetadataRequest request) =>
         request.IncludeTopicAuthorizedOperations ? AuthorizedOperations.AllOfTopic : AuthorizedOperations.NotRequested;
 
