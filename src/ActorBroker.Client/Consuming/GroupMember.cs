@@ -68,7 +68,7 @@ internal sealed class GroupMember(string groupId, string id, ConsumerOptions opt
     }
 
     /// <summary>The broker has accepted the heartbeat.</summary>
-    public void Receive(ConsumerGroupHeartbeatResponse response)
+    public void Receive(GroupHeartbeatResponse response)
     {
         _sendsAll = false;
         Epoch = response.MemberEpoch;

@@ -90,7 +90,7 @@ internal sealed class ShareMembership : IAsyncDisposable
     }
 
     /// <summary>Each heartbeat names the topics, so that its answer has the whole assignment even if the last answer was lost.</summary>
-    private async Task<ShareGroupHeartbeatResponse> SendAsync(int epoch, CancellationToken cancellation)
+    private async Task<GroupHeartbeatResponse> SendAsync(int epoch, CancellationToken cancellation)
     {
         var connection = await _coordinator.ConnectAsync(cancellation);
         var response = await connection.SendAsync(

@@ -9,7 +9,6 @@ internal static class AssignableTopics
     /// <summary>The topics to which the members subscribe, if they exist.</summary>
     public static List<AssignableTopic> Of(IReadOnlyCollection<MemberSubscription> members, MetadataImage metadata)
     {
-        ArgumentNullException.ThrowIfNull(metadata);
         var hasRacks = members.Any(member => member.Rack is not null);
         return
         [

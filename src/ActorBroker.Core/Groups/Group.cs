@@ -84,7 +84,6 @@ internal sealed class Group
     public static (Group Group, ImmutableArray<GroupEffect> Effects) Restore(
         StoredGroup stored, GroupSettings settings, DateTimeOffset now, MetadataImage metadata)
     {
-        ArgumentNullException.ThrowIfNull(stored);
         var group = new Group(stored.Group, settings);
         (group._context.Now, group._context.Metadata) = (now, metadata);
         group._offsets.Restore(stored);

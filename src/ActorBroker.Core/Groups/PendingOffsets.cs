@@ -30,7 +30,6 @@ internal sealed class PendingOffsets
     /// committed.</summary>
     public void Replace(TopicPartition partition, CommittedOffset committed)
     {
-        ArgumentNullException.ThrowIfNull(committed);
         Remove(partition, committed.CommittedAt);
     }
 
@@ -52,7 +51,6 @@ internal sealed class PendingOffsets
 
     public void Restore(PendingOffsets stored)
     {
-        ArgumentNullException.ThrowIfNull(stored);
         foreach (var (producer, offsets) in stored._byProducer) _byProducer.Add(producer, offsets);
     }
 }

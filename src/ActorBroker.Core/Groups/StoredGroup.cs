@@ -18,7 +18,6 @@ internal sealed class StoredGroups
     /// <inheritdoc cref="StoredGroup.Apply"/>
     public void Apply(OffsetsRecord record, bool isCommitted = true)
     {
-        ArgumentNullException.ThrowIfNull(record);
         var group = GetOrAdd(record.Group);
         group.Apply(record, isCommitted);
         if (group.IsEmpty) _groups.Remove(record.Group);
@@ -27,7 +26,6 @@ internal sealed class StoredGroups
     /// <summary>Applies an offset that counts only if the producer commits its transaction.</summary>
     public void ApplyPending(OffsetsRecord.OffsetCommitted record, long producerId)
     {
-        ArgumentNullException.ThrowIfNull(record);
         GetOrAdd(record.Group).Pending.Add(producerId, record.Partition, record.Offset);
         if (!_transactions.TryGetValue(producerId, out var groups)) _transactions.Add(producerId, groups = []);
         groups.Add(record.Group);

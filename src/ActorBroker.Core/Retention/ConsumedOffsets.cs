@@ -25,7 +25,6 @@ internal sealed class ConsumedOffsets
     /// partitions.</param>
     public void Add(TopicId topic, int partitions, IEnumerable<(int Partition, Offset Offset)> committed)
     {
-        ArgumentNullException.ThrowIfNull(committed);
         var (consumed, isUsed) = (new ConsumedPartition[partitions], false);
         foreach (var (partition, offset) in committed)
         {

@@ -9,7 +9,6 @@ internal static class DeadLetterTopic
     /// <returns>Why the topic can't be used; null: it can.</returns>
     public static string? ProblemWith(string topic, MetadataImage image)
     {
-        ArgumentNullException.ThrowIfNull(image);
         return image.Topic(topic) is not { } found ? "the topic does not exist"
             : found.IsInternal ? "the topic is internal"
             : !TopicConfigs.AcceptsDeadLetters.Of(image, topic)
@@ -20,7 +19,6 @@ internal static class DeadLetterTopic
     /// <summary>The letters of a source partition stay together in one partition, unless that one takes no records now.</summary>
     public static int PartitionFor(TopicImage topic, int source)
     {
-        ArgumentNullException.ThrowIfNull(topic);
         var count = topic.Partitions.Length;
         var usual = source % count;
         return Enumerable.Range(usual, count).Select(i => i % count).FirstOrDefault(i => !topic.Partitions[i].IsUnwritable, usual);

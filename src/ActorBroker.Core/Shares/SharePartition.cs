@@ -60,7 +60,6 @@ internal sealed class SharePartition
 
     public static SharePartition Restore(ShareState state, ShareSettings settings, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(state);
         var partition = new SharePartition(state.Start, settings);
         foreach (var stored in state.Ranges)
         {
@@ -116,7 +115,6 @@ internal sealed class SharePartition
         string member, Offset first, Offset end, TimeSpan now, List<AcquiredRecords> acquired, DeliverySize? size = null,
         int rangeSize = int.MaxValue)
     {
-        ArgumentNullException.ThrowIfNull(acquired);
         Invariant.Holds(first <= End);
         first = Offset.Max(first, Start);
         end = Extend(end);
@@ -218,7 +216,6 @@ internal sealed class SharePartition
     /// <returns><see cref="ErrorCode.InvalidRecordState"/>: the member does not hold one of the records.</returns>
     public ErrorCode Acknowledge(string member, AcknowledgementBatch[] all, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(all);
         foreach (var each in all)
         {
             if (each.FirstOffset.IsNone || each.LastOffset < each.FirstOffset || each.AcknowledgeTypes.Length == 0

@@ -13,7 +13,6 @@ internal static class ConsumerProtocol
     public static byte[] WriteSubscription(
         IReadOnlyCollection<string> topics, IReadOnlyCollection<TopicPartition> owned, int generation)
     {
-        ArgumentNullException.ThrowIfNull(owned);
         using var wire = new WireWriter();
         wire.Int16(0);
         wire.Strings([.. topics.Order(StringComparer.Ordinal)], flexible: false);
@@ -64,7 +63,6 @@ internal static class ConsumerProtocol
     /// <returns>False if the bytes are in another format, which clients may choose.</returns>
     public static bool TryReadTopics(ReadOnlyMemory<byte> subscription, ISet<string> topics)
     {
-        ArgumentNullException.ThrowIfNull(topics);
         try
         {
             var wire = new WireReader(subscription);
@@ -82,7 +80,6 @@ internal static class ConsumerProtocol
     /// sarama sends them in its next subscription, and the assignor finds there what the member owned. Null for other assignors.</param>
     public static byte[] WriteAssignment(IReadOnlyCollection<TopicPartition> partitions, int? stickyGeneration = null)
     {
-        ArgumentNullException.ThrowIfNull(partitions);
         using var wire = new WireWriter();
         wire.Int16(0);
         WritePartitions(wire, partitions);

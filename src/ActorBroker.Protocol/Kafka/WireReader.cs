@@ -186,19 +186,4 @@ internal readonly record struct ByteRange(int Start, int Length)
 }
 
 /// <summary>The bytes are not a valid message of Kafka's protocol. Decoding throws no other exception.</summary>
-internal sealed class WireException : Exception
-{
-    public WireException()
-    {
-    }
-
-    public WireException(string message)
-        : base(message)
-    {
-    }
-
-    public WireException(string message, Exception innerException)
-        : base(message, innerException)
-    {
-    }
-}
+internal sealed class WireException(string message) : Exception(message);

@@ -174,7 +174,7 @@ internal sealed class ConsumerMember(int port, string group, string topic, Progr
 
     protected override async Task LeaveAsync() => await BeatAsync(-1, null);
 
-    private Task<ConsumerGroupHeartbeatResponse> BeatAsync(int epoch, TopicIdPartitions[]? owned) => AskAsync(
+    private Task<GroupHeartbeatResponse> BeatAsync(int epoch, TopicIdPartitions[]? owned) => AskAsync(
         new ConsumerGroupHeartbeatRequest
         {
             GroupId = Group,

@@ -276,9 +276,9 @@ public sealed class ConsumerTests : IAsyncLifetime
     {
         Append("a");
         var (joins, mustMove, hasMoved) = (0, false, false);
-        _broker.On<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(request =>
+        _broker.On<ConsumerGroupHeartbeatRequest, GroupHeartbeatResponse>(request =>
         {
-            var response = new ConsumerGroupHeartbeatResponse { MemberId = request.MemberId, MemberEpoch = 4, HeartbeatIntervalMs = 10 };
+            var response = new GroupHeartbeatResponse { MemberId = request.MemberId, MemberEpoch = 4, HeartbeatIntervalMs = 10 };
             if (request.MemberEpoch == 0)
             {
                 joins++;
@@ -369,7 +369,7 @@ public sealed class ConsumerTests : IAsyncLifetime
     private List<int> ScriptGroup(Func<ConsumerGroupHeartbeatRequest, Func<List<int>, ErrorCode>>? refuse = null)
     {
         var epochs = new List<int>();
-        _broker.On<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>(request =>
+        _broker.On<ConsumerGroupHeartbeatRequest, GroupHeartbeatResponse>(request =>
         {
             lock (epochs)
             {

@@ -18,7 +18,7 @@ internal sealed class ShareMember(TestKafkaClient client, string id, TopicId top
     public static async Task<ShareMember> JoinAsync(TestKafkaClient client, string id, string topic, string group = "g")
     {
         var topicId = (await client.DescribeAsync(topic)).TopicId;
-        ShareGroupHeartbeatResponse joined;
+        GroupHeartbeatResponse joined;
         using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         do
         {

@@ -25,11 +25,16 @@ internal enum ConsumerRecordKind : short
 }
 
 /// <summary>Partitions of one topic.</summary>
-internal readonly record struct TopicPartitions(TopicId Topic, ImmutableArray<int> Partitions)
+[KafkaStructure(Flexible = "0+")]
+internal readonly partial record struct TopicPartitions(TopicId Topic, ImmutableArray<int> Partitions)
 {
     /// <summary>For each partition the member epoch in which the member got it (KIP-1251). Exists only in
     /// <see cref="CurrentAssignment"/>; default in records of Kafka before 4.3.</summary>
-    public ImmutableArray<int> AssignmentEpochs { get; init; }
+    [Tag(0), Codec(typeof(ConsumerGroupCodec))] public ImmutableArray<int> AssignmentEpochs { get; init; }
+
+    /// <summary>Kafka also ignores the epochs if there is not one for each partition.</summary>
+    internal TopicPartitions AfterRead(short _) =>
+        AssignmentEpochs.IsDefault || AssignmentEpochs.Length == Partitions.Length ? this : this with { AssignmentEpochs = default };
 }
 
 /// <param name="Topics">The names of the subscribed topics.</param>
@@ -62,8 +67,13 @@ internal sealed partial record ClassicMemberMetadata(
 /// epoch.</param>
 /// <param name="Assigned">The partitions that the member may use.</param>
 /// <param name="Revoking">The partitions that the member must give up, and has not acknowledged yet.</param>
-internal sealed record CurrentAssignment(int MemberEpoch, int PreviousMemberEpoch, ConsumerMemberState State,
-    ImmutableArray<TopicPartitions> Assigned, ImmutableArray<TopicPartitions> Revoking);
+[KafkaStructure(Flexible = "0+")]
+internal sealed partial record CurrentAssignment(int MemberEpoch, int PreviousMemberEpoch, ConsumerMemberState State,
+    ImmutableArray<TopicPartitions> Assigned, ImmutableArray<TopicPartitions> Revoking)
+{
+    internal CurrentAssignment AfterRead(short _) =>
+        Enum.IsDefined(State) ? this : throw new WireException($"Unknown state {State} of a member.");
+}
 
 /// <summary>How far a member is on the way to its target assignment, with Kafka's numbers.</summary>
 internal enum ConsumerMemberState : sbyte

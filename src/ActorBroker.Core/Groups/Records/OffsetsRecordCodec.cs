@@ -51,7 +51,7 @@ internal static class OffsetsRecordCodec
             (KeyOf(group, ConsumerRecordKind.Target, member), ToBytes(wire => ConsumerGroupCodec.WriteTarget(wire, partitions))),
         OffsetsRecord.CurrentAssignmentStored(var group, var member, var assignment) => (
             KeyOf(group, ConsumerRecordKind.CurrentAssignment, member),
-            ToBytes(wire => ConsumerGroupCodec.WriteCurrentAssignment(wire, assignment))),
+            Value(assignment, version: 0)),
         OffsetsRecord.ConsumerRecordDeleted(var group, var kind, var member) => (KeyOf(group, kind, member), null),
         _ => throw new ArgumentException($"{record} has no format.", nameof(record)),
     };
@@ -107,7 +107,7 @@ internal static class OffsetsRecordCodec
                 new OffsetsRecord.ConsumerMemberStored(group, member!, Value<ConsumerMemberMetadata>(ref values, newest: 0)),
             ConsumerRecordKind.TargetEpoch => new OffsetsRecord.TargetEpochStored(group, ConsumerGroupCodec.ReadEpoch(ref values)),
             ConsumerRecordKind.Target => new OffsetsRecord.TargetStored(group, member!, ConsumerGroupCodec.ReadTarget(ref values)),
-            _ => new OffsetsRecord.CurrentAssignmentStored(group, member!, ConsumerGroupCodec.ReadCurrentAssignment(ref values)),
+            _ => new OffsetsRecord.CurrentAssignmentStored(group, member!, Value<CurrentAssignment>(ref values, newest: 0)),
         };
     }
 

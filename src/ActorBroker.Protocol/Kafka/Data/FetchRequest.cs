@@ -224,28 +224,9 @@ internal sealed partial record FetchRequest
     }
 
     /// <summary>The broker removes these partitions from the session.</summary>
-    public readonly record struct ForgottenTopic(string Name, TopicId TopicId, int[] Partitions) : IWireValue<ForgottenTopic>
-    {
-        public static ForgottenTopic Read(ref WireReader wire, short version)
-        {
-            var flexible = version >= 12;
-            var topic = new ForgottenTopic(
-                Name: version <= 12 ? wire.String(flexible) : "",
-                TopicId: version >= 13 ? wire.TopicId() : TopicId.None,
-                Partitions: wire.Int32Array(flexible));
-            if (flexible) wire.SkipTags();
-            return topic;
-        }
-
-        public void Write(WireWriter wire, short version)
-        {
-            var flexible = version >= 12;
-            if (version <= 12) wire.String(Name, flexible);
-            else wire.TopicId(TopicId);
-            wire.Int32Array(Partitions, flexible);
-            if (flexible) wire.NoTags();
-        }
-    }
+    [KafkaStructure(Flexible = "12+")]
+    public readonly partial record struct ForgottenTopic(
+        [Versions("0-12")] string Name, [Versions("13+")] TopicId TopicId, int[] Partitions);
 }
 
 /// <summary>The records that a consumer reads: those below the high watermark, or below the last stable offset.</summary>

@@ -155,75 +155,19 @@ internal sealed partial record FetchResponse
         }
     }
 
-    public readonly record struct AbortedTransaction(long ProducerId, Offset FirstOffset) : IWireValue<AbortedTransaction>
-    {
-        public static AbortedTransaction Read(ref WireReader wire, short version)
-        {
-            var transaction = new AbortedTransaction(wire.Int64(), wire.Offset());
-            if (version >= 12) wire.SkipTags();
-            return transaction;
-        }
+    [KafkaStructure(Flexible = "12+")]
+    public readonly partial record struct AbortedTransaction(long ProducerId, Offset FirstOffset);
 
-        public void Write(WireWriter wire, short version)
-        {
-            wire.Int64(ProducerId);
-            wire.Offset(FirstOffset);
-            if (version >= 12) wire.NoTags();
-        }
-    }
+    [KafkaStructure(Flexible = "0+")]
+    public readonly partial record struct EpochEndOffset(Epoch Epoch, Offset EndOffset);
 
-    public readonly record struct EpochEndOffset(Epoch Epoch, Offset EndOffset) : IWireValue<EpochEndOffset>
-    {
-        public static EpochEndOffset Read(ref WireReader wire, short version)
-        {
-            var end = new EpochEndOffset(wire.Epoch(), wire.Offset());
-            wire.SkipTags();
-            return end;
-        }
-
-        public void Write(WireWriter wire, short version)
-        {
-            wire.Epoch(Epoch);
-            wire.Offset(EndOffset);
-            wire.NoTags();
-        }
-    }
-
-    public readonly record struct SnapshotId(Offset EndOffset, Epoch Epoch) : IWireValue<SnapshotId>
-    {
-        public static SnapshotId Read(ref WireReader wire, short version)
-        {
-            var snapshot = new SnapshotId(wire.Offset(), wire.Epoch());
-            wire.SkipTags();
-            return snapshot;
-        }
-
-        public void Write(WireWriter wire, short version)
-        {
-            wire.Offset(EndOffset);
-            wire.Epoch(Epoch);
-            wire.NoTags();
-        }
-    }
+    [KafkaStructure(Flexible = "0+")]
+    public readonly partial record struct SnapshotId(Offset EndOffset, Epoch Epoch);
 }
 
 /// <summary>The offsets with which a leader coordinates the removal of tombstones and transaction markers. Both are 0 in a log that was
 /// never compacted, and in the response of an older broker.</summary>
 /// <param name="RemovableBelow">All replicas have compacted the records below this offset. It moves back when a replica is added.</param>
 /// <param name="RemovedBelow">The leader's log may lack tombstones and markers below this offset.</param>
-internal readonly record struct CompactionBounds(Offset RemovableBelow, Offset RemovedBelow) : IWireValue<CompactionBounds>
-{
-    public static CompactionBounds Read(ref WireReader wire, short version)
-    {
-        var bounds = new CompactionBounds(wire.Offset(), wire.Offset());
-        wire.SkipTags();
-        return bounds;
-    }
-
-    public void Write(WireWriter wire, short version)
-    {
-        wire.Offset(RemovableBelow);
-        wire.Offset(RemovedBelow);
-        wire.NoTags();
-    }
-}
+[KafkaStructure(Flexible = "0+")]
+internal readonly partial record struct CompactionBounds(Offset RemovableBelow, Offset RemovedBelow);

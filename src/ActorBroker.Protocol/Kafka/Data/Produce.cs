@@ -215,22 +215,6 @@ internal sealed partial record ProduceResponse
         }
     }
 
-    public readonly record struct RecordError(int BatchIndex, string? BatchIndexErrorMessage) : IWireValue<RecordError>
-    {
-        public static RecordError Read(ref WireReader wire, short version)
-        {
-            var flexible = version >= 9;
-            var error = new RecordError(wire.Int32(), wire.NullableString(flexible));
-            if (flexible) wire.SkipTags();
-            return error;
-        }
-
-        public void Write(WireWriter wire, short version)
-        {
-            var flexible = version >= 9;
-            wire.Int32(BatchIndex);
-            wire.NullableString(BatchIndexErrorMessage, flexible);
-            if (flexible) wire.NoTags();
-        }
-    }
+    [KafkaStructure(Flexible = "9+")]
+    public readonly partial record struct RecordError(int BatchIndex, string? BatchIndexErrorMessage);
 }

@@ -3,7 +3,7 @@ namespace ActorBroker.Protocol.Kafka;
 /// <summary>A member joins, changes its subscription, acknowledges revoked partitions and leaves by this request (KIP-848). From v1 on,
 /// the member chooses its own id (KIP-1082).</summary>
 /// <remarks>A null field has not changed since the member's last heartbeat.</remarks>
-[KafkaRequest<ConsumerGroupHeartbeatResponse>(68, "0-1", Flexible = "0+")]
+[KafkaRequest<GroupHeartbeatResponse>(68, "0-1", Flexible = "0+")]
 internal sealed partial record ConsumerGroupHeartbeatRequest
 {
     public required string GroupId { get; init; }
@@ -32,7 +32,9 @@ internal sealed partial record ConsumerGroupHeartbeatRequest
     public TopicIdPartitions[]? TopicPartitions { get; init; }
 }
 
-internal sealed partial record ConsumerGroupHeartbeatResponse
+/// <summary>The response of ConsumerGroupHeartbeat and of ShareGroupHeartbeat.</summary>
+[KafkaStructure(Flexible = "0+")]
+internal sealed partial record GroupHeartbeatResponse
 {
     public int ThrottleTimeMs { get; init; }
 

@@ -2,7 +2,7 @@ namespace ActorBroker.Protocol.Kafka;
 
 /// <summary>A member of a share group joins, changes its subscription and leaves by this request (KIP-932).</summary>
 /// <remarks>A null field has not changed since the member's last heartbeat.</remarks>
-[KafkaRequest<ShareGroupHeartbeatResponse>(76, "1", Flexible = "0+")]
+[KafkaRequest<GroupHeartbeatResponse>(76, "1", Flexible = "0+")]
 internal sealed partial record ShareGroupHeartbeatRequest
 {
     public required string GroupId { get; init; }
@@ -16,23 +16,4 @@ internal sealed partial record ShareGroupHeartbeatRequest
     public string? RackId { get; init; }
 
     public string[]? SubscribedTopicNames { get; init; }
-}
-
-internal sealed partial record ShareGroupHeartbeatResponse
-{
-    public int ThrottleTimeMs { get; init; }
-
-    public ErrorCode ErrorCode { get; init; }
-
-    public string? ErrorMessage { get; init; }
-
-    /// <summary>The id is null after an error.</summary>
-    public string? MemberId { get; init; }
-
-    public int MemberEpoch { get; init; }
-
-    public int HeartbeatIntervalMs { get; init; }
-
-    /// <summary>All partitions that the member may use now, or null if they have not changed.</summary>
-    [InStructure] public TopicIdPartitions[]? Assignment { get; init; }
 }

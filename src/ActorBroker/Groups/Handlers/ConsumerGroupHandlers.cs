@@ -11,7 +11,7 @@ namespace ActorBroker.Groups.Handlers;
 
 /// <param name="newId">Creates ids for new members that have none (v0).</param>
 internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Guid> newId)
-    : ApiHandler<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse>
+    : ApiHandler<ConsumerGroupHeartbeatRequest, GroupHeartbeatResponse>
 {
     /// <summary>From this version on, a client chooses its member id (KIP-1082).</summary>
     private const short FirstVersionWithOwnMemberId = 1;
@@ -21,7 +21,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Gu
         .Request(Right.DescribeTopic, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message },
             (request, access) => access.MaySubscribe(request.SubscribedTopicNames));
 
-    protected override async ValueTask<ConsumerGroupHeartbeatResponse> HandleAsync(
+    protected override async ValueTask<GroupHeartbeatResponse> HandleAsync(
         ConsumerGroupHeartbeatRequest request, RequestContext context)
     {
         if (ProblemWith(request, context.Version) is { } problem)
@@ -41,7 +41,7 @@ internal sealed class ConsumerGroupHeartbeatHandler(GroupGateway groups, Func<Gu
         return reply is GroupReply.Heartbeat heartbeat ? ResponseOf(heartbeat) : new() { ErrorCode = reply.Error };
     }
 
-    private static ConsumerGroupHeartbeatResponse ResponseOf(GroupReply.Heartbeat heartbeat) => new()
+    private static GroupHeartbeatResponse ResponseOf(GroupReply.Heartbeat heartbeat) => new()
     {
         ErrorCode = heartbeat.Error,
         ErrorMessage = heartbeat.Message,

@@ -19,14 +19,14 @@ namespace ActorBroker.Shares.Handlers;
 /// <summary>The first member creates the topic for the deliveries.</summary>
 internal sealed class ShareGroupHeartbeatHandler(
     GroupGateway groups, InternalTopicCreation internalTopics, MetadataCache metadata, BrokerSettings settings, ILogger log)
-    : ApiHandler<ShareGroupHeartbeatRequest, ShareGroupHeartbeatResponse>
+    : ApiHandler<ShareGroupHeartbeatRequest, GroupHeartbeatResponse>
 {
     protected override Rule Rights => new Rule()
         .Request(Right.ReadGroup, request => request.GroupId, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message })
         .Request(Right.DescribeTopic, (_, need) => new() { ErrorCode = need.Error, ErrorMessage = need.Message },
             (request, access) => access.MaySubscribe(request.SubscribedTopicNames));
 
-    protected override async ValueTask<ShareGroupHeartbeatResponse> HandleAsync(ShareGroupHeartbeatRequest request, RequestContext context)
+    protected override async ValueTask<GroupHeartbeatResponse> HandleAsync(ShareGroupHeartbeatRequest request, RequestContext context)
     {
         if (ProblemWith(request) is { } problem) return new() { ErrorCode = ErrorCode.InvalidRequest, ErrorMessage = problem };
         await internalTopics.EnsureAsync(TopicImage.ShareGroupState).ConfigureAwait(false);

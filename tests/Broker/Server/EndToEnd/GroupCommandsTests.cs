@@ -231,7 +231,7 @@ public sealed class GroupCommandsTests(RunningBroker broker) : IClassFixture<Run
             "actorbroker-m1 left", (await broker.RunAsync("groups history upgraded --json")).Json[1].GetProperty("reasons")[0].GetString());
         Assert.Contains("There is no such group", await broker.FailAsync("groups history nobody"), StringComparison.Ordinal);
 
-        Task<ConsumerGroupHeartbeatResponse> BeatAsync(ConsumerGroupHeartbeatRequest request) =>
+        Task<GroupHeartbeatResponse> BeatAsync(ConsumerGroupHeartbeatRequest request) =>
             coordinator.SendAsync(request, response => response.ErrorCode, CancellationToken.None);
 
         static string[] Cells(string line) => line.Split(' ', StringSplitOptions.RemoveEmptyEntries);

@@ -87,7 +87,7 @@ internal sealed class ConsumerMember(GroupMember.Place place) : GroupMember(plac
         _hasNews = true;
     }
 
-    private Task<ConsumerGroupHeartbeatResponse> BeatAsync(Link link, int epoch, bool all, bool saysOwned) => link.AskAsync(
+    private Task<GroupHeartbeatResponse> BeatAsync(Link link, int epoch, bool all, bool saysOwned) => link.AskAsync(
         new ConsumerGroupHeartbeatRequest
         {
             GroupId = Group,

@@ -60,7 +60,7 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
         return true;
     }
 
-    private async Task<ShareGroupHeartbeatResponse?> BeatAsync(int memberEpoch)
+    private async Task<GroupHeartbeatResponse?> BeatAsync(int memberEpoch)
     {
         if (await _coordinator.LinkAsync(group) is not { } link) return null;
         var beat = await link.AskAsync(
