@@ -5,7 +5,7 @@ using ActorBroker.Threads;
 namespace ActorBroker.Metadata;
 
 /// <summary>The image that this broker has published. Any thread reads it; only <see cref="MetadataActor"/> publishes.</summary>
-/// <param name="pool">Runs what awaits an image; null: the thread pool.</param>
+/// <param name="pool">Runs the continuations that await an image. Null means the thread pool.</param>
 internal sealed class MetadataCache(WorkPool? pool = null)
 {
     private readonly Lock _gate = new();
@@ -19,17 +19,17 @@ internal sealed class MetadataCache(WorkPool? pool = null)
 
     public MetadataImage Current => _current;
 
-    /// <summary>The image for clients: <see cref="Current"/> with the newest leaders and brokers, though this broker's replicas have not
-    /// carried out all changes yet. So no client is sent to a broker that has stopped.</summary>
+    /// <summary>The image for clients: <see cref="Current"/> with the newest leaders and brokers, even if this broker's replicas have not
+    /// applied all changes yet. So no client is sent to a broker that has stopped.</summary>
     public MetadataImage Shown => _shown;
 
-    /// <summary>Called after each change of <see cref="Shown"/>, on the thread that publishes it.</summary>
+    /// <summary>Is raised after each change of <see cref="Shown"/>, on the thread that publishes it.</summary>
     public event Action? ShownChanged;
 
-    /// <summary>Whether this broker may serve the partitions that it leads according to the image.</summary>
+    /// <summary>Decides whether this broker may serve the partitions that it leads according to the image.</summary>
     public ServingLease Lease { get; init; } = ServingLease.Always;
 
-    /// <summary>The broker that runs the controller; none while the controller does not answer this broker. Only
+    /// <summary>The broker that runs the controller, or none while the controller does not answer this broker. Only
     /// <see cref="ActorBroker.Controller.ControllerNode"/> sets it.</summary>
     public BrokerId Controller
     {
@@ -59,15 +59,15 @@ internal sealed class MetadataCache(WorkPool? pool = null)
         }
     }
 
-    /// <summary>Shows the leaders of a newer image, which this broker's replicas have not carried out yet.</summary>
+    /// <summary>Shows the leaders of a newer image, which this broker's replicas have not applied yet.</summary>
     public void ShowLeadersOf(MetadataImage newest)
     {
         _shown = _current.WithLeadersOf(newest);
         ShownChanged?.Invoke();
     }
 
-    /// <summary>Publishes an image that this broker's replicas have carried out.</summary>
-    /// <param name="newest">The newest image, if that is another one.</param>
+    /// <summary>Publishes an image that this broker's replicas have applied.</summary>
+    /// <param name="newest">The newest image, if it differs from <paramref name="image"/>.</param>
     public void Publish(MetadataImage image, MetadataImage? newest = null)
     {
         List<Promise<MetadataImage>> done = [];

@@ -3,8 +3,8 @@ using static ActorBroker.Controller.ControllerMessages;
 
 namespace ActorBroker.Metadata;
 
-/// <summary>Runs <see cref="BrokerLease"/>: the controller's responses renew the lease. While there are none, this broker pings the
-/// others.</summary>
+/// <summary>Runs <see cref="BrokerLease"/>. The controller's responses renew the lease. While there are no responses, this broker pings the
+/// other brokers.</summary>
 internal sealed partial class MetadataFollower
 {
     private readonly BrokerLease _lease;

@@ -7,13 +7,13 @@ using static ActorBroker.Controller.ControllerMessages;
 
 namespace ActorBroker.Metadata;
 
-/// <summary>What a <see cref="MetadataFollower"/> works with.</summary>
+/// <summary>The settings and dependencies of a <see cref="MetadataFollower"/>.</summary>
 /// <param name="Incarnation">Identifies this process of the broker.</param>
 /// <param name="Controller">Forwards messages to the controller.</param>
-/// <param name="Metadata">Receives each new image, and publishes it when the replicas have carried it out.</param>
-/// <param name="Interval">Between two heartbeats.</param>
-/// <param name="FirstImage">Called with the first image that comes from a controller.</param>
-/// <param name="Replaced">Called when another process has registered with this broker's id.</param>
+/// <param name="Metadata">Receives each new image, and publishes it when the replicas have applied it.</param>
+/// <param name="Interval">The time between two heartbeats.</param>
+/// <param name="FirstImage">Is called with the first image that comes from a controller.</param>
+/// <param name="Replaced">Is called when another process has registered with this broker's id.</param>
 internal sealed record FollowerParts(
     BrokerId Broker, UInt128 Incarnation, IActorRef Controller, IActorRef Metadata, TimeSpan Interval,
     Action<MetadataImage> FirstImage, Action<BrokerImage> Replaced, ILogger Log)
@@ -22,10 +22,11 @@ internal sealed record FollowerParts(
 
     public ImmutableArray<BrokerId> Voters { get; init; } = [];
 
-    /// <summary>Called when the registration of this process was removed, which is possible while it is paused or cut off.</summary>
+    /// <summary>Is called when the registration of this process was removed, which is possible while the process is paused or cut
+    /// off.</summary>
     public Action Unregistered { get; init; } = static () => { };
 
-    /// <summary>Called when the lease has ended.</summary>
+    /// <summary>Is called when the lease has ended.</summary>
     public Action LeaseEnded { get; init; } = static () => { };
 
     /// <summary>The metadata followers of the other brokers whose nodes are known.</summary>
@@ -59,7 +60,7 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
         Receive<MetadataSnapshotPart>(part => Loaded(_loader.TryLoad(part)));
         Receive<BrokerHeartbeatResponse>(response =>
         {
-            parts.Controller.Forward(response); // It watches whether the controller answers.
+            parts.Controller.Forward(response); // The controller node watches whether the controller answers.
             if (response.Version <= Image.Version) SendImage();
             UpdateLease(lease => lease.ControllerAnswered(
                 TimeSpan.FromTicks(response.SentAt), response.Version, Sender.Path.Address.HasLocalScope, Now));
@@ -110,7 +111,7 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
             SendImage();
             return;
         }
-        // Once between two heartbeats: all later changes lack the same ones before them.
+        // A gap is reported once between two heartbeats, because all later changes follow the same gap.
         if (_hasReportedGap) return;
         _hasReportedGap = true;
         Log.HasGap(_parts.Log, Image.Version);

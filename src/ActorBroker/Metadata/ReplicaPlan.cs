@@ -10,7 +10,7 @@ using ActorBroker.Replicas;
 namespace ActorBroker.Metadata;
 
 /// <summary>The replicas that this broker has according to an image, with their roles and configs.</summary>
-/// <remarks>Pure. The plan for a new image reuses the topics that have not changed.</remarks>
+/// <remarks>The type is immutable. The plan for a new image reuses the topics that have not changed.</remarks>
 internal sealed class ReplicaPlan
 {
     public static readonly ReplicaPlan Empty = new(ImmutableDictionary<TopicId, Topic>.Empty);
@@ -19,7 +19,7 @@ internal sealed class ReplicaPlan
 
     private ReplicaPlan(ImmutableDictionary<TopicId, Topic> topics) => _topics = topics;
 
-    /// <summary>A topic's replicas on this broker, and what they follow from.</summary>
+    /// <summary>A topic's replicas on this broker, and the metadata from which they were derived.</summary>
     private sealed record Topic(
         TopicImage Image, ImmutableSortedDictionary<string, string> Configs, BrokerConfigsOf Brokers,
         ImmutableArray<Replica.Assign> Replicas)
@@ -29,13 +29,13 @@ internal sealed class ReplicaPlan
             && ReferenceEquals(Brokers.Own, brokers.Own) && ReferenceEquals(Brokers.All, brokers.All);
     }
 
-    /// <summary>Dynamic configs.</summary>
+    /// <summary>The dynamic configs of this broker and of all brokers.</summary>
     private readonly record struct BrokerConfigsOf(
         ImmutableSortedDictionary<string, string> Own, ImmutableSortedDictionary<string, string> All);
 
     public IEnumerable<Replica.Assign> Replicas => _topics.Values.SelectMany(t => t.Replicas);
 
-    /// <summary>The plan for a later image.</summary>
+    /// <summary>Returns the plan for a later image.</summary>
     public ReplicaPlan Next(MetadataImage image, BrokerId broker, BrokerSettings settings)
     {
         var brokers = new BrokerConfigsOf(
@@ -64,7 +64,7 @@ internal sealed class ReplicaPlan
             var former = old?.Replicas.ToDictionary(r => r.Id) ?? [];
             foreach (var replica in topic.Replicas)
                 if (!former.Remove(replica.Id, out var last) || !Same(replica, last)) assigned.Add(replica);
-            removed.AddRange(former.Values); // To another broker.
+            removed.AddRange(former.Values); // These replicas have moved to another broker.
         }
         foreach (var (id, topic) in before._topics)
             if (!_topics.ContainsKey(id)) removed.AddRange(topic.Replicas);

@@ -5,7 +5,7 @@ using ActorBroker.Replicas;
 
 namespace ActorBroker.Metadata;
 
-/// <summary>Sends this broker's replicas what new images say of them, and knows which image all of them have carried out.</summary>
+/// <summary>Sends each new image's assignments to this broker's replicas, and tracks which image all of them have applied.</summary>
 /// <remarks>
 /// A partition gets one message at a time. So the replica of a topic that was deleted and created again under its old name does not
 /// open its log before the old one has released the folder. While a message is on its way, a newer <see cref="Replica.Assign"/>
@@ -26,16 +26,16 @@ internal sealed class ReplicaUpdates(Action<ReplicaId, object> send)
     private readonly Queue<Change> _changes = new();
     private readonly HashSet<Updates> _stuck = [];
 
-    /// <summary>Messages without an answer that an image waits for.</summary>
+    /// <summary>The number of unanswered messages that an image waits for.</summary>
     public int Left { get; private set; }
 
-    /// <summary><see cref="Left"/> and the messages answered since it was zero.</summary>
+    /// <summary><see cref="Left"/> plus the messages that were answered since it was zero.</summary>
     public int Count { get; private set; }
 
     /// <summary>Partitions whose replica does not answer.</summary>
     public IEnumerable<TopicPartition> Stuck => _stuck.Select(updates => updates.Partition);
 
-    /// <summary>Sends what follows from a new image.</summary>
+    /// <summary>Sends the assignments and stops of a new image.</summary>
     public void Add(MetadataImage image, IEnumerable<Replica.Assign> assigned, IEnumerable<Replica.Assign> removed)
     {
         var change = new Change(image);
@@ -44,13 +44,13 @@ internal sealed class ReplicaUpdates(Action<ReplicaId, object> send)
         foreach (var assign in assigned) Add(assign.Partition, assign.Id, assign, change);
     }
 
-    /// <summary>The replica has carried out the last message.</summary>
-    /// <param name="hasStopped">It answers a <see cref="Replica.Stop"/>.</param>
-    /// <returns>Its partition, if that was stuck and is up to date again.</returns>
+    /// <summary>Records that the replica has processed its last message.</summary>
+    /// <param name="hasStopped">True if the replica answers a <see cref="Replica.Stop"/>.</param>
+    /// <returns>The replica's partition, if it was stuck and is up to date again.</returns>
     public TopicPartition? Answered(ReplicaId replica, bool hasStopped)
     {
         if (!_sent.TryGetValue(replica, out var updates)) return null;
-        // A late answer to an earlier assignment: the replica still has its folder.
+        // This is a late answer to an earlier assignment, so the replica still has its folder.
         if (updates.Waiting[0].Message is Replica.Stop && !hasStopped) return null;
         _sent.Remove(replica);
         Finish(updates.Waiting[0]);
@@ -64,7 +64,8 @@ internal sealed class ReplicaUpdates(Action<ReplicaId, object> send)
         return _stuck.Remove(updates) ? updates.Partition : null;
     }
 
-    /// <summary>The newest image that all replicas but the stuck ones have carried out; null: none since the last call.</summary>
+    /// <summary>Returns the newest image that all replicas except the stuck ones have applied, or null if there is none since the last
+    /// call.</summary>
     public MetadataImage? TakeCarriedOut()
     {
         MetadataImage? image = null;
@@ -72,7 +73,7 @@ internal sealed class ReplicaUpdates(Action<ReplicaId, object> send)
         return image;
     }
 
-    /// <summary>The replicas that the oldest image still waits for are stuck.</summary>
+    /// <summary>Marks the replicas that the oldest image still waits for as stuck.</summary>
     public ImmutableArray<TopicPartition> GiveUp()
     {
         var oldest = _changes.Peek();
@@ -88,7 +89,7 @@ internal sealed class ReplicaUpdates(Action<ReplicaId, object> send)
         var waiting = updates.Waiting;
         if (waiting.Count > 1 && waiting[^1] is { Message: Replica.Assign } last && last.Replica == replica && message is Replica.Assign)
         {
-            last.Message = message; // The newer image need not count it, because images are published in order.
+            last.Message = message; // The newer image need not count this message, because images are published in order.
             return;
         }
         var update = new Update(replica, message);
@@ -133,7 +134,7 @@ internal sealed class ReplicaUpdates(Action<ReplicaId, object> send)
         public Change? Change { get; set; }
     }
 
-    /// <summary>Messages for one partition; the first one is sent.</summary>
+    /// <summary>The messages for one partition. The first message is in flight.</summary>
     private sealed class Updates(TopicPartition partition)
     {
         public TopicPartition Partition { get; } = partition;

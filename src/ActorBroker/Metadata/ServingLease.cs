@@ -4,13 +4,12 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Metadata;
 
-/// <summary>
-/// The time until which this broker may serve the partitions that it leads, according to <see cref="BrokerLease"/>. Each request checks
-/// it, on any thread, for the price of reading the clock: so the first request after the process was paused already notices.
-/// </summary>
+/// <summary>The time until which this broker may serve the partitions that it leads, according to <see cref="BrokerLease"/>. Each request
+/// checks it, on any thread, at the cost of reading the clock. So the first request after a pause of the process already detects that the
+/// lease has ended.</summary>
 internal sealed class ServingLease
 {
-    /// <summary>Of a broker that is alone: no other broker can replace it.</summary>
+    /// <summary>The lease of a broker without a cluster. It never ends, because no other broker can replace that broker.</summary>
     public static readonly ServingLease Always = new(BrokerId.None, TimeSpan.MaxValue, null);
 
     private readonly TimeProvider? _time;
@@ -20,9 +19,9 @@ internal sealed class ServingLease
     private long _confirmedTicks = long.MinValue;
 
     /// <param name="self">This broker.</param>
-    /// <param name="limit">For how long an answer of the controller or of other brokers counts.</param>
-    /// <param name="time">A clock that goes on while the process is paused.</param>
-    /// <param name="pool">Runs what awaits <see cref="Begun"/>.</param>
+    /// <param name="limit">How long an answer of the controller or of other brokers counts.</param>
+    /// <param name="time">A clock that keeps running while the process is paused.</param>
+    /// <param name="pool">Runs the continuations that await <see cref="Begun"/>.</param>
     public ServingLease(BrokerId self, TimeSpan limit, TimeProvider? time, WorkPool? pool = null)
     {
         _begun = new Promise<bool>(pool);
@@ -47,8 +46,8 @@ internal sealed class ServingLease
 
     public TimeSpan Now => _time?.GetElapsedTime(_started) ?? TimeSpan.Zero;
 
-    /// <summary>Called by the owner of the <see cref="BrokerLease"/>.</summary>
-    /// <param name="confirmedUntil">Null: as long as it is held.</param>
+    /// <summary>Publishes the times of the <see cref="BrokerLease"/>. Only its owner calls this method.</summary>
+    /// <param name="confirmedUntil">With null, the lease is confirmed as long as it is held.</param>
     public void Publish(TimeSpan heldUntil, TimeSpan? confirmedUntil = null)
     {
         Volatile.Write(ref _confirmedTicks, (confirmedUntil ?? heldUntil).Ticks);
@@ -56,7 +55,7 @@ internal sealed class ServingLease
         if (IsHeld) _begun.Set(true);
     }
 
-    /// <summary>The partition's leader for clients; none while it can't serve them.</summary>
+    /// <summary>Returns the partition's leader for clients, or none while the leader can't serve them.</summary>
     public BrokerId LeaderOf(PartitionImage partition, MetadataImage image) =>
         image.IsServing(partition.Leader) && (partition.Leader != Self || IsHeld) ? partition.Leader : BrokerId.None;
 }

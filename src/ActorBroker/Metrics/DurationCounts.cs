@@ -9,7 +9,7 @@ internal sealed class DurationCounts
     private static readonly TimeSpan[] Bounds =
         [.. new[] { 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000 }.Select(TimeSpan.FromMilliseconds)];
 
-    /// <summary>The labels of all counts. The last one has no bound.</summary>
+    /// <summary>The labels of all buckets. The last bucket has no bound.</summary>
     private static readonly KeyValuePair<string, object?>[] Labels =
         [.. Bounds.Select(bound => bound.TotalSeconds.ToString(CultureInfo.InvariantCulture)).Append("+Inf")
             .Select(le => KeyValuePair.Create("le", (object?)le))];
@@ -28,7 +28,7 @@ internal sealed class DurationCounts
     }
 
     /// <summary>Adds the instruments <c>NAME_bucket</c>, for Prometheus' <c>histogram_quantile</c>, and <c>NAME_sum</c>.</summary>
-    /// <param name="what">What has the durations, in the plural.</param>
+    /// <param name="what">Names what was timed, in the plural.</param>
     /// <param name="all">The durations, each with a label.</param>
     public static void AddTo(
         Meter meter, string name, string what, Func<IEnumerable<(KeyValuePair<string, object?> Label, DurationCounts Durations)>> all)
@@ -45,7 +45,7 @@ internal sealed class DurationCounts
             description: $"Seconds that all {what.ToLowerInvariant()} took");
     }
 
-    /// <summary>How many took at most that long.</summary>
+    /// <summary>Returns for each bound how many durations were at most that long.</summary>
     private IEnumerable<(KeyValuePair<string, object?> Label, long Count)> Buckets()
     {
         var count = 0L;

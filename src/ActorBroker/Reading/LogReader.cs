@@ -8,11 +8,9 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Reading;
 
-/// <summary>
-/// The one way out of a log for the broker's own actors. It returns only batches with a right CRC and plausible offsets, and only while
-/// this broker leads the partition in the given epoch. The owning actor calls <see cref="Read"/>, passes each <see cref="Request"/> that it
-/// receives to <see cref="IsReady"/>, and then enumerates <see cref="Batches"/>. Not thread-safe.
-/// </summary>
+/// <summary>The one way out of a log for the broker's own actors. It returns only batches with a valid CRC and plausible offsets, and only
+/// while this broker leads the partition in the given epoch. The owning actor calls <see cref="Read"/>, passes each <see cref="Request"/>
+/// that it receives to <see cref="IsReady"/>, and then enumerates <see cref="Batches"/>. Not thread-safe.</summary>
 /// <remarks>
 /// The reader continues at the log's start if retention has deleted its position. If it finds damage while another replica is in sync, it
 /// takes this replica offline, so that a good copy leads. Without such a copy it logs the lost offsets and skips them, so the rest is
@@ -25,38 +23,39 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
 
     private Request? _request;
 
-    /// <summary>The last read found no valid batch, so the next one must search for the end of the damage.</summary>
+    /// <summary>The offset at which the last read found no valid batch. The next read from there searches for the end of the
+    /// damage.</summary>
     private Offset _damagedAt = Offset.None;
     private bool _waits;
 
     /// <summary>Limits the bytes of one read. The first batch may be larger.</summary>
     public required int MaxBytes { get; set; }
 
-    /// <summary>The reader also returns the records above the high watermark.</summary>
+    /// <summary>If true, the reader also returns the records above the high watermark.</summary>
     public bool ToLogEnd { get; init; }
 
-    /// <summary>The isolation level is read_committed: a read ends at the last stable offset, and leaves out aborted
+    /// <summary>If true, the isolation level is read_committed: a read ends at the last stable offset, and leaves out aborted
     /// transactions.</summary>
     public bool OnlyCommitted { get; set; }
 
     /// <summary>The offset after all that the reader has returned or skipped.</summary>
     public Offset Position { get; private set; }
 
-    /// <summary>The reader has skipped damaged records since the owner has last set this to false.</summary>
+    /// <summary>True if the reader has skipped damaged records since the owner last set this property to false.</summary>
     public bool HasLostRecords { get; set; }
 
     /// <summary>The replica's answer, with the error and the offsets of the log. It is valid after <see cref="IsReady"/>.</summary>
     public ReadRequest Answer => _request!;
 
-    /// <summary>The log has nothing more to read now. A read without batches is not at the end if the broker is short of file
+    /// <summary>True if the log has nothing more to read now. A read without batches is not at the end if the broker is short of file
     /// handles.</summary>
     public bool IsAtEnd => Answer.Error is ErrorCode.None && Position >= (OnlyCommitted ? Answer.LastStable : Answer.SeenUpTo);
 
     /// <summary>The batches of the last read. Enumerating them may wait for the disk, and moves <see cref="Position"/>.</summary>
     public CheckedBatches Batches => new(this);
 
-    /// <summary>Starts a read, and cancels the earlier one.</summary>
-    /// <param name="waits">At the log's end, the read is ready only when there are new records.</param>
+    /// <summary>Starts a read, and cancels the previous read.</summary>
+    /// <param name="waits">If true, a read at the log's end is ready only when there are new records.</param>
     public void Read(Offset from, bool waits = false)
     {
         Dispose();
@@ -74,7 +73,8 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
         partition.Log.Actor.Tell(_request, ActorRefs.NoSender);
     }
 
-    /// <returns>False if the message is no answer for the owner: it is outdated or another reader's, or the reader continues.</returns>
+    /// <returns>False if the message is not an answer for the owner: it is outdated or belongs to another reader, or the reader
+    /// continues.</returns>
     public bool IsReady(Request request)
     {
         if (request != _request) return false;
@@ -115,7 +115,7 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
         (Position, HasLostRecords) = (end, true);
     }
 
-    /// <summary>The CRC does not cover a batch's offset, so that is checked against the offsets around it.</summary>
+    /// <summary>The CRC does not cover a batch's offset, so the offset is checked against the offsets around it.</summary>
     private bool IsValid(in RecordBatchSlice batch) =>
         batch.Header.NextOffset > Position && batch.Header.NextOffset <= Answer.SeenUpTo
         && (batch.Header.BaseOffset >= Position || Position == Answer.From)
@@ -169,7 +169,7 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
                 (_isAfterDamage, reader.Position) = (false, Current.Header.NextOffset);
                 if (!reader.IsAborted(Current.Header)) return true;
             }
-            // If this read has returned batches, the next one begins with the damaged batch and may find a valid one behind it.
+            // If this read has returned batches, the next read begins with the damaged batch and may find a valid batch after it.
             if (_isAfterDamage && reader.Position == reader.Answer.From) reader._damagedAt = reader.Position;
             return false;
         }
@@ -181,8 +181,8 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
         }
     }
 
-    /// <summary>The owner receives this request as a message: first with its answer, and again when the records have arrived for which it
-    /// waits.</summary>
+    /// <summary>The owner receives this request as a message: first with its answer, and again when the awaited records have
+    /// arrived.</summary>
     internal sealed class Request(IActorRef owner) : ReadRequest
     {
         private const int Open = 0, HasAnswer = 1, Cancelled = 2;

@@ -27,17 +27,17 @@ internal sealed class AlterPartitionManager : ReceiveActor, IWithTimers
     private long _brokerEpoch = -1;
     private bool _isInFlight;
 
-    /// <summary>Sent once when the broker starts.</summary>
+    /// <summary>Provides the controller. It is sent once when the broker starts.</summary>
     public sealed record Use(IController Controller);
 
-    /// <summary>From a leader.</summary>
+    /// <summary>A leader's proposal of an ISR.</summary>
     public sealed record Propose(ReplicaId Id, TopicPartition Partition, IsrProposal Proposal, IActorRef Leader)
     {
         internal IsrChange Change => new(Id.Topic, Id.Partition, Proposal.LeaderEpoch, Proposal.PartitionEpoch, Proposal.Isr);
     }
 
-    /// <summary>To the leader.</summary>
-    /// <param name="Result">Null: no answer arrived, and the ISR may have changed.</param>
+    /// <summary>The answer to a leader's proposal.</summary>
+    /// <param name="Result">The result, or null if no answer arrived. Then the ISR may have changed.</param>
     public sealed record Decided(IsrProposal Proposal, IsrResult? Result);
 
     private sealed record Answered(ImmutableArray<Propose> Sent, ControllerCommand.AlterPartition.Answer Answer);
@@ -46,14 +46,14 @@ internal sealed class AlterPartitionManager : ReceiveActor, IWithTimers
 
     private sealed record Check;
 
-    /// <param name="maxLag"><c>replica.lag.time.max.ms</c>.</param>
+    /// <param name="maxLag">The value of <c>replica.lag.time.max.ms</c>.</param>
     public static Props Props(BrokerId self, TimeSpan maxLag, LocalReplicas replicas, ILogger log) =>
         Akka.Actor.Props.Create(() => new AlterPartitionManager(self, maxLag, replicas, log));
 
     public AlterPartitionManager(BrokerId self, TimeSpan maxLag, LocalReplicas replicas, ILogger log)
     {
         (_self, _log) = (self, log);
-        _checkInterval = maxLag / 2; // As Kafka: a follower that stops leaves the ISR after at most 1.5 times the allowed lag.
+        _checkInterval = maxLag / 2; // As in Kafka, a follower that stops leaves the ISR after at most 1.5 times the allowed lag.
         Receive<Use>(use => _controller = use.Controller);
         Receive<MetadataImage>(image => _brokerEpoch = image.Brokers.GetValueOrDefault(_self)?.Epoch ?? -1);
         Receive<Propose>(propose => _waiting[propose.Id] = propose);

@@ -18,58 +18,60 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// <summary>The whole batch.</summary>
     public Memory<byte> Batch { get; set; }
 
-    /// <summary><see cref="LogAppender"/> sets it.</summary>
+    /// <summary>The batch's header, which <see cref="LogAppender"/> sets.</summary>
     public RecordBatchHeader Header { get; set; }
 
-    /// <summary><see cref="LogAppender"/> has read so many bytes without compression to check the batch.</summary>
+    /// <summary>The uncompressed bytes that <see cref="LogAppender"/> has read to check the batch.</summary>
     public int ScannedBytes { get; set; }
 
-    /// <summary>0 or 1: answered when the leader has the records; -1: when the whole ISR has them.</summary>
+    /// <summary>With 0 or 1, the request is answered when the leader has the records. With -1, it is answered when the whole ISR has
+    /// them.</summary>
     public short Acks { get; set; }
 
     /// <summary>How long acks=-1 waits.</summary>
     public TimeSpan Timeout { get; set; }
 
-    /// <summary>The broker refuses all appends with this error now. The replica gets the request all the same, to remember the
+    /// <summary>The error with which the broker currently refuses all appends. The replica still gets the request, so that it remembers the
     /// refusal (<see cref="Core.Replicas.RefusedBatches"/>).</summary>
     public ErrorCode Refusal { get; set; }
 
-    /// <summary>The leader epoch in which the batch may be appended; none: in any.</summary>
+    /// <summary>The leader epoch in which the batch may be appended. None means any epoch.</summary>
     public Epoch KnownEpoch { get; set; } = Epoch.None;
 
-    /// <summary>Of a transactional batch whose partition may not belong to the transaction yet: the leader asks the coordinator first. Else
-    /// null.</summary>
+    /// <summary>The id of a transaction to which the partition may not belong yet, otherwise null. With an id, the leader asks the
+    /// coordinator first.</summary>
     public string? TransactionalId { get; set; }
 
-    /// <summary>The first batch of a transaction adds the partition to it (KIP-890). Otherwise the client has done so before.</summary>
+    /// <summary>True if the first batch of a transaction adds the partition to it (KIP-890). Otherwise the client has added it
+    /// before.</summary>
     public bool AddsPartition { get; set; }
 
-    /// <summary>What the leader must check in a topic with a key index; null or empty: nothing. <see cref="LogAppender"/> sets
-    /// it.</summary>
+    /// <summary>The conditions that the leader checks in a topic with a key index, or null or empty for none. <see cref="LogAppender"/>
+    /// sets them.</summary>
     public List<KeyCondition>? Conditions { get; set; }
 
-    /// <summary>The broker has copied the records from another topic, so their conditions concern that topic.</summary>
+    /// <summary>True if the broker has copied the records from another topic, so that their conditions concern that topic.</summary>
     public virtual bool IsCopy => true;
 
-    /// <summary>Counts the batch for the metrics when it is stored; null: it does not count.</summary>
+    /// <summary>Counts the batch for the metrics when it is stored. With null, the batch does not count.</summary>
     public PartitionTraffic? Traffic { get; set; }
 
     public bool IsAnswered { get; private set; }
 
     public ErrorCode Error { get; private set; }
 
-    /// <summary>More about the error, for people.</summary>
+    /// <summary>A readable description of the error.</summary>
     public string? Message { get; private set; }
 
     /// <summary>The invalid records, if the error concerns single records (KIP-467).</summary>
     public ImmutableArray<RecordError> RecordErrors { get; private set; }
 
-    /// <summary>Offset of the first record. A duplicate gets the offset of the first append.</summary>
+    /// <summary>The offset of the first record. A duplicate gets the offset of the first append.</summary>
     public Offset BaseOffset { get; private set; }
 
     public Offset LogStart { get; private set; }
 
-    /// <summary>The timestamp of all records if the topic uses LogAppendTime; else -1.</summary>
+    /// <summary>The timestamp of all records if the topic uses LogAppendTime, otherwise -1.</summary>
     public long LogAppendTimeMs { get; internal set; } = -1;
 
     public void Appended(Offset baseOffset, Offset logStart)
@@ -86,7 +88,7 @@ internal abstract class AppendRequest(AppendOrigin origin)
         Refused(error.Code, error.Message);
     }
 
-    /// <summary>Runs on the replica's thread: it must neither block nor start other work.</summary>
+    /// <summary>Runs on the replica's thread, so it must neither block nor start other work.</summary>
     protected abstract void Answered();
 
     /// <summary>Prepares the object for another batch.</summary>

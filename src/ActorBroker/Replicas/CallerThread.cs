@@ -32,10 +32,11 @@ internal static class CallerThread
     [ThreadStatic]
     private static Queue<(IThreadPoolWorkItem Work, WorkPool Pool)>? t_continuations;
 
-    /// <summary>Another connection waits until this thread returns.</summary>
+    /// <summary>True if another connection waits until this thread returns.</summary>
     public static bool IsBorrowed => t_continues;
 
-    /// <summary>Lends the thread until the scope is disposed, on the same thread: no <c>await</c> in between.</summary>
+    /// <summary>Lends the thread until the scope is disposed. The scope must end on the same thread, so it must contain no
+    /// <c>await</c>.</summary>
     public static Loan Lend()
     {
         if (t_mode != Mode.NotLent) return new Loan(outermost: false);
@@ -74,9 +75,7 @@ internal static class CallerThread
         }
     }
 
-    /// <summary>
-    /// Runs <paramref name="work"/> after the mailbox that runs on this thread, if one does; else on the pool.
-    /// </summary>
+    /// <summary>Runs <paramref name="work"/> after the mailbox that runs on this thread, or on the pool if no mailbox runs here.</summary>
     public static void RunAfterMailbox(IThreadPoolWorkItem work, WorkPool pool)
     {
         if (t_mode == Mode.RunsMailbox) (t_continuations ??= new()).Enqueue((work, pool));
@@ -90,8 +89,8 @@ internal static class CallerThread
         {
             for (var left = MaxContinuations; left > 0 && continuations.TryDequeue(out var next); left--)
             {
-                // While it is set, new continuations wait for this loop, instead of deepening the stack. The last one on a thread of the
-                // pool may keep the thread, because nothing else waits for it.
+                // While this flag is set, new continuations wait for this loop, instead of deepening the stack. The last continuation on a
+                // thread of the pool may keep the thread, because nothing else waits for it.
                 t_continues = isLent || continuations.Count > 0;
                 next.Work.Execute();
             }

@@ -7,10 +7,9 @@ using Akka.Actor;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>
-/// Runs <see cref="KeySequences"/> for a leader in one leader epoch. If an append names a key that is not known, the key index is searched
-/// in the background. That append and all later ones wait meanwhile, so they keep their order, and one search serves many of them.
-/// </summary>
+/// <summary>Runs <see cref="KeySequences"/> for a leader in one leader epoch. If an append names a key that is not known, the key index is
+/// searched in the background. That append and all later appends wait meanwhile, so they keep their order, and one search serves many of
+/// them.</summary>
 internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk, KeyLookup lookup)
 {
     /// <summary>Above this number, the known keys are forgotten. They need about 50 bytes each.</summary>
@@ -22,14 +21,16 @@ internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk,
     /// <summary>The version of the log to which the known keys belong. Retention and compaction may remove a key's last number.</summary>
     private (Offset, object) _version;
 
-    /// <summary>The version of the log when the running search began; null: none runs.</summary>
+    /// <summary>The version of the log when the running search began, or null if no search runs.</summary>
     private (Offset, object)? _searched;
 
-    /// <summary>The keys were forgotten while the first append waited. A second time could leave it waiting forever.</summary>
+    /// <summary>True if the keys were forgotten while the first append waited. Forgetting them again could leave that append waiting
+    /// forever.</summary>
     private bool _hasForgottenForFirst;
 
-    /// <summary>A search has ended. To the replica's actor.</summary>
-    /// <param name="Sequences">Null: the search has failed with <paramref name="Error"/>, or must be repeated if that is none.</param>
+    /// <summary>Reports to the replica's actor that a search has ended.</summary>
+    /// <param name="Sequences">The last sequence numbers of the keys. Null means that the search has failed with <paramref name="Error"/>,
+    /// or must be repeated if there is no error.</param>
     public sealed record Found(ConditionalAppends Owner, UInt128[] Keys, long[]? Sequences, BatchError Error);
 
     /// <summary>Keeps the append if it must wait for a search.</summary>
@@ -46,7 +47,7 @@ internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk,
         return true;
     }
 
-    /// <summary>Checks the conditions of an append that is staged next, if they hold.</summary>
+    /// <summary>Checks the conditions of an append. If they hold, the caller must stage the append next.</summary>
     public BatchError Accept(AppendRequest request) =>
         _sequences.Accept(CollectionsMarshal.AsSpan(request.Conditions), disk.PartitionLog!.NextOffset);
 
@@ -69,7 +70,7 @@ internal sealed class ConditionalAppends(LocalReplica replica, ReplicaDisk disk,
         Search();
     }
 
-    /// <summary>The leader epoch ends, or the log has failed.</summary>
+    /// <summary>Removes all waiting appends, when the leader epoch ends or the log has failed.</summary>
     public AppendRequest[] TakeAll()
     {
         var all = _waiting.ToArray();

@@ -13,7 +13,7 @@ internal sealed class DiskQueues(MessageDispatcher dispatcher, int threadsPerDir
     public IEnumerable<(string Directory, DiskQueue Queue)> All =>
         _queues.Where(static each => each.Key.Length > 0).Select(static each => (Path.GetFullPath(each.Key), each.Value));
 
-    /// <param name="directory">Empty for partitions without a data directory yet.</param>
+    /// <param name="directory">The data directory. It is empty for partitions that have no data directory yet.</param>
     public DiskQueue Of(string directory) =>
         _queues.GetOrAdd(
             directory, static (_, all) => new DiskQueue(all.Dispatcher, all.Threads, all.Time),

@@ -14,7 +14,7 @@ internal sealed class FlushGroup(DiskQueue disk, TimeProvider time)
     private readonly ConcurrentQueue<(PendingFlush Flush, IActorRef Replica)> _waiting = new();
     private int _running;
 
-    /// <summary>A group counts as one flush.</summary>
+    /// <summary>The durations of the flushes. A group counts as one flush.</summary>
     public DurationCounts Durations { get; } = new();
 
     /// <summary>Flushes, then sends <see cref="Flushed"/> to the replica.</summary>
@@ -38,8 +38,8 @@ internal sealed class FlushGroup(DiskQueue disk, TimeProvider time)
             if (flushes.Count > 0) Flush(flushes, replicas);
             flushes.Clear();
             replicas.Clear();
-            // A full barrier. With a plain write, the processor could read the queue first. A flush submitted between the two
-            // would see a running loop and start none, and this loop would end without it.
+            // This write must be a full barrier. With a plain write, the processor could read the queue first. A flush submitted between
+            // the two would see a running loop and start none, and this loop would end without it.
             Interlocked.Exchange(ref _running, 0);
         }
         while (!_waiting.IsEmpty && Interlocked.Exchange(ref _running, 1) == 0);
@@ -54,12 +54,12 @@ internal sealed class FlushGroup(DiskQueue disk, TimeProvider time)
         }
         catch (LogStorageException)
         {
-            // PendingFlush.Failure has it, and the replica takes its log offline.
+            // PendingFlush.Failure has the error, and the replica takes its log offline.
         }
         Durations.Add(time.GetElapsedTime(started));
         for (var i = 0; i < flushes.Count; i++) replicas[i].Tell(new Flushed(flushes[i]), ActorRefs.NoSender);
     }
 
-    /// <param name="Flush">Says whether it failed.</param>
+    /// <param name="Flush">The flush, which shows whether it has failed.</param>
     internal sealed record Flushed(PendingFlush Flush);
 }

@@ -7,11 +7,9 @@ using ActorBroker.Replicas.Fetching;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>
-/// Applies the leader's fetch responses to the log of a follower, in one leader epoch: appends records, truncates the log where
-/// it diverges from the leader's. The fetcher sends the next response when this one is processed.
-/// </summary>
-/// <param name="uncleanEpoch">Leader epoch of the last unclean election; none: there was none.</param>
+/// <summary>Applies the leader's fetch responses to the log of a follower, in one leader epoch: appends records, and truncates the log
+/// where it diverges from the leader's. The fetcher sends the next response when the current response is processed.</summary>
+/// <param name="uncleanEpoch">The leader epoch of the last unclean election, or none if there was no such election.</param>
 internal sealed class FollowerAppends(
     ReplicaEnvironment environment, LocalReplica replica, FollowerState follower, ReplicaDisk disk, Epoch uncleanEpoch)
 {
@@ -23,7 +21,7 @@ internal sealed class FollowerAppends(
     /// <summary>The end of the last compaction that the fetcher knows.</summary>
     private Offset _reportedCleaned;
 
-    /// <summary>Not kept in a field, because the log may move to another directory.</summary>
+    /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
     private PartitionLog PartitionLog => disk.PartitionLog!;
 
     /// <summary>Starts to copy from the leader.</summary>
@@ -101,7 +99,7 @@ internal sealed class FollowerAppends(
         }
     }
 
-    /// <summary>The log is flushed up to this offset.</summary>
+    /// <summary>Continues after the log was flushed up to this offset.</summary>
     public void Flushed(Offset upTo)
     {
         if (_unflushed is not { } fetched) return;
@@ -114,10 +112,10 @@ internal sealed class FollowerAppends(
         Appended(fetched);
     }
 
-    /// <summary>The leader epoch ends, or the log has failed.</summary>
+    /// <summary>Drops the unflushed response, when the leader epoch ends or the log has failed.</summary>
     public void DropUnflushed()
     {
-        _unflushed?.Refuse(); // Without the new log end, which would acknowledge the records.
+        _unflushed?.Refuse(); // The answer omits the new log end, which would acknowledge the records.
         _unflushed = null;
     }
 
@@ -176,10 +174,10 @@ internal sealed class FollowerAppends(
             fetched.Refuse();
             return;
         }
-        // Also after a failure: the log may have the first batches.
+        // This check also applies after a failure, because the log may have the first batches.
         if (PartitionLog.MustFlushBeforeAcknowledging)
         {
-            // The leader takes the next fetch offset as the acknowledgement of all records before it.
+            // The leader treats the next fetch offset as the acknowledgement of all records before it.
             _unflushed = fetched;
             disk.Flush();
         }
@@ -192,7 +190,7 @@ internal sealed class FollowerAppends(
         disk.FlushIfDue();
     }
 
-    /// <summary>The records are in the log. Takes over the leader's high watermark and log start.</summary>
+    /// <summary>Adopts the leader's high watermark and log start, after the records are in the log.</summary>
     private void Appended(FetchedPartition fetched)
     {
         PartitionLog.AdvanceRemovedBelow(fetched.Compaction.RemovedBelow);
@@ -256,8 +254,8 @@ internal sealed class FollowerAppends(
             else Processed(fetched, succeeded: false);
         });
 
-    /// <summary>An unclean election made a broker the leader that lacks committed records. That leader can't know them, but this
-    /// follower does.</summary>
+    /// <summary>Reports the committed records that an unclean leader lacks. That leader can't know of them, but this follower
+    /// does.</summary>
     private void ReportLoss(Offset from, Offset to, Offset highWatermark)
     {
         Log.LosesRecords(environment.Log, replica.Partition, from, to, highWatermark, follower.Leader, follower.LeaderEpoch);

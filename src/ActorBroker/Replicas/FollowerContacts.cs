@@ -3,8 +3,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>Which of the brokers that follow leaders here have stopped sending fetches. Any thread notes a fetch or reads, without a lock;
-/// only <see cref="SilentFollowers"/> checks.</summary>
+/// <summary>Tracks which of the brokers that follow leaders here have stopped sending fetches. Any thread may record a fetch or read,
+/// without a lock. Only <see cref="SilentFollowers"/> checks.</summary>
 /// <remarks>Silence is counted in checks, not in time, so a leader that was paused itself blames no follower.</remarks>
 internal sealed class FollowerContacts
 {
@@ -17,7 +17,7 @@ internal sealed class FollowerContacts
         public int SilentChecks;
     }
 
-    /// <summary>A fetch of that broker has arrived, for any partitions.</summary>
+    /// <summary>Records that a fetch of this broker has arrived, for any partitions.</summary>
     public void Fetches(BrokerId follower)
     {
         if (_contacts.TryGetValue(follower, out var contact)) contact.HasFetched = true;
@@ -27,7 +27,7 @@ internal sealed class FollowerContacts
         _contacts.TryGetValue(follower, out var contact) && contact is { IsOverdue: true, HasFetched: false };
 
     /// <param name="expected">The brokers that should be fetching. Others are forgotten.</param>
-    /// <param name="limit">After so many checks without a fetch a broker is silent.</param>
+    /// <param name="limit">A broker is silent after this many checks without a fetch.</param>
     /// <returns>Whether any broker is silent.</returns>
     public bool Check(IReadOnlySet<BrokerId> expected, int limit)
     {

@@ -7,12 +7,12 @@ namespace ActorBroker.Replicas;
 /// <summary>Sends the ISR that a leader proposes to the controller, and applies the controller's decision.</summary>
 internal sealed class IsrProposer(ReplicaEnvironment environment, LocalReplica replica, LeaderState leader, ITimerScheduler timers)
 {
-    /// <summary>After a refusal, or without an answer. Its cause takes some time to change.</summary>
+    /// <summary>The delay after a refusal or a missing answer, whose cause takes some time to change.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(500);
 
     private TimeSpan _notBefore;
 
-    /// <summary>To the replica's actor itself, after <see cref="RetryDelay"/>.</summary>
+    /// <summary>The replica's actor sends this message to itself, after <see cref="RetryDelay"/>.</summary>
     public sealed record Retry
     {
         public static readonly Retry Instance = new();
@@ -44,13 +44,13 @@ internal sealed class IsrProposer(ReplicaEnvironment environment, LocalReplica r
         if (mustRetry) timers.StartSingleTimer(Retry.Instance, Retry.Instance, RetryDelay);
     }
 
-    /// <summary>Sends the proposal again whose outcome is unknown.</summary>
+    /// <summary>Resends the proposal whose outcome is unknown.</summary>
     public void RetryPending()
     {
         if (leader.PendingProposal is { } proposal) Send(proposal);
     }
 
-    /// <summary>Producers with acks=all expect several copies, and get no error while there is only this one.</summary>
+    /// <summary>Producers with acks=all expect several copies, and get no error while there is only this copy.</summary>
     public void WarnIfAlone()
     {
         if (leader is { IsrCount: 1, ReplicaCount: > 1, HasMinInSync: true })

@@ -13,20 +13,21 @@ namespace ActorBroker.Replicas;
 /// leader need not read its whole log.</summary>
 internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk)
 {
-    /// <summary>The searches, of which only the first one runs. Each call does a step of one, and returns whether it has ended.</summary>
+    /// <summary>The searches, of which only the first runs. Each call does one step of its search, and returns whether the search has
+    /// ended.</summary>
     private readonly Queue<Func<bool>> _searches = new();
 
-    /// <summary>Background work reads the log's new batches.</summary>
+    /// <summary>True while background work reads the log's new batches.</summary>
     private volatile bool _isIndexing;
 
-    /// <summary>Indexing has failed, so only the next maintenance tries again.</summary>
+    /// <summary>True if indexing has failed, so that only the next maintenance tries again.</summary>
     private volatile bool _hasFailed;
 
-    /// <param name="asker">Gets a <see cref="ReadKeyResponse"/>.</param>
+    /// <param name="asker">Receives a <see cref="ReadKeyResponse"/>.</param>
     public void Read(ReplicaState state, ReadKeyRequest request, IActorRef asker)
     {
         var log = disk.PartitionLog!;
-        // A new leader's high watermark may be below records that the last one has acknowledged.
+        // A new leader's high watermark may be below records that the previous leader has acknowledged.
         var refusal = state.CheckRead(Epoch.None) is not ErrorCode.None and var role ? role : state.CheckLatestOffset();
         if (refusal != ErrorCode.None || !log.Config.HasKeyIndex)
         {
@@ -42,9 +43,9 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
                 asker.Tell(response ?? new(error.IsNone ? ErrorCode.OffsetNotAvailable : error.Code, error.Message), replica.Actor));
     }
 
-    /// <summary>Searches the index on a thread that may wait for the disk. The flushes of all logs need the same few threads, so a
-    /// replica runs one search at a time, and completes its index in short steps before.</summary>
-    /// <param name="done">Runs on that thread. Neither a result nor an error: the log has changed meanwhile.</param>
+    /// <summary>Searches the index on a thread that may wait for the disk. The flushes of all logs need the same few threads, so a replica
+    /// runs one search at a time, and first completes its index in short steps.</summary>
+    /// <param name="done">Runs on that thread. If it gets neither a result nor an error, the log has changed meanwhile.</param>
     public void Run<T>(Func<PartitionLog, T?> search, Action<T?, BatchError> done)
         where T : class
     {
@@ -65,7 +66,7 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
                 if (TryIndex(log, end)) return false;
                 result = search(log);
             }
-            catch (Exception e) // Of any type: the caller needs an answer.
+            catch (Exception e) // The caller needs an answer after any exception.
             {
                 error = new(ErrorCode.KafkaStorageError, e.Message);
                 Report(log, e);
@@ -76,7 +77,7 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
     }
 
     /// <summary>Indexes the batches that the index lacks, in short steps between the other work of the disk.</summary>
-    /// <param name="isMaintenance">Looks at all segments, and tries again after a failure.</param>
+    /// <param name="isMaintenance">If true, the method checks all segments, and tries again after a failure.</param>
     public void CatchUp(bool isMaintenance)
     {
         var log = disk.PartitionLog!;
@@ -92,7 +93,8 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
             {
                 goesOn = log.Config.HasKeyIndex && log.IndexKeys();
             }
-            catch (Exception e) // Of any type: the replica works without the index, and searches report the failure to their clients.
+            // After any exception the replica works without the index, and searches report the failure to their clients.
+            catch (Exception e)
             {
                 _hasFailed = true;
                 Report(log, e);

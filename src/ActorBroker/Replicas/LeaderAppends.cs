@@ -30,18 +30,18 @@ internal sealed class LeaderAppends
     private readonly Queue<Append> _staged = new();
     private readonly Queue<Append> _unflushed = new();
 
-    /// <summary>Wait until their records are committed.</summary>
+    /// <summary>The appends that wait until their records are committed.</summary>
     private readonly TicketTable<Append> _uncommitted = new();
 
     private readonly TransactionVerifier _transactions;
     private readonly ConditionalAppends _conditions;
     private int _stagedBytes;
 
-    /// <param name="Bytes">0 for a duplicate: the log has its batch already.</param>
-    /// <param name="Conflict">A condition does not hold, so the batch is not stored.</param>
+    /// <param name="Bytes">The size of the batch, or 0 for a duplicate or a conflict, which is not written.</param>
+    /// <param name="Conflict">The condition that does not hold, so that the batch is not stored.</param>
     private readonly record struct Append(AppendRequest Request, Offset BaseOffset, Offset End, int Bytes, RecordError? Conflict = null);
 
-    /// <summary>To the replica's actor itself: write what is staged.</summary>
+    /// <summary>The replica's actor sends this message to itself, to write the staged appends.</summary>
     public sealed record WriteStaged
     {
         public static readonly WriteStaged Instance = new();
@@ -56,10 +56,10 @@ internal sealed class LeaderAppends
         _transactions = new TransactionVerifier(environment, disk, replica);
     }
 
-    /// <summary>Not kept in a field, because the log may move to another directory.</summary>
+    /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
     private PartitionLog PartitionLog => _disk.PartitionLog!;
 
-    /// <summary>Appends with acks=all that wait for followers.</summary>
+    /// <summary>The number of appends with acks=all that wait for followers.</summary>
     public int UncommittedCount => _uncommitted.Count;
 
     /// <summary>Checks the producer's sequence and the records' conditions, and stages the batch.</summary>
@@ -68,7 +68,7 @@ internal sealed class LeaderAppends
         if (!_conditions.Delays(request)) Check(request);
     }
 
-    /// <summary>The key index has answered for appends that wait.</summary>
+    /// <summary>Continues the appends that waited for the key index.</summary>
     public void KeysFound(ConditionalAppends.Found found)
     {
         foreach (var (request, error) in _conditions.Take(found))
@@ -105,7 +105,7 @@ internal sealed class LeaderAppends
         else Stage(request);
     }
 
-    /// <summary>The coordinator has answered for a transaction whose batches wait.</summary>
+    /// <summary>Continues the batches of a transaction that waited for the coordinator's answer.</summary>
     public void Verified(TransactionVerifier.Verified verified)
     {
         foreach (var request in _transactions.Take(verified))
@@ -113,7 +113,7 @@ internal sealed class LeaderAppends
             var isOfTransaction = request.Header.ProducerEpoch == verified.Epoch;
             if (!isOfTransaction || verified.Error == ErrorCode.None)
             {
-                if (isOfTransaction) request.TransactionalId = null; // It needs no verification any more.
+                if (isOfTransaction) request.TransactionalId = null; // The batch needs no verification any more.
                 Check(request);
                 continue;
             }
@@ -125,7 +125,7 @@ internal sealed class LeaderAppends
     /// <summary>Writes what is staged.</summary>
     public void Write()
     {
-        if (_staged.Count > 0) _disk.Write(_written); // None: an earlier write included them.
+        if (_staged.Count > 0) _disk.Write(_written); // An earlier write may have included all appends.
     }
 
     public void WriteIfFull()
@@ -133,7 +133,7 @@ internal sealed class LeaderAppends
         if (_stagedBytes >= MaxStagedBytes && !_disk.IsBusy) Write();
     }
 
-    /// <summary>The log is flushed up to this offset.</summary>
+    /// <summary>Continues the appends whose records are flushed, up to this offset.</summary>
     public void Flushed(Offset upTo)
     {
         while (_unflushed.TryPeek(out var append) && append.End <= upTo)
@@ -148,7 +148,8 @@ internal sealed class LeaderAppends
     /// <summary>Answers an append that <see cref="LeaderState"/> delayed.</summary>
     public void Answer(Ticket append, ErrorCode error) => Answer(_uncommitted.Take(append), error);
 
-    /// <summary>The leader epoch ends, or the log has failed.</summary>
+    /// <summary>Refuses the appends that wait for a flush, a coordinator or a key, when the leader epoch ends or the log has
+    /// failed.</summary>
     public void RefuseUnflushed(ErrorCode error, string? message = null)
     {
         while (_unflushed.TryDequeue(out var append)) append.Request.Refused(error, message);
@@ -171,14 +172,14 @@ internal sealed class LeaderAppends
         foreach (var waiting in _transactions.TakeAtMarker(request.Header.ProducerId)) Check(waiting);
     }
 
-    /// <summary>The actor ends before it has written what is staged.</summary>
+    /// <summary>Refuses the staged appends, when the actor ends before it has written them.</summary>
     public void RefuseStaged(ErrorCode error)
     {
         while (_staged.TryDequeue(out var append)) append.Request.Refused(error);
     }
 
-    /// <summary>Matters only if the log does not know the producer. Otherwise the sequence shows it, and the refused batch may
-    /// have reached the log through another leader.</summary>
+    /// <summary>Checks whether the batch follows a refused batch. This matters only if the log does not know the producer. Otherwise the
+    /// sequence shows the gap, and the refused batch may have reached the log through another leader.</summary>
     private bool FollowsRefused(AppendRequest request, out ErrorCode error)
     {
         var batch = request.Header;
@@ -194,7 +195,7 @@ internal sealed class LeaderAppends
     /// the client's acks demand: a failover can't undo it then, and the client can read them.</summary>
     private void AnswerAfter(in Append append)
     {
-        if (append.End > _leader.LogEnd) Add(append); // Not yet written or flushed.
+        if (append.End > _leader.LogEnd) Add(append); // The log has not yet written or flushed up to that offset.
         else AnswerOrDelay(append);
     }
 

@@ -25,14 +25,15 @@ internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IAct
 
     public IActorRef Actor { get; } = actor;
 
-    /// <summary>The log has failed, so the replica refuses all requests.</summary>
+    /// <summary>True if the log has failed, so that the replica refuses all requests.</summary>
     public bool IsOffline
     {
         get => _isOffline;
         set => _isOffline = value;
     }
 
-    /// <summary>The replica does not answer. Unlike the other properties, <see cref="LocalReplicas.SetStuck"/> writes this one.</summary>
+    /// <summary>True if the replica does not answer. Not the replica's actor, but <see cref="LocalReplicas.SetStuck"/> writes this
+    /// property.</summary>
     public bool IsStuck
     {
         get => _isStuck;
@@ -51,7 +52,7 @@ internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IAct
         set => Volatile.Write(ref _logStart, value.Value);
     }
 
-    /// <summary><c>min.insync.replicas</c>.</summary>
+    /// <summary>The value of <c>min.insync.replicas</c>.</summary>
     public int MinInSync { get; set; }
 
     /// <summary>The size of the ISR by the newest metadata.</summary>
@@ -62,7 +63,7 @@ internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IAct
     /// <summary>Requests that wait on purpose: for followers, for records, or for the disk that uses the log.</summary>
     public (int Produces, int Fetches, int Deferred) Waiting { get; set; }
 
-    /// <summary>Messages that the actor has not received yet.</summary>
+    /// <summary>The number of messages that the actor has not received yet.</summary>
     public int MailboxSize => ((ActorRefWithCell)Actor).Underlying.NumberOfMessages;
 
     /// <summary>What the topic's configs require of batches.</summary>

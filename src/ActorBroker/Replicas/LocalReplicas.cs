@@ -21,10 +21,10 @@ internal sealed class LocalReplicas
 
     public LocalReplicas() => _byUtf8Name = _byName.GetAlternateLookup<ReadOnlySpan<byte>>();
 
-    /// <summary>While the broker does not hold it, its leaders may have been replaced.</summary>
+    /// <summary>While the broker does not hold this lease, its leaders may have been replaced.</summary>
     public ServingLease Lease { get; init; } = ServingLease.Always;
 
-    /// <summary>Knows the partitions of other brokers too.</summary>
+    /// <summary>The metadata, which also have the partitions of other brokers.</summary>
     public MetadataCache Metadata { get; init; } = new();
 
     public RoleChangeCounter RoleChanges { get; } = new();
@@ -99,7 +99,7 @@ internal sealed class LocalReplicas
         return replica is not null;
     }
 
-    /// <param name="replica">Null removes <paramref name="expected"/>, if it is still there.</param>
+    /// <param name="replica">The replica to set. Null removes <paramref name="expected"/>, if it is still there.</param>
     private void Set<TKey>(
         ConcurrentDictionary<TKey, TopicReplicas> table, TKey key, int partition, LocalReplica? replica, LocalReplica? expected)
         where TKey : notnull
@@ -116,7 +116,7 @@ internal sealed class LocalReplicas
         }
     }
 
-    /// <summary>The replicas of one topic. Other threads may read the array while one changes it.</summary>
+    /// <summary>The replicas of one topic. Other threads may read the array while one thread changes it.</summary>
     private sealed class TopicReplicas
     {
         private LocalReplica?[] _byPartition = [];

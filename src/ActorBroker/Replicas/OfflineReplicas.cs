@@ -7,11 +7,9 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>
-/// <c>/user/broker/offline</c>: reports to the controller which replicas of this broker are offline because their storage has
-/// failed, and which are online again. Also reports records that were lost by unclean elections. One request is in flight at a
-/// time, with all new reports. It is repeated until the controller accepts it.
-/// </summary>
+/// <summary><c>/user/broker/offline</c>: reports to the controller which replicas of this broker are offline because their storage has
+/// failed, and which are online again. Also reports records that were lost by unclean elections. One request is in flight at a time, with
+/// all new reports. It is retried until the controller accepts it.</summary>
 internal sealed class OfflineReplicas : ReceiveActor, IWithTimers
 {
     /// <summary>A controller that moves to another broker needs some seconds.</summary>
@@ -26,10 +24,10 @@ internal sealed class OfflineReplicas : ReceiveActor, IWithTimers
     private long _brokerEpoch = -1;
     private bool _isInFlight;
 
-    /// <summary>From a replica.</summary>
+    /// <summary>A replica reports that it has gone offline or is online again.</summary>
     public sealed record Changed(ReplicaId Replica, bool IsOffline, bool IsOnlyFull = false);
 
-    /// <summary>From a replica: it truncated records that an unclean election lost.</summary>
+    /// <summary>A replica reports that it has truncated records that an unclean election lost.</summary>
     public sealed record Lost(LostRange Range);
 
     private sealed record Answered(ControllerCommand.ReportReplicas Report, ErrorCode Error);

@@ -13,10 +13,10 @@ internal sealed class OffsetLookup(ReplicaEnvironment environment, LocalReplica 
     /// <summary>Timestamps with a special meaning in ListOffsets.</summary>
     private const long Latest = -1, Earliest = -2, MaxTimestamp = -3, EarliestLocal = -4;
 
-    /// <summary>Not kept in a field, because the log may move to another directory.</summary>
+    /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
     private PartitionLog PartitionLog => disk.PartitionLog!;
 
-    /// <param name="asker">Gets a <see cref="Replica.OffsetFound"/>.</param>
+    /// <param name="asker">Receives a <see cref="Replica.OffsetFound"/>.</param>
     public void Find(ReplicaState state, Replica.FindOffset find, IActorRef asker)
     {
         var error = state.CheckRead(find.KnownEpoch, find.MayReadFollower);
@@ -41,7 +41,7 @@ internal sealed class OffsetLookup(ReplicaEnvironment environment, LocalReplica 
                 Latest when latestError != ErrorCode.None => Replica.OffsetFound.Refused(latestError),
                 Latest => new(ErrorCode.None, end, -1, PartitionLog.Epochs.Latest),
                 Earliest or EarliestLocal => new(ErrorCode.None, state.LogStart, -1, PartitionLog.Epochs.At(state.LogStart)),
-                // The others ask for offsets in tiered storage, which does not exist here.
+                // The other timestamps ask for offsets in tiered storage, which does not exist here.
                 _ => new(ErrorCode.None, Offset.None, -1, Epoch.None),
             }, replica.Actor);
     }
@@ -64,7 +64,7 @@ internal sealed class OffsetLookup(ReplicaEnvironment environment, LocalReplica 
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e) || e is ObjectDisposedException)
         {
-            // The log has moved or stopped during the search, so its disk is not to blame. Clients ask again.
+            // The log has moved or stopped during the search, so its disk has not failed. Clients retry.
             if (log.IsClosed) return Replica.OffsetFound.Refused(ErrorCode.NotLeaderOrFollower);
             Log.ReadFailed(environment.Log, e, replica.Partition, Offset.None);
             replica.Actor.Tell(new Replica.StorageFailed(e), ActorRefs.NoSender);

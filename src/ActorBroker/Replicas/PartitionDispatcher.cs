@@ -27,14 +27,13 @@ internal sealed class PartitionDispatcher : MessageDispatcher
         Throughput = config.GetInt("throughput", DefaultThroughput);
     }
 
-    /// <summary>As Akka's dispatcher, but no message is lost if the actor ends meanwhile.</summary>
+    /// <summary>Works like Akka's dispatcher, but loses no message if the actor ends meanwhile.</summary>
     public override void Dispatch(ActorCell cell, Envelope envelope)
     {
         var mailbox = cell.Mailbox;
         base.Dispatch(cell, envelope);
-        // Steps to the race: this thread reads cell.Mailbox; the actor ends and empties that mailbox; this thread adds the
-        // message to it. No thread would ever read the message, and a client would wait forever. So it goes to
-        // UndeliveredRequests.
+        // In a race, this thread reads cell.Mailbox, then the actor ends and empties that mailbox, and then this thread adds the message to
+        // it. No thread would ever read the message, and a client would wait forever. So the message goes to UndeliveredRequests.
         if (mailbox is not null && cell.Mailbox != mailbox)
             mailbox.MessageQueue.CleanUp(cell.Self, Mailboxes.DeadLetterMailbox.MessageQueue);
     }
@@ -46,7 +45,7 @@ internal sealed class PartitionDispatcher : MessageDispatcher
 
     protected override void Shutdown()
     {
-        // It has no threads of its own.
+        // The dispatcher has no threads of its own.
     }
 
     private sealed class OnPool(IRunnable run) : IThreadPoolWorkItem
@@ -55,7 +54,7 @@ internal sealed class PartitionDispatcher : MessageDispatcher
     }
 }
 
-/// <summary>The thread pool for an actor system's replicas, if it is not the real one.</summary>
+/// <summary>The thread pool for an actor system's replicas, if it is not .NET's pool.</summary>
 internal sealed class WorkPoolSetup(WorkPool pool) : Setup
 {
     public WorkPool Pool { get; } = pool;
@@ -79,7 +78,7 @@ internal static class ReplicaDispatchers
 
     public const string Log = "log-dispatcher";
 
-    /// <summary>The settings of both and of the coordinators' journal, for an actor system without a whole broker.</summary>
+    /// <summary>The settings of both dispatchers and of the coordinators' journal, for an actor system without a whole broker.</summary>
     public static Config Config { get; } = Of(Partition).WithFallback(Of(Log)).WithFallback(Of(Coordinators.CoordinatorJournal.Id));
 
     /// <summary>Settings that depend on the number of data directories.</summary>

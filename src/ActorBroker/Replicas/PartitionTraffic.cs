@@ -18,7 +18,7 @@ internal sealed class PartitionTraffic
 
     public long BytesOut => Volatile.Read(ref _bytesOut);
 
-    /// <summary>Writes to the log. One write has all batches that wait for it.</summary>
+    /// <summary>The number of writes to the log. One write has all batches that wait for it.</summary>
     public long Writes => Volatile.Read(ref _writes);
 
     public TimeSpan WriteTime => TimeSpan.FromTicks(Volatile.Read(ref _writeTicks));
@@ -37,8 +37,8 @@ internal sealed class PartitionTraffic
         Volatile.Write(ref _writeTicks, _writeTicks + took.Ticks);
     }
 
-    /// <summary>For any thread.</summary>
-    /// <param name="records">By their offsets, so those that compaction has removed count too.</param>
+    /// <summary>Counts what a consumer has read. Any thread may call this method.</summary>
+    /// <param name="records">The number of records by their offsets, so records that compaction has removed count too.</param>
     public void Consumed(long records, int bytes)
     {
         Interlocked.Add(ref _recordsOut, records);

@@ -12,9 +12,9 @@ namespace ActorBroker.Reading.Handlers;
 
 /// <summary>Replicas return the positions of the records in their files, from which they are sent directly to the socket, between the other
 /// bytes of the response.</summary>
-/// <param name="maxBytes"><c>fetch.max.bytes</c>.</param>
+/// <param name="maxBytes">The value of <c>fetch.max.bytes</c>.</param>
 /// <param name="quota">Counts the bytes for throttled replicas.</param>
-/// <param name="pool">Continues fetches when no thread of a replica or connection does; null: .NET's thread pool.</param>
+/// <param name="pool">Continues fetches when no thread of a replica or connection does. Null means .NET's thread pool.</param>
 internal sealed class FetchHandler(
     LocalReplicas replicas, int maxBytes, FetchSessions sessions, TimeProvider time, RateQuota? quota = null,
     WorkPool? pool = null) : IApiHandler
@@ -26,7 +26,7 @@ internal sealed class FetchHandler(
 
     private static readonly Need Follow = new(Right.ClusterAction, Refused.Request);
 
-    /// <summary>No client means to wait longer.</summary>
+    /// <summary>No client intends to wait longer than this.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
 
     private readonly WorkPool _pool = pool ?? WorkPool.Real;

@@ -4,15 +4,14 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Reading.Handlers;
 
-/// <summary>
-/// A fetch session of one client (KIP-227): a request names only partitions that change, and a response has only partitions with news. Not
-/// thread-safe; <see cref="FetchSessions"/> and <see cref="FetchPlan"/> lock its <see cref="Gate"/>.
-/// </summary>
+/// <summary>A fetch session of one client (KIP-227): a request names only partitions that change, and a response has only partitions with
+/// changes. Not thread-safe; <see cref="FetchSessions"/> and <see cref="FetchPlan"/> lock its <see cref="Gate"/>.</summary>
 internal sealed class FetchSession(int id, bool isById, string tenant)
 {
     private readonly Dictionary<(string Name, TopicId Id, int Index), LinkedListNode<SessionPartition>> _byKey = [];
 
-    /// <summary>In the order of reading. A partition that got records moves to the end, because the response has a limit.</summary>
+    /// <summary>The partitions in the order of reading. A partition that got records moves to the end, because the response has a
+    /// limit.</summary>
     private readonly LinkedList<SessionPartition> _order = [];
 
     private SessionPartition[]? _parts;
@@ -24,13 +23,13 @@ internal sealed class FetchSession(int id, bool isById, string tenant)
     /// <inheritdoc cref="RequestContext.Tenant"/>
     public string Tenant { get; } = tenant;
 
-    /// <summary>The requests of the session name topics by their ids.</summary>
+    /// <summary>True if the requests of the session name topics by their ids.</summary>
     public bool IsById { get; } = isById;
 
     /// <summary>The session epoch of the next request.</summary>
     public int NextEpoch { get; private set; } = 1;
 
-    /// <summary>Guarded by the lock of <see cref="FetchSessions"/>.</summary>
+    /// <summary>The timestamp of the last request. The lock of <see cref="FetchSessions"/> guards it.</summary>
     public long LastUsed { get; set; }
 
     public void Advance() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
@@ -80,21 +79,21 @@ internal sealed class SessionPartition(string topic, TopicId topicId)
     private Offset _logStart = new(long.MinValue);
     private CompactionBounds _compaction;
 
-    /// <summary>Takes the partition's next request. A follower forgets the bounds of compaction when a leader epoch begins.</summary>
+    /// <summary>Stores the partition's next request. A follower forgets the bounds of compaction when a leader epoch begins.</summary>
     public void Change(in FetchRequest.Partition request)
     {
         if (request.CurrentLeaderEpoch != Request.CurrentLeaderEpoch) _compaction = default;
         Request = request;
     }
 
-    /// <summary>Does the client need this partition's response? If so, the session counts it as sent.</summary>
+    /// <summary>Returns whether the client needs this partition's response. If so, the session counts the response as sent.</summary>
     public bool HasNews(in FetchResponse.PartitionHead head, int bytes)
     {
         var hasNews = bytes > 0 || head.ErrorCode != ErrorCode.None || head.HighWatermark != _highWatermark
             || head.LogStartOffset != _logStart || head.DivergingEpoch.HasValue || !head.PreferredReadReplica.IsNone
             || head.Compaction != _compaction;
         _compaction = head.Compaction;
-        // After an error, the client needs the next response without one.
+        // After an error, the client needs the next response that has no error.
         (_highWatermark, _logStart) = head.ErrorCode == ErrorCode.None
             ? (head.HighWatermark, head.LogStartOffset)
             : (new(long.MinValue), new(long.MinValue));

@@ -9,20 +9,21 @@ namespace ActorBroker.Reading.Handlers;
 /// The fetch sessions of all connections (KIP-227). Thread-safe. When this cache is full, it evicts an idle session, or a session of a user
 /// who exceeds the per-user share. If it can evict neither, it creates no session, and the client continues to send full fetch requests.
 /// </summary>
-/// <param name="maxSessions"><c>max.incremental.fetch.session.cache.slots</c>.</param>
+/// <param name="maxSessions">The value of <c>max.incremental.fetch.session.cache.slots</c>.</param>
 /// <param name="random">Creates session ids. They are random, so that after a restart no client hits the session of another.</param>
 internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int> random)
 {
     private const int None = 0, FullEpoch = 0, FinalEpoch = -1;
 
-    /// <summary>Partitions of a session without a replica on this broker. A client could otherwise add invented ones for ever.</summary>
+    /// <summary>The most partitions of a session without a replica on this broker. A client could otherwise add invented partitions
+    /// forever.</summary>
     private const int MaxUnknownPartitions = 1000;
 
-    /// <summary>Kafka's value, which has no key.</summary>
+    /// <summary>This is Kafka's value, which has no config key.</summary>
     private static readonly TimeSpan EvictAfter = TimeSpan.FromMinutes(2);
 
-    /// <summary>Guards <see cref="_sessions"/>, and not the sessions themselves: a follower's session may have thousands of partitions,
-    /// and other clients do not wait for it.</summary>
+    /// <summary>Guards <see cref="_sessions"/>, and not the sessions themselves: a follower's session may have thousands of partitions, and
+    /// other clients must not wait for it.</summary>
     private readonly Lock _gate = new();
     private readonly Dictionary<int, FetchSession> _sessions = [];
     private readonly SharedSlots<FetchSession> _slots = new(maxSessions);
@@ -139,10 +140,10 @@ internal sealed class FetchPlan(FetchRequest request, FetchSession? session, Ses
 
     public int SessionId => Session?.Id ?? 0;
 
-    /// <summary>In the order of the request.</summary>
+    /// <summary>The session's partitions, in the order of the request.</summary>
     public SessionPartition[] Parts { get; } = parts;
 
-    /// <summary>The response has all partitions, also those without news.</summary>
+    /// <summary>True if the response has all partitions, including those without changes.</summary>
     public bool IsFull { get; } = isFull;
 
     /// <summary>Marks the parts that the response omits. Partitions with records are read last the next time.</summary>

@@ -12,12 +12,10 @@ internal sealed class PartitionFetch(PendingFetch fetch, int index, LocalReplica
     /// <summary>The error if there is no <see cref="Replica"/>.</summary>
     public ErrorCode WhyMissing { get; init; }
 
-    /// <summary>
-    /// More records can't follow: there is an error or a diverging epoch, or the records end at a limit.
-    /// </summary>
+    /// <summary>True if no more records can follow: there is an error or a diverging epoch, or the records end at a limit.</summary>
     public bool IsFinal => Error != ErrorCode.None || Diverging is not null || EndsEarly;
 
-    /// <summary>The consumer can't read further because a transaction is open.</summary>
+    /// <summary>True if the consumer can't read further because a transaction is open.</summary>
     public bool IsHeldByTransaction => OnlyCommitted && LastStable < HighWatermark;
 
     /// <summary>The response of a fetch session omits partitions without changes.</summary>

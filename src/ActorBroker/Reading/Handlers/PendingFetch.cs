@@ -30,7 +30,7 @@ internal sealed class PendingFetch
     private long _missingBytes;
     private volatile bool _isTimedOut;
 
-    /// <param name="rights">The client's; null: it may read all topics.</param>
+    /// <param name="rights">The client's rights. Null means that the client may read all topics.</param>
     public PendingFetch(
         FetchRequest request, short version, int maxBytes, LocalReplicas replicas, WorkPool pool, ClientRights? rights = null)
     {
@@ -54,15 +54,15 @@ internal sealed class PendingFetch
         }
     }
 
-    /// <summary>In the order of the request.</summary>
+    /// <summary>The parts, in the order of the request.</summary>
     public ReadOnlySpan<PartitionFetch> Parts => _parts;
 
     public long Bytes { get; private set; }
 
-    /// <summary>The response can be sent without a wait for more records.</summary>
+    /// <summary>True if the response can be sent without a wait for more records.</summary>
     public bool IsEnough { get; private set; }
 
-    /// <summary>Has all replicas find their records.</summary>
+    /// <summary>Asks all replicas to find their records, and waits for their answers.</summary>
     public async ValueTask ReadAsync()
     {
         SendToReplicas();
@@ -77,7 +77,7 @@ internal sealed class PendingFetch
     }
 
     /// <summary>Waits until the replicas have as many new bytes as are missing, or the time is over.</summary>
-    /// <returns><c>true</c>: the replicas may have new records or a new high watermark.</returns>
+    /// <returns>True if the replicas may have new records or a new high watermark.</returns>
     public async ValueTask<bool> WaitAsync(TimeSpan longest, TimeProvider time, CancellationToken closed)
     {
         // The end of a transaction adds few bytes to the log, but all its records to what can be read.
@@ -134,7 +134,7 @@ internal sealed class PendingFetch
 
     private void SendToReplicas()
     {
-        _unanswered = _parts.Length + 1; // One for this method, until it has sent all parts.
+        _unanswered = _parts.Length + 1; // The extra count belongs to this method, until it has sent all parts.
         using (CallerThread.Lend())
         {
             foreach (var part in _parts)

@@ -4,8 +4,8 @@ using ActorBroker.Hosting.Options;
 namespace ActorBroker.Replicas.Fetching;
 
 /// <summary>How followers fetch from their leaders. <see cref="From"/> shows the keys.</summary>
-/// <param name="MaxFrameBytes">A larger response is an error. Leaves room for one batch above <paramref name="ResponseBytes"/>.</param>
-/// <param name="ReceiveBufferBytes">Null: the system's default.</param>
+/// <param name="MaxFrameBytes">The largest valid response. It leaves room for one batch above <paramref name="ResponseBytes"/>.</param>
+/// <param name="ReceiveBufferBytes">The size of the socket's receive buffer, or null for the system's default.</param>
 /// <param name="Others">The listeners of the other brokers.</param>
 internal sealed record FetchOptions(
     string ClientId, int PartitionBytes, int ResponseBytes, long MaxFrameBytes, int MinBytes, TimeSpan Wait, TimeSpan Backoff,

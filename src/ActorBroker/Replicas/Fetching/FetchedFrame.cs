@@ -2,8 +2,8 @@ using System.Buffers;
 
 namespace ActorBroker.Replicas.Fetching;
 
-/// <summary>The bytes of one Fetch response, in a pooled buffer. Returned to the pool when all replicas have processed their
-/// part. Only the fetcher calls this.</summary>
+/// <summary>The bytes of one Fetch response, in a pooled buffer. The buffer returns to the pool when all replicas have processed their
+/// parts. Only the fetcher calls this type.</summary>
 internal sealed class FetchedFrame(byte[] pooled, int length)
 {
     private byte[]? _pooled = pooled;
@@ -13,20 +13,19 @@ internal sealed class FetchedFrame(byte[] pooled, int length)
 
     public int LengthBytes { get; } = length;
 
-    /// <summary>Replicas that are processing their part.</summary>
+    /// <summary>The number of replicas that are processing their parts.</summary>
     public int Users { get; private set; }
 
     public void Use() => Users++;
 
-    /// <summary>A replica has processed its part.</summary>
+    /// <summary>Records that a replica has processed its part.</summary>
     public void Release()
     {
         Users--;
         ReturnIfUnused();
     }
 
-    /// <summary>The fetcher no longer waits for a replica. That replica may still read its part, so the buffer does not return to
-    /// the pool.</summary>
+    /// <summary>Stops waiting for a replica. That replica may still read its part, so the buffer does not return to the pool.</summary>
     public void Abandon()
     {
         _isAbandoned = true;

@@ -18,35 +18,34 @@ internal sealed class FetchedPartition(FollowedPartition position, FetchOutcome 
 
     public IActorRef Fetcher { get; } = fetcher;
 
-    /// <summary>Log end offset of the follower when it sent the request.</summary>
+    /// <summary>The follower's log end offset when it sent the request.</summary>
     public Offset FetchOffset { get; init; }
 
-    /// <summary>Whole batches, or empty.</summary>
+    /// <summary>The records, as zero or more whole batches.</summary>
     public ReadOnlyMemory<byte> Records { get; init; }
 
-    /// <summary>Of the leader.</summary>
+    /// <summary>The leader's high watermark.</summary>
     public Offset HighWatermark { get; init; } = Offset.None;
 
-    /// <summary>Of the leader.</summary>
+    /// <summary>The leader's log start offset.</summary>
     public Offset LogStart { get; init; } = Offset.None;
 
     /// <summary>The leader's bounds for the removal of tombstones and markers.</summary>
     public CompactionBounds Compaction { get; init; }
 
-    /// <summary>For <see cref="FetchOutcome.Truncate"/>: where an epoch ends in the leader's log.</summary>
+    /// <summary>Where an epoch ends in the leader's log. It is set for <see cref="FetchOutcome.Truncate"/>.</summary>
     public EpochEnd Diverging { get; init; } = EpochEnd.Unknown;
 
     internal FetchedFrame? Frame { get; init; }
 
-    /// <summary>No replica will process the response.</summary>
+    /// <summary>Answers the fetcher that no replica will process the response.</summary>
     public void Refuse() => Fetcher.Tell(
         new FetchProcessed(this, Succeeded: false, Position.LogStart, FetchOffset, Position.LastFetchedEpoch), ActorRefs.NoSender);
 }
 
-/// <param name="Succeeded"><c>false</c>: the log could not be changed, or the replica no longer follows in this leader
-/// epoch.</param>
-/// <param name="LogStart">Log start offset of the follower.</param>
-/// <param name="LogEnd">Log end offset of the follower.</param>
-/// <param name="LastEpoch">Epoch of the follower's last record.</param>
+/// <param name="Succeeded">False if the log could not be changed, or the replica no longer follows in this leader epoch.</param>
+/// <param name="LogStart">The follower's log start offset.</param>
+/// <param name="LogEnd">The follower's log end offset.</param>
+/// <param name="LastEpoch">The epoch of the follower's last record.</param>
 internal sealed record FetchProcessed(
     FetchedPartition Fetched, bool Succeeded, Offset LogStart, Offset LogEnd, Epoch LastEpoch);

@@ -4,8 +4,9 @@ using System.Net.Sockets;
 namespace ActorBroker.Replicas.Fetching;
 
 /// <summary>Opens a follower's TCP connections, which end soon when the network is cut.</summary>
-/// <remarks>TCP repeats a lost packet ever more rarely, so after a long cut an old connection stays silent long after a new one would work.
-/// These limits are the operating system's: unlike <c>replica.socket.timeout.ms</c> they don't depend on how busy the leader is.</remarks>
+/// <remarks>TCP retransmits a lost packet at growing intervals, so after a long cut an old connection stays silent long after a new
+/// connection would work. The operating system enforces these limits: unlike <c>replica.socket.timeout.ms</c>, they don't depend on how
+/// busy the leader is.</remarks>
 internal static class LeaderSockets
 {
     private const int SilentSeconds = 4;
@@ -13,10 +14,10 @@ internal static class LeaderSockets
     /// <summary>Linux's TCP_USER_TIMEOUT, in milliseconds, and Windows's TCP_MAXRT and macOS's TCP_RXT_CONNDROPTIME, in seconds.</summary>
     private const int LinuxOption = 18, WindowsOption = 5, MacOption = 0x80;
 
-    /// <summary>TCP repeats its first packet after one second, and then after two more.</summary>
+    /// <summary>TCP retransmits its first packet after one second, and then after two more.</summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1.5);
 
-    /// <param name="receiveBufferBytes">Null: the system's default.</param>
+    /// <param name="receiveBufferBytes">The size of the receive buffer, or null for the system's default.</param>
     /// <exception cref="SocketException">No address of the host accepts the connection in time.</exception>
     public static async Task<Socket> ConnectAsync(
         string host, int port, int? receiveBufferBytes, TimeProvider time, CancellationToken cancellation)
@@ -46,7 +47,8 @@ internal static class LeaderSockets
 
     private static void LimitSilence(Socket socket)
     {
-        // Probes find a cut while this side waits for a response. The last option finds one while a request is not acknowledged.
+        // Keep-alive probes detect a cut while this side waits for a response. The last option detects a cut while a request is not
+        // acknowledged.
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 1);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 1);

@@ -36,9 +36,8 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
     private int _failures;
     private TimeSpan _retryAt;
 
-    /// <param name="Endpoint">Where the leader's broker listens; null: it is not registered.</param>
-    /// <param name="OwnEpoch">Broker epoch of this broker, by which the leader refuses requests from before its last
-    /// restart.</param>
+    /// <param name="Endpoint">Where the leader's broker listens, or null if that broker is not registered.</param>
+    /// <param name="OwnEpoch">The epoch of this broker. By it, the leader refuses requests from before this broker's last restart.</param>
     public sealed record Address(BrokerEndpoint? Endpoint, long OwnEpoch);
 
     private sealed class Follower(TopicPartition partition, IActorRef replica)
@@ -143,7 +142,7 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
         }
         _partitions.StartRequest(now, _requested, _environment.Quotas?.Follower.WaitAt(now) ?? TimeSpan.Zero);
         if (_requested.Count > 0) Send(endpoint);
-        // Otherwise the replicas are processing all partitions, or one waits for its backoff.
+        // Otherwise the replicas are processing all partitions, or a partition waits for its backoff.
         else if (_partitions.NextRetry is var next && next < TimeSpan.MaxValue) RetryAt(next, now);
     }
 

@@ -21,10 +21,10 @@ internal sealed class ReplicaFetchers : ReceiveActor
     private MetadataImage _image = MetadataImage.Empty;
     private long _started;
 
-    /// <summary>From a leader's broker to a data directory of this one.</summary>
+    /// <summary>A route from a leader's broker to a data directory of this broker.</summary>
     private readonly record struct Route(BrokerId Leader, string Directory);
 
-    /// <summary>From a replica: copy its partition from this leader, instead of an earlier one.</summary>
+    /// <summary>A replica asks to copy its partition from this leader, instead of an earlier leader.</summary>
     public sealed record Follow(
         ReplicaId Id, TopicPartition Partition, BrokerId Leader, FollowedPartition Position, IActorRef Replica)
     {
@@ -32,10 +32,10 @@ internal sealed class ReplicaFetchers : ReceiveActor
         public string Directory { get; init; } = "";
     }
 
-    /// <summary>From a replica: stop copying its partition. No effect if it was not copied.</summary>
+    /// <summary>A replica asks to stop copying its partition. This has no effect if the partition was not being copied.</summary>
     public sealed record Unfollow(ReplicaId Id);
 
-    /// <summary>From a replica: whether the quota applies to it (KIP-73).</summary>
+    /// <summary>A replica reports whether the quota applies to it (KIP-73).</summary>
     public sealed record Throttle(ReplicaId Id, bool IsThrottled);
 
     /// <summary>A replica has compacted its log up to this offset. The next fetch reports the offset to the leader.</summary>
@@ -74,7 +74,7 @@ internal sealed class ReplicaFetchers : ReceiveActor
 
     private (IActorRef Fetcher, int Partitions) Start(BrokerId leader)
     {
-        // Numbered, because an earlier fetcher from this broker may not have ended yet.
+        // The name has a number, because an earlier fetcher from this broker may not have ended yet.
         var name = string.Create(CultureInfo.InvariantCulture, $"from-{leader}-{++_started}");
         var fetcher = Context.Watch(Context.ActorOf(ReplicaFetcher.Props(_environment, leader), name));
         fetcher.Tell(AddressOf(leader));
@@ -96,7 +96,7 @@ internal sealed class ReplicaFetchers : ReceiveActor
             fetcher.Tell(new Unfollow(id));
             return;
         }
-        // This also ends a request in flight, which a dead broker would leave open for long.
+        // Stopping the fetcher also ends a request in flight, which a dead broker would leave open for long.
         _fetchers.Remove(route);
         Context.Stop(Context.Unwatch(fetcher));
     }
@@ -110,6 +110,6 @@ internal sealed class ReplicaFetchers : ReceiveActor
 internal sealed record FetcherEnvironment(
     BrokerId Broker, FetchOptions Options, IFetchSources Sources, TimeProvider Time, ILogger Log)
 {
-    /// <summary>Null: nothing is throttled.</summary>
+    /// <summary>The replication quotas, or null if nothing is throttled.</summary>
     public ReplicationQuotas? Quotas { get; init; }
 }

@@ -17,7 +17,7 @@ namespace ActorBroker.Replicas.Fetching;
 internal interface IFetchSource : IDisposable
 {
     /// <summary>Connects if necessary, sends the request and waits for the response.</summary>
-    /// <exception cref="IOException">The broker does not respond, or too late. The next request connects again.</exception>
+    /// <exception cref="IOException">The broker does not respond in time. The next request connects again.</exception>
     Task<Fetched> FetchAsync(FetchRequest request);
 }
 
@@ -33,7 +33,7 @@ internal sealed record Fetched(FetchResponse Response, FetchedFrame Frame);
 /// <summary>Connects to a listener.</summary>
 internal delegate Task<ClientSocket> Dial(string host, int port, CancellationToken cancellation);
 
-/// <param name="dial">Null: over TCP.</param>
+/// <param name="dial">Opens the connections. Null means TCP.</param>
 internal sealed class SocketFetchSources(FetchOptions options, TimeProvider time, Dial? dial = null) : IFetchSources
 {
     private TlsCertificates? _certificates;
@@ -46,7 +46,7 @@ internal sealed class SocketFetchSources(FetchOptions options, TimeProvider time
         try
         {
             if (options.Others.Tls is not { } tls) return new TcpClientSocket(socket);
-            // Read here, so that a wrong file is an error of this connection.
+            // The certificates are read here, so that a wrong file is an error of this connection.
             _certificates ??= new TlsCertificates(tls, time, static _ => { });
             var certificates = _certificates.ForClient(host, options.Others.ChecksName);
             var encrypted = new TlsSocket(socket, WorkPool.Real);
@@ -64,14 +64,14 @@ internal sealed class SocketFetchSources(FetchOptions options, TimeProvider time
 /// <summary>A Kafka client that only sends Fetch requests, over one connection.</summary>
 internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions options, TimeProvider time, Dial dial) : IFetchSource
 {
-    /// <summary>Has topic ids and the follower's broker epoch. All brokers of a cluster support it.</summary>
+    /// <summary>This version has topic ids and the follower's broker epoch. All brokers of a cluster support it.</summary>
     private const short Version = 17;
 
     private const int MaxLoginBytes = 1 << 16;
 
     private readonly CancellationTokenSource _closed = new();
     private ClientSocket? _socket;
-    private TimeSpan _loginEnds; // Since the start of the clock.
+    private TimeSpan _loginEnds; // This time counts from the start of the clock.
     private int _correlationId;
 
     public async Task<Fetched> FetchAsync(FetchRequest request)
@@ -97,7 +97,7 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
         catch (Exception e) when (e is SocketException or ObjectDisposedException or OperationCanceledException or WireException
             or IOException or AuthenticationException or SaslException or CryptographicException)
         {
-            _socket?.Dispose(); // The response may still arrive, and must not be taken for the next one.
+            _socket?.Dispose(); // The response may still arrive, and must not be mistaken for the next response.
             _socket = null;
             var why = either.IsCancellationRequested ? "no response in time" : e.Message;
             throw new IOException($"Broker at {broker.Host}:{broker.Port}: {why}", e);
@@ -110,7 +110,7 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
         _socket?.Dispose();
     }
 
-    /// <summary>Logs in, or again before the session ends (KIP-368).</summary>
+    /// <summary>Logs in, and is called again before the session ends (KIP-368).</summary>
     private async Task LogInAsync(ClientSocket socket, SaslUser user)
     {
         var lifetime = await user.LogInAsync(
