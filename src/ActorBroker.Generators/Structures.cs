@@ -107,6 +107,7 @@ internal sealed class Structures
         _ when field.Attribute("Tag").Argument("Always") is true => "true",
         { Type.NullableAnnotation: NullableAnnotation.Annotated } => $"value.{field.Name} is not null",
         { Type: IArrayTypeSymbol } => $"value.{field.Name}.Length > 0",
+        { Type.Name: "ImmutableArray" } when field.Default() == "default" => $"!value.{field.Name}.IsDefault",
         { Type.Name: "ImmutableArray" } => $"!value.{field.Name}.IsDefaultOrEmpty",
         _ => $"value.{field.Name} != {field.Default()}",
     };

@@ -16,7 +16,8 @@ internal partial interface IAppendMessage;
 [MessageFamily]
 internal partial interface IGuardedAppendMessage;
 
-/// <summary><c>/user/broker/appends</c>: sends batches to the leaders on other brokers, and appends those that other brokers send.</summary>
+/// <summary><c>/user/broker/appends</c>: sends batches to the leaders on other brokers, and appends those that other brokers
+/// send.</summary>
 /// <remarks>Akka.Remote limits the size of a message and has no back-pressure, and its connection also carries the cluster's heartbeats. So
 /// a large batch is sent in parts, and at most about <see cref="WindowBytes"/> unconfirmed bytes are in flight to each broker.</remarks>
 internal sealed class RemoteAppends : ReceiveActor, IWithTimers
