@@ -4,7 +4,7 @@ using ActorBroker.Scheduling;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>Metrics of what waits in this broker.</summary>
+/// <summary>Metrics of the queues in this broker.</summary>
 internal static class QueueMetrics
 {
     public static void AddTo(Meter meter, LocalReplicas replicas, DiskQueues disks, WaitingRecords delayed)

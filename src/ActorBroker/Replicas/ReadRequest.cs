@@ -15,23 +15,23 @@ internal abstract class ReadRequest
 {
     public Offset From { get; set; }
 
-    /// <summary>Limit of the bytes. With <see cref="MinOneBatch"/> the first batch may be larger.</summary>
+    /// <summary>The most bytes to return. With <see cref="MinOneBatch"/> the first batch may be larger.</summary>
     public int MaxBytes { get; set; }
 
     public bool MinOneBatch { get; set; }
 
-    /// <summary>The leader epoch that the reader knows; none: not checked.</summary>
+    /// <summary>The leader epoch that the reader knows. With none, the epoch is not checked.</summary>
     public Epoch KnownEpoch { get; set; } = Epoch.None;
 
-    /// <summary>Epoch of the reader's last record, to compare the logs (KIP-595); none: not compared.</summary>
+    /// <summary>The epoch of the reader's last record, to compare the logs (KIP-595). With none, the logs are not compared.</summary>
     public Epoch LastFetchedEpoch { get; set; } = Epoch.None;
 
-    /// <summary>The broker of a follower; none: a consumer reads.</summary>
+    /// <summary>The broker of the follower, or none if the reader is not a follower.</summary>
     public BrokerId Follower { get; set; } = BrokerId.None;
 
     public bool IsFollower => !Follower.IsNone;
 
-    /// <summary>Broker epoch of the follower; -1: not known.</summary>
+    /// <summary>The broker epoch of the follower, or -1 if it is unknown.</summary>
     public long FollowerEpoch { get; set; } = -1;
 
     public Offset FollowerLogStart { get; set; } = Offset.None;
@@ -39,34 +39,35 @@ internal abstract class ReadRequest
     /// <summary>The follower has compacted its log up to this offset.</summary>
     public Offset FollowerCleanedUpTo { get; set; }
 
-    /// <summary>The broker itself reads, also records that are not committed.</summary>
+    /// <summary>True if the broker itself reads, including records that are not committed.</summary>
     public bool ToLogEnd { get; set; }
 
     public bool ReadsToLogEnd => IsFollower || ToLogEnd;
 
-    /// <summary>Isolation level read_committed: up to the last stable offset.</summary>
+    /// <summary>True for the isolation level read_committed, which reads up to the last stable offset.</summary>
     public bool OnlyCommitted { get; set; }
 
-    /// <summary>A follower may serve this consumer (KIP-392).</summary>
+    /// <summary>True if a follower may serve this consumer (KIP-392).</summary>
     public bool MayReadFollower { get; set; }
 
-    /// <summary>Rack of the consumer; empty: it reads from the leader.</summary>
+    /// <summary>The rack of the consumer. If it is empty, the consumer reads from the leader.</summary>
     public string Rack { get; set; } = "";
 
-    /// <summary>The batch at <see cref="From"/> is damaged. The replica moves <see cref="From"/> to the next one that it finds.</summary>
+    /// <summary>True if the batch at <see cref="From"/> is damaged. The replica then moves <see cref="From"/> to the next batch that it
+    /// finds.</summary>
     public bool SkipsDamage { get; set; }
 
     public bool IsAnswered { get; private set; }
 
     public ErrorCode Error { get; private set; }
 
-    /// <summary>With <see cref="ErrorCode.KafkaStorageError"/>: the disk works, but the file is damaged.</summary>
+    /// <summary>True if the error is <see cref="ErrorCode.KafkaStorageError"/> because the file is damaged, while the disk works.</summary>
     public bool IsDamaged { get; internal set; }
 
-    /// <summary>The records; <c>null</c>: there are none yet. The reader disposes it.</summary>
+    /// <summary>The records, or null if there are none yet. The reader disposes the range.</summary>
     public LogRange? Range { get; private set; }
 
-    /// <summary>With <see cref="OnlyCommitted"/>: the transactions whose records the reader must skip.</summary>
+    /// <summary>The transactions whose records the reader must skip. They are set only with <see cref="OnlyCommitted"/>.</summary>
     public IReadOnlyList<AbortedTransaction> Aborted { get; internal set; } = [];
 
     public Offset HighWatermark { get; private set; }
@@ -75,36 +76,36 @@ internal abstract class ReadRequest
 
     public Offset LogStart { get; private set; }
 
-    /// <summary>The ISR is large enough for the high watermark to advance.</summary>
+    /// <summary>True if the ISR is large enough for the high watermark to advance.</summary>
     public bool CanCommit { get; internal set; } = true;
 
     /// <summary>The leader sets these bounds for a follower.</summary>
     public CompactionBounds Compaction { get; internal set; }
 
-    /// <summary>Where the reader's log diverges from this one.</summary>
+    /// <summary>Where the reader's log diverges from this replica's log.</summary>
     public EpochEnd? Diverging { get; private set; }
 
-    /// <summary>The replica from which the consumer should read instead; none: this one.</summary>
+    /// <summary>The replica from which the consumer should read instead, or none for this replica.</summary>
     public BrokerId Preferred { get; internal set; } = BrokerId.None;
 
-    /// <summary>More records exist after the range, so waiting would not enlarge it.</summary>
+    /// <summary>True if more records exist after the range, so that waiting would not enlarge it.</summary>
     public bool EndsEarly { get; private set; }
 
-    /// <summary>The bytes count against the broker's quota for replication.</summary>
+    /// <summary>True if the bytes count against the broker's quota for replication.</summary>
     public bool IsThrottled { get; internal set; }
 
     public int Bytes => Range?.LengthBytes ?? 0;
 
-    /// <summary>Message to the replica: report new records from the answer on.</summary>
+    /// <summary>The message that asks the replica to report the records that arrive after the answer.</summary>
     public DelayFetch Delay => new(this);
 
-    /// <summary>Message to the replica: report no more. No effect if the reader does not wait any more.</summary>
+    /// <summary>The message that asks the replica to stop reporting. It has no effect if the reader no longer waits.</summary>
     public EndFetchDelay EndDelay => new(this);
 
     /// <summary>The replica's ticket while this request waits.</summary>
     internal Ticket Ticket { get; set; }
 
-    /// <summary>Up to where the reader could read when it got the answer.</summary>
+    /// <summary>The offset up to which the reader could read when it got the answer.</summary>
     internal Offset SeenUpTo { get; private set; }
 
     internal void Refuse(ErrorCode error) => Answer(error, Offset.None, Offset.None, Offset.None, Offset.None);
@@ -126,11 +127,11 @@ internal abstract class ReadRequest
         Range = null;
     }
 
-    /// <summary>Runs on a thread of the replica or of a disk: it must neither block nor start other work.</summary>
+    /// <summary>Runs on a thread of the replica or of a disk, so it must neither block nor start other work.</summary>
     protected abstract void Answered();
 
-    /// <summary>So many more bytes can be read; <see cref="long.MaxValue"/>: read again, because the role, the epoch or the start
-    /// of the log has changed. The same limits as for <see cref="Answered"/>.</summary>
+    /// <summary>Reports that this many more bytes can be read. <see cref="long.MaxValue"/> means that the reader must read again, because
+    /// the role, the epoch or the start of the log has changed. The same limits apply as for <see cref="Answered"/>.</summary>
     public abstract void Progress(long bytes);
 
     internal sealed record DelayFetch(ReadRequest Request);

@@ -14,8 +14,8 @@ namespace ActorBroker.Replicas;
 /// </summary>
 internal static class Replica
 {
-    /// <summary>The first message to a replica, and again after each change: opens the log if it is not open, and takes role and
-    /// configs. Answered by <see cref="Assigned"/>.</summary>
+    /// <summary>Opens the log if it is not open, and sets the role and configs. It is the first message to a replica, and is sent again
+    /// after each change. The answer is <see cref="Assigned"/>.</summary>
     public sealed record Assign(
         TopicPartition Partition, TopicId Topic, PartitionImage Image, LogConfig Log, TopicRecordRules Rules, int MinInSync)
     {
@@ -39,11 +39,11 @@ internal static class Replica
         public static readonly RoomChanged Instance = new();
     }
 
-    /// <summary>A read has failed, maybe because the disk has.</summary>
+    /// <summary>A read has failed, maybe because the disk has failed.</summary>
     public sealed record StorageFailed(Exception Cause);
 
     /// <summary>The broker has read a damaged batch of this leader, and another replica is in sync. The replica goes offline.</summary>
-    /// <param name="At">None: the key index has found it, and has logged its position.</param>
+    /// <param name="At">The offset of the batch, or none if the key index has found the damage and has logged its position.</param>
     public sealed record DamageFound(Epoch LeaderEpoch, Offset At);
 
     /// <summary>A leader checks which followers are in sync.</summary>
@@ -52,14 +52,14 @@ internal static class Replica
         public static readonly CheckInSync Instance = new();
     }
 
-    /// <summary>Finds the first record with this timestamp or a later one. Answered by <see cref="OffsetFound"/>.</summary>
-    /// <param name="Timestamp">Milliseconds, or one of the negative numbers of ListOffsets.</param>
+    /// <summary>Finds the first record with this timestamp or a later timestamp. The answer is <see cref="OffsetFound"/>.</summary>
+    /// <param name="Timestamp">A timestamp in milliseconds, or one of the negative numbers of ListOffsets.</param>
     public sealed record FindOffset(long Timestamp, Epoch KnownEpoch, bool OnlyCommitted)
     {
-        /// <summary>Includes records that are not committed.</summary>
+        /// <summary>True if the search includes records that are not committed.</summary>
         public bool ToLogEnd { get; init; }
 
-        /// <summary>A follower may answer.</summary>
+        /// <summary>True if a follower may answer.</summary>
         public bool MayReadFollower { get; init; }
     }
 
@@ -68,7 +68,7 @@ internal static class Replica
         public static OffsetFound Refused(ErrorCode error) => new(error, Offset.None, -1, Epoch.None);
     }
 
-    /// <summary>Finds where the records of a leader epoch end. Answered by <see cref="EpochEndFound"/>.</summary>
+    /// <summary>Finds where the records of a leader epoch end. The answer is <see cref="EpochEndFound"/>.</summary>
     public sealed record FindEpochEnd(Epoch Epoch, Epoch KnownEpoch);
 
     public sealed record EpochEndFound(ErrorCode Error, EpochEnd End)
@@ -76,13 +76,13 @@ internal static class Replica
         public static readonly EpochEndFound NotOpen = new(ErrorCode.KafkaStorageError, EpochEnd.Unknown);
     }
 
-    /// <summary>Deletes the records before <paramref name="Before"/>; none: all that are committed. Answered by
+    /// <summary>Deletes the records before <paramref name="Before"/>. None means all committed records. The answer is
     /// <see cref="RecordsDeleted"/>.</summary>
     public sealed record DeleteRecords(Offset Before);
 
     public sealed record RecordsDeleted(ErrorCode Error, Offset LogStart);
 
-    /// <summary>Asks for the producers of the log. Answered by <see cref="ProducersDescribed"/>.</summary>
+    /// <summary>Asks for the producers of the log. The answer is <see cref="ProducersDescribed"/>.</summary>
     public sealed record DescribeProducers
     {
         public static readonly DescribeProducers Instance = new();
@@ -90,16 +90,16 @@ internal static class Replica
 
     public sealed record ProducersDescribed(ErrorCode Error, IReadOnlyList<ProducerSnapshotEntry> Producers);
 
-    /// <summary>Replaces segments of the log by a compacted one. Answered by <see cref="SegmentsReplaced"/>.</summary>
+    /// <summary>Replaces segments of the log with a compacted segment. The answer is <see cref="SegmentsReplaced"/>.</summary>
     public sealed record ReplaceSegments(CompactedSegment By);
 
-    /// <param name="Succeeded"><c>false</c>: the log has changed or failed, or this actor does not have it.</param>
+    /// <param name="Succeeded">False if the log has changed or failed, or this actor does not have it.</param>
     public sealed record SegmentsReplaced(CompactedSegment By, bool Succeeded);
 
-    /// <summary>Replaces the log by its copy in another data directory. Answered by <see cref="LogSwitched"/>.</summary>
+    /// <summary>Replaces the log with its copy in another data directory. The answer is <see cref="LogSwitched"/>.</summary>
     public sealed record SwitchLog(ILogMove Move);
 
-    /// <param name="IsDone">False without a failure: the replica can't switch now.</param>
+    /// <param name="IsDone">True if the log has moved. False without a failure means that the replica can't switch now.</param>
     public sealed record LogSwitched(ILogMove Move, bool IsDone, Exception? Failure = null);
 
     /// <summary>The broker has lost its lease, so other brokers may lead instead. Clients must not wait here.</summary>
@@ -108,8 +108,8 @@ internal static class Replica
         public static readonly EndDelayedRequests Instance = new();
     }
 
-    /// <summary>Closes the log and stops. Answered by <see cref="Stopped"/>.</summary>
-    /// <param name="Delete">Deletes the files too.</param>
+    /// <summary>Closes the log and stops. The answer is <see cref="Stopped"/>.</summary>
+    /// <param name="Delete">True if the files are deleted too.</param>
     public sealed record Stop(ReplicaId Replica, bool Delete);
 
     public sealed record Stopped(ReplicaId Replica);
@@ -118,6 +118,6 @@ internal static class Replica
 /// <summary>One partition's replica on this broker.</summary>
 internal readonly record struct ReplicaId(TopicId Topic, int Partition)
 {
-    /// <summary>Entity id in cluster sharding.</summary>
+    /// <summary>Returns the entity id in cluster sharding.</summary>
     public override string ToString() => string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{Topic}-{Partition}");
 }

@@ -29,33 +29,33 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private readonly RefusedBatches _refused = new();
     private readonly Queue<(object Message, IActorRef Sender)> _deferred = new();
 
-    /// <summary>The sender of the message that is being handled, which may be a deferred one.</summary>
+    /// <summary>The sender of the message that is being handled, which may be a deferred message.</summary>
     private IActorRef _asker = ActorRefs.Nobody;
     private Replica.Assign? _assigned;
     private (Replica.Stop How, IActorRef Asker)? _stop;
 
-    /// <summary>Waits until the disk is idle.</summary>
+    /// <summary>The move that waits until the disk is idle.</summary>
     private (ILogMove Move, IActorRef Asker)? _switch;
     private bool _isStopping;
     private bool _hasFailed;
     private bool _isOffline;
 
-    /// <summary>The controller has this replica as offline, or a report that says so is on its way.</summary>
+    /// <summary>True if the controller has this replica as offline, or such a report is in flight.</summary>
     private bool _isReportedOffline;
     private bool _isReportedFull;
     private TimeSpan _nextExpiry = TimeSpan.MaxValue;
 
-    // From the first Assign on.
+    // These fields are set by the first Assign.
     private LocalReplica? _replica;
     private ReplicaDisk? _disk;
 
-    // From the time on when the log is open.
+    // These fields are set when the log is open.
     private ReplicaState? _state;
     private ReplicaReads? _reads;
     private OffsetLookup? _offsets;
     private KeyLookup? _keys;
 
-    // Null until the replica first has the role. Kept afterwards, without requests.
+    // These fields are null until the replica first has the role. Afterwards they are kept, without requests.
     private LeaderAppends? _leaderAppends;
     private IsrProposer? _isr;
     private FollowerAppends? _followerAppends;
@@ -114,7 +114,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             UndeliveredRequests.Refuse(message, ErrorCode.UnknownServerError, _asker);
             throw;
         }
-        // Not within the try block: if this fails, PostStop refuses all staged appends, and this message may be one of them.
+        // This call is outside the try block. If it fails, PostStop refuses all staged appends, and this message may be one of them.
         _leaderAppends?.WriteIfFull();
     }
 
@@ -134,7 +134,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case FlushGroup.Flushed flushed: CompleteFlush(flushed.Flush); break;
             case ReplicaDisk.WorkDone done: CompleteWork(done); break;
             case Expire:
-                _nextExpiry = TimeSpan.MaxValue; // The timer has fired: what is not due yet needs another one.
+                _nextExpiry = TimeSpan.MaxValue; // The timer has fired, so later deadlines need another timer.
                 (_state as LeaderState)?.Expire(_environment.Now);
                 break;
             case Replica.Assign assign: Assign(assign); break;
@@ -162,7 +162,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>While the log is lent, only reads of an open log go on.</summary>
+    /// <summary>While the log is lent, only reads of an open log are handled.</summary>
     private bool MustDefer(object message) =>
         _disk is { IsBusy: true } && message is not ReplicaDisk.WorkDone
             && (_state is null || _disk.IsMoving
@@ -308,7 +308,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         asker.Tell(new Replica.Assigned(_replica!.Id), Self);
     }
 
-    /// <summary>Does what the newest metadata says, with the log open.</summary>
+    /// <summary>Takes the role that the newest metadata assign. The log must be open.</summary>
     private void TakeRole(ReplicaState state)
     {
         var (log, image) = (_disk!.PartitionLog!, _assigned!.Image);
@@ -328,7 +328,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _leaderAppends?.RefuseUnflushed(ErrorCode.NotLeaderOrFollower);
         _followerAppends?.DropUnflushed();
         _state = state.ChangeRole(image, log.LogEndOffset, _assigned.MinInSync, _environment.Now);
-        RunEffects(); // Answers the delayed produces of the last leader epoch, which its LeaderAppends knows.
+        RunEffects(); // This answers the delayed produces of the previous leader epoch, while its LeaderAppends is still in the field.
         if (_state is LeaderState leader) Lead(leader);
         else Follow((FollowerState)_state);
         if (_state is not OfflineState) SetOffline(false);
@@ -376,7 +376,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _disk!.FlushIfDue();
         _keys!.CatchUp(isMaintenance: true);
         if (WritesInBackground(Replica.Maintain.Instance)) return;
-        PublishOffsets(_state); // Retention deletes no records above it.
+        PublishOffsets(_state); // Retention deletes no records above the high watermark.
         var log = _disk.PartitionLog!;
         _disk.TryRun("retention", () => log.ApplyRetention(_environment.NowMs), _ =>
         {
@@ -402,7 +402,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         });
     }
 
-    /// <summary>The replica keeps its role and its waiting requests. Only the files of its log are others.</summary>
+    /// <summary>Switches to the copy of the log. The replica keeps its role and its waiting requests, and only its files change.</summary>
     private void TrySwitchLog()
     {
         var (move, asker) = _switch!.Value;
@@ -467,9 +467,10 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (_replica is not null) _environment.Replicas.Remove(_replica);
         if (_state is not null)
         {
-            _state.EndDelayedRequests(ErrorCode.NotLeaderOrFollower); // The log has not failed, as GoOffline would answer.
+            // GoOffline would answer with a storage error, but the log has not failed.
+            _state.EndDelayedRequests(ErrorCode.NotLeaderOrFollower);
             _state = _state.GoOffline();
-            PublishOffsets(_state); // Closing the log stores it.
+            PublishOffsets(_state); // Closing the log stores the high watermark.
         }
         if (_disk is null || (_state is null && !how.Delete)) Stopped();
         else _disk.Close(how.Delete, Stopped);
@@ -490,8 +491,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             + "Delete the partition's folder while this broker is stopped, and the broker copies the log again."));
     }
 
-    /// <summary>The log has failed: requests get an error, and the controller elects another leader.</summary>
-    /// <param name="isDirectory">The whole data directory has failed, which was logged once for all its replicas.</param>
+    /// <summary>Takes the replica offline after its log has failed. Requests get an error, and the controller elects another
+    /// leader.</summary>
+    /// <param name="isDirectory">True if the whole data directory has failed, which was logged once for all its replicas.</param>
     private void GoOffline(Exception why, bool isDirectory)
     {
         if (!_isOffline && !isDirectory) Log.Offline(_environment.Log, why, _replica!.Partition);
@@ -520,7 +522,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _environment.Offline.Tell(new OfflineReplicas.Changed(_replica!.Id, isOffline, isOnlyFull), Self);
     }
 
-    /// <summary>Does what the state asks for. This must happen before the next message, which may remove a request that an effect
+    /// <summary>Runs the state's effects. This must happen before the next message, which may remove a request that an effect
     /// names.</summary>
     private void RunEffects()
     {
@@ -548,8 +550,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _replica.LogStart = state.LogStart;
     }
 
-    /// <summary>Starts the timer only if no earlier one runs. Most produces are answered long before their deadline, and a timer for each
-    /// would cost more than one that finds nothing to do.</summary>
+    /// <summary>Starts the timer only if no earlier timer runs. Most produces are answered long before their deadline, and a timer for each
+    /// would cost more than one timer that finds nothing to do.</summary>
     private void SetExpiry(TimeSpan deadline)
     {
         if (deadline >= _nextExpiry) return;
@@ -562,7 +564,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         public static readonly Expire Instance = new();
     }
 
-    /// <summary>The disk may have been full or not mounted.</summary>
+    /// <summary>Retries opening the log, because the disk may have been full or not mounted.</summary>
     private sealed record RetryOpen
     {
         public static readonly RetryOpen Instance = new();

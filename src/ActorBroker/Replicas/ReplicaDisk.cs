@@ -25,37 +25,38 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     /// <summary><see cref="Owned"/>, <see cref="Lent"/> or <see cref="Abandoned"/>.</summary>
     private int _ownership;
 
-    /// <summary>The log may be damaged, and no actor has handled the failure.</summary>
+    /// <summary>True if the log may be damaged, and no actor has handled the failure.</summary>
     private bool _hasFailed;
     private Action? _released;
     private bool _isFlushing;
     private bool _writesFail;
 
-    /// <summary>No flush may start, because the log is about to move. Otherwise a busy replica would always have a flush pending.</summary>
+    /// <summary>True if no flush may start, because the log is about to move. Otherwise a busy replica would always have a flush
+    /// pending.</summary>
     private bool _holdsFlushes;
     private bool _isFlushHeld;
 
     /// <summary>Where this replica's work waits for its disk.</summary>
     private DiskQueue _queue = environment.Disks.Of(environment.Logs.DirectoryOf(replica.Partition));
 
-    /// <summary>The reserve of the log's data directory; null until the log is open.</summary>
+    /// <summary>The reserve of the log's data directory, or null until the log is open.</summary>
     private DiskReserve? _reserve;
 
-    /// <summary>The log; null until it is open. The work that opens or moves it sets this on its own thread.</summary>
+    /// <summary>The log, or null until it is open. The work that opens or moves the log sets this property on its own thread.</summary>
     public PartitionLog? PartitionLog { get; private set; }
 
-    /// <summary>The data directory is full, so the replica must write no records.</summary>
+    /// <summary>True if the data directory is full, so that the replica must write no records.</summary>
     public bool IsFull => _reserve is { IsFull: true };
 
-    /// <summary>The log is lent.</summary>
+    /// <summary>True while the log is lent.</summary>
     public bool IsBusy { get; private set; }
 
-    /// <summary>The log is lent and may be closed, so it can't even be read.</summary>
+    /// <summary>True while the log is lent and may be closed, so that it can't even be read.</summary>
     public bool IsMoving { get; private set; }
 
     public bool IsIdle => !IsBusy && !_isFlushing;
 
-    /// <summary>The background work has ended. To the replica's actor, which passes it to <see cref="Complete"/>.</summary>
+    /// <summary>Reports the end of background work to the replica's actor, which passes it to <see cref="Complete"/>.</summary>
     public sealed record WorkDone(string Name, Action<Exception?> Completed, Exception? Failure);
 
     public void Open(LogConfig config, Action<Exception?> completed) => Run(
@@ -76,8 +77,8 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
         if (!PartitionLog!.IsOffline) Flush();
     }
 
-    /// <summary>Replaces the log by its copy in another data directory. If that fails, the log is opened again where it is.</summary>
-    /// <param name="completed">Gets whether the log has moved, and the failure of the move.</param>
+    /// <summary>Replaces the log with its copy in another data directory. If that fails, the log is opened again where it is.</summary>
+    /// <param name="completed">Receives whether the log has moved, and the failure of the move.</param>
     public void Move(ILogMove move, Action<bool, Exception?> completed)
     {
         var (old, hasMoved, cause) = (PartitionLog!, false, default(Exception));
@@ -121,7 +122,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
             {
                 work();
             }
-            catch (Exception e) // Complete handles it, on the actor's thread.
+            catch (Exception e) // Complete handles the failure, on the actor's thread.
             {
                 failure = e;
                 _hasFailed = true;
@@ -137,8 +138,8 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
         });
     }
 
-    /// <summary>As <see cref="Run"/>, for work that is repeated later if it fails.</summary>
-    /// <param name="completed">Gets whether the work succeeded.</param>
+    /// <summary>Works like <see cref="Run"/>, for work that is retried later if it fails.</summary>
+    /// <param name="completed">Receives whether the work succeeded.</param>
     public void TryRun(string name, Action work, Action<bool> completed) => Run(name, work, failure =>
     {
         if (failure is not null && !TakesOffline(failure)) Log.WorkFailed(environment.Log, failure, replica.Partition, name);
@@ -211,7 +212,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     }
 
     /// <summary>Takes the replica offline if the failure makes its log, or the whole data directory, unusable.</summary>
-    /// <returns>Whether it did.</returns>
+    /// <returns>True if the replica was taken offline.</returns>
     public bool TakesOffline(Exception failure)
     {
         if (LogStorageException.IsFull(failure)) _reserve?.SetFull();
@@ -246,9 +247,10 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
         });
     }
 
-    /// <summary>The actor has ended. Releases the log now, or when the work that has it ends.</summary>
-    /// <param name="hasFailed">The actor failed, so the log may be damaged.</param>
-    /// <param name="released">Runs then, on any thread. Until then the work may write from the buffers of staged requests.</param>
+    /// <summary>Releases the log after the actor has ended: now, or when the work that has the log ends.</summary>
+    /// <param name="hasFailed">True if the actor failed, so that the log may be damaged.</param>
+    /// <param name="released">Runs after the release, on any thread. Until then the work may write from the buffers of staged
+    /// requests.</param>
     public void Abandon(bool hasFailed, Action released)
     {
         _released = released;

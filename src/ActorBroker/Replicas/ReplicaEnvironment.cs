@@ -12,29 +12,29 @@ namespace ActorBroker.Replicas;
 internal sealed record ReplicaEnvironment(
     BrokerId Broker, LocalReplicas Replicas, IDataDirectories Logs, DiskQueues Disks, TimeProvider Time, ILogger Log)
 {
-    /// <summary><see cref="Fetching.ReplicaFetchers"/>.</summary>
+    /// <summary>The <see cref="Fetching.ReplicaFetchers"/> actor.</summary>
     public IActorRef Fetchers { get; init; } = ActorRefs.Nobody;
 
-    /// <summary><see cref="AlterPartitionManager"/>.</summary>
+    /// <summary>The <see cref="AlterPartitionManager"/> actor.</summary>
     public IActorRef AlterPartition { get; init; } = ActorRefs.Nobody;
 
-    /// <summary><see cref="Transactions.TransactionCoordinators"/>, which also finds those of other brokers.</summary>
+    /// <summary>The <see cref="Transactions.TransactionCoordinators"/> actor, which also finds the coordinators on other brokers.</summary>
     public IActorRef Transactions { get; init; } = ActorRefs.Nobody;
 
-    /// <summary><see cref="OfflineReplicas"/>.</summary>
+    /// <summary>The <see cref="OfflineReplicas"/> actor.</summary>
     public IActorRef Offline { get; init; } = ActorRefs.Nobody;
 
-    /// <summary>Null: nothing is throttled.</summary>
+    /// <summary>The replication quotas, or null if nothing is throttled.</summary>
     public ReplicationQuotas? Quotas { get; init; }
 
-    /// <summary>Whether a broker is registered and not fenced. Others can't be in sync.</summary>
+    /// <summary>Returns whether a broker is registered and not fenced. Other brokers can't be in sync.</summary>
     public Func<BrokerId, bool> IsActive { get; init; } = static _ => true;
 
-    /// <summary>Whether a broker has stopped sending fetches.</summary>
+    /// <summary>Returns whether a broker has stopped sending fetches.</summary>
     public Func<BrokerId, bool> IsSilent { get; } = Replicas.Followers.IsSilent;
 
-    /// <summary>Racks of the active brokers, if consumers read from the nearest replica (<c>replica.selector.class</c>); null:
-    /// they read from the leader.</summary>
+    /// <summary>Returns the rack of an active broker, if consumers read from the nearest replica (<c>replica.selector.class</c>). It is
+    /// null if they read from the leader.</summary>
     public Func<BrokerId, string?>? RackOf { get; init; }
 
     /// <summary>Limits the files that fetches keep open.</summary>
@@ -42,10 +42,10 @@ internal sealed record ReplicaEnvironment(
 
     public RepeatedEvent ShortOfHandles { get; } = new(Time);
 
-    /// <summary><c>replica.lag.time.max.ms</c>.</summary>
+    /// <summary>The value of <c>replica.lag.time.max.ms</c>.</summary>
     public TimeSpan MaxLag { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Time since some start, the same for all replicas.</summary>
+    /// <summary>The time since an arbitrary start, which is the same for all replicas.</summary>
     public TimeSpan Now => Time.GetElapsedTime(0);
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -58,10 +58,11 @@ internal interface IDataDirectories
     /// <exception cref="LogStorageException">The disk has failed.</exception>
     PartitionLog Open(TopicPartition partition, TopicId topic, LogConfig config);
 
-    /// <summary>The data directory of the partition; empty: it has none yet, or there is only one. Does not block.</summary>
+    /// <summary>Returns the data directory of the partition, or an empty string if none is chosen yet. Does not block.</summary>
     string DirectoryOf(TopicPartition partition) => "";
 
-    /// <summary>Knows whether the data directory of the partition is full; null: the partition has none yet. Does not block.</summary>
+    /// <summary>Returns the reserve that shows whether the partition's data directory is full, or null if the partition has no directory
+    /// yet. Does not block.</summary>
     DiskReserve? ReserveOf(TopicPartition partition) => null;
 
     /// <summary>Returns whether the whole data directory of the partition has failed. No log in it can be used until the broker
@@ -80,7 +81,7 @@ internal interface ILogMove
 
     /// <summary>Closes the log, copies the rest, and makes the copy the partition's folder. The caller must own the log, and open it again
     /// if it is closed. May block.</summary>
-    /// <returns>False: the copy lags behind again, or was given up. The log is still open.</returns>
-    /// <exception cref="LogStorageException">The partition may have either folder.</exception>
+    /// <returns>False if the copy lags behind again, or was given up. The log is then still open.</returns>
+    /// <exception cref="LogStorageException">The switch has failed, and the partition may have either folder.</exception>
     bool Switch();
 }

@@ -14,13 +14,13 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
 {
     private readonly TicketTable<ReadRequest> _delayed = new();
 
-    /// <summary>Not kept in a field, because the log may move to another directory.</summary>
+    /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
     private PartitionLog PartitionLog => disk.PartitionLog!;
 
-    /// <summary>Followers that are not in sync count against the broker's quota (KIP-73).</summary>
+    /// <summary>True if followers that are not in sync count against the broker's quota (KIP-73).</summary>
     public bool ThrottlesFollowers { get; set; }
 
-    /// <summary>Fetches that wait for more records.</summary>
+    /// <summary>The number of fetches that wait for more records.</summary>
     public int DelayedCount => _delayed.Count;
 
     public void Read(ReplicaState state, ReadRequest read)
@@ -32,21 +32,21 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (error is ErrorCode.None or ErrorCode.OffsetOutOfRange && read.KnownEpoch.IsNone
             && (read.From > state.LogEnd || read.LastFetchedEpoch > state.LeaderEpoch) && !environment.Replicas.Lease.IsConfirmed)
             error = ErrorCode.NotLeaderOrFollower;
-        // Before the offset is out of range: the log of a follower that diverges may be longer than this one.
+        // Divergence takes precedence over an offset out of range, because the log of a diverging follower may be longer than this log.
         if (error is ErrorCode.None or ErrorCode.OffsetOutOfRange && Diverges(read)) error = ErrorCode.None;
         else if (error == ErrorCode.None) error = Find(state, read, upTo);
         if (read.Range is { IsInMemory: false }) LoadAndAnswer(state, read, upTo);
         else read.Answer(error, state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart, upTo);
     }
 
-    /// <summary>The fetch waits for more records.</summary>
+    /// <summary>Lets the fetch wait for more records.</summary>
     public void Delay(ReplicaState state, ReadRequest read)
     {
         read.Ticket = _delayed.Add(read);
         state.DelayFetch(read.Ticket, read.SeenUpTo, read.KnownEpoch, read.ReadsToLogEnd, read.MayReadFollower);
     }
 
-    /// <summary>The fetch waits no longer. No effect if it did not wait.</summary>
+    /// <summary>Ends the wait of a fetch. This has no effect if the fetch did not wait.</summary>
     public void EndDelay(ReplicaState state, ReadRequest read)
     {
         if (read.Ticket.IsNone) return;
@@ -54,10 +54,10 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         Take(read.Ticket);
     }
 
-    /// <summary>A delayed fetch can read so many bytes more.</summary>
+    /// <summary>Reports to a delayed fetch that it can read this many more bytes.</summary>
     public void Progress(Ticket fetch, long bytes) => _delayed[fetch].Progress(bytes);
 
-    /// <summary>A delayed fetch must read again and waits no longer.</summary>
+    /// <summary>Ends the wait of a delayed fetch, which must read again.</summary>
     public void ReadAgain(Ticket fetch) => Take(fetch).Progress(long.MaxValue);
 
     private ReadRequest Take(Ticket fetch)
@@ -67,7 +67,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         return read;
     }
 
-    /// <summary>Compares the reader's log with this one by the epoch of its last record.</summary>
+    /// <summary>Compares the reader's log with this replica's log by the epoch of the reader's last record.</summary>
     private bool Diverges(ReadRequest read)
     {
         if (read.LastFetchedEpoch.IsNone) return false;
@@ -102,7 +102,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         return !leader.IsInSync(read.Follower) && quotas.Leader.WaitAt(environment.Now) > TimeSpan.Zero;
     }
 
-    /// <summary>Another replica is nearer to the consumer, which gets its id instead of records (KIP-392).</summary>
+    /// <summary>Checks whether another replica is nearer to the consumer, which then gets that replica's id instead of records
+    /// (KIP-392).</summary>
     private bool HasPreferredReplica(LeaderState leader, ReadRequest read)
     {
         if (read.Rack.Length == 0 || !read.MayReadFollower || environment.RackOf is not { } rackOf) return false;
@@ -128,7 +129,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
                 ? PartitionLog.TryReadCommitted(read.From, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted)
                 : PartitionLog.TryRead(read.From, upTo, read.MaxBytes, read.MinOneBatch, out range);
             if (!isFound) return ErrorCode.OffsetOutOfRange;
-            // Groups' offsets are loaded even then: an empty answer means that the log ends.
+            // A coordinator's replay ignores the limit of file handles, because it treats an empty answer as the log's end.
             if (!read.ToLogEnd && range.Handle is { } file && !environment.Handles.AllowsFetch(file))
             {
                 // The client fetches again. By then other fetches have closed their files, and this file gets a lower handle.
@@ -145,7 +146,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         {
             Log.ReadFailed(environment.Log, e, replica.Partition, read.From);
             read.IsDamaged = LogStorageException.KindOf(e) == LogStorageFailure.Damaged;
-            replica.Actor.Tell(new Replica.StorageFailed(e), replica.Actor); // As a message, because the log may be lent now.
+            // The failure is sent as a message, because the log may be lent now.
+            replica.Actor.Tell(new Replica.StorageFailed(e), replica.Actor);
             return ErrorCode.KafkaStorageError;
         }
     }
@@ -156,8 +158,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         return ErrorCode.None;
     }
 
-    /// <summary>The records have left the page cache. Loads them on a thread that may wait for the disk, so that the thread that
-    /// sends them does not wait.</summary>
+    /// <summary>Loads records that have left the page cache on a thread that may wait for the disk, so that the thread that sends them does
+    /// not wait.</summary>
     private void LoadAndAnswer(ReplicaState state, ReadRequest read, Offset upTo)
     {
         var range = read.Range!;
@@ -170,7 +172,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
             {
                 range.Load();
             }
-            catch (Exception e) // Of any type: the reader needs an answer.
+            catch (Exception e) // The reader needs an answer after any exception.
             {
                 Log.ReadFailed(environment.Log, e, replica.Partition, read.From);
                 replica.Actor.Tell(new Replica.StorageFailed(e), ActorRefs.NoSender);

@@ -8,9 +8,8 @@ internal static class ReplicaRequests
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>
-    /// Returns the replica's answer, or that of <paramref name="failed"/> if this broker has no such replica or it does not answer in time.
-    /// </summary>
+    /// <summary>Returns the replica's answer, or the result of <paramref name="failed"/> if this broker has no such replica, has no lease,
+    /// or gets no answer in time.</summary>
     public static async Task<T> AskAsync<T>(
         this LocalReplicas replicas, string topic, int partition, object question, Func<ErrorCode, T> failed, int timeoutMs = 0)
     {

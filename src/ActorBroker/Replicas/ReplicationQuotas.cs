@@ -8,14 +8,14 @@ namespace ActorBroker.Replicas;
 /// <summary>A broker's quotas for throttled replicas (KIP-73) and for logs that move (KIP-113), from its dynamic configs.</summary>
 internal sealed class ReplicationQuotas(BrokerId broker, BrokerSettings settings)
 {
-    /// <summary><c>leader.replication.throttled.rate</c>: for bytes that followers fetch from this broker.</summary>
+    /// <summary>Limits the bytes that followers fetch from this broker (<c>leader.replication.throttled.rate</c>).</summary>
     public RateQuota Leader { get; } = new();
 
-    /// <summary><c>follower.replication.throttled.rate</c>: for bytes that this broker fetches.</summary>
+    /// <summary>Limits the bytes that this broker fetches (<c>follower.replication.throttled.rate</c>).</summary>
     public RateQuota Follower { get; } = new();
 
-    /// <summary><c>replica.alter.log.dirs.io.max.bytes.per.second</c>: for bytes that move between this broker's data
-    /// directories.</summary>
+    /// <summary>Limits the bytes that move between this broker's data directories
+    /// (<c>replica.alter.log.dirs.io.max.bytes.per.second</c>).</summary>
     public RateQuota Moves { get; } = new();
 
     public void Update(MetadataImage image)

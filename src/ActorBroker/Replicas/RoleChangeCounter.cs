@@ -2,8 +2,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>Counts the replicas that became leader or follower, so that the log has one line for thousands of them. Safe for
-/// several threads.</summary>
+/// <summary>Counts the replicas that became leader or follower, so that the log has one line for thousands of them. Thread-safe.</summary>
 internal sealed class RoleChangeCounter
 {
     private readonly Lock _gate = new();

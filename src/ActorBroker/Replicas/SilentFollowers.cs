@@ -5,11 +5,9 @@ using Akka.Actor;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>
-/// <c>/user/broker/silent-followers</c>: makes leaders check their ISR when a follower's broker sends no fetches at all. The controller
-/// still hears that broker, so the link between the two is cut, and writes need not wait for <c>replica.lag.time.max.ms</c> as they do in
-/// Kafka.
-/// </summary>
+/// <summary><c>/user/broker/silent-followers</c>: makes leaders check their ISR when a follower's broker sends no fetches at all. The
+/// controller still receives that broker's heartbeats, so the link between the two brokers is cut, and writes need not wait for
+/// <c>replica.lag.time.max.ms</c> as they do in Kafka.</summary>
 internal sealed class SilentFollowers : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -19,7 +17,7 @@ internal sealed class SilentFollowers : ReceiveActor, IWithTimers
 
     private sealed record Check;
 
-    /// <param name="limit">For how long a broker may send no fetch.</param>
+    /// <param name="limit">How long a broker may send no fetch.</param>
     public static Props Props(BrokerId self, TimeSpan limit, LocalReplicas replicas) =>
         Akka.Actor.Props.Create(() => new SilentFollowers(self, limit, replicas));
 
@@ -29,7 +27,7 @@ internal sealed class SilentFollowers : ReceiveActor, IWithTimers
         var checks = (int)Math.Min(Math.Ceiling(limit / Interval), int.MaxValue);
         Receive<Check>(_ =>
         {
-            // Without a controller this broker may be the one that is cut off.
+            // Without a controller, this broker itself may be cut off.
             var image = replicas.Metadata.Current;
             if (!replicas.Followers.Check(replicas.Metadata.Controller.IsNone ? [] : InSyncIn(image), checks)) return;
             foreach (var replica in replicas.All)

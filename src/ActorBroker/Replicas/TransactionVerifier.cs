@@ -4,21 +4,19 @@ using Akka.Actor;
 
 namespace ActorBroker.Replicas;
 
-/// <summary>
-/// Before the first batch of a transaction is appended, asks the transaction's coordinator whether the partition belongs to it (KIP-890). A
-/// batch that arrives after the end of its transaction would otherwise begin another one, which never ends. One of a
-/// <see cref="LeaderAppends"/>.
-/// </summary>
+/// <summary>Before the first batch of a transaction is appended, asks the transaction's coordinator whether the partition belongs to it
+/// (KIP-890). A batch that arrives after the end of its transaction would otherwise begin another transaction, which never ends. Each
+/// <see cref="LeaderAppends"/> has one verifier.</summary>
 internal sealed class TransactionVerifier(ReplicaEnvironment environment, ReplicaDisk disk, IActorRef replica)
 {
-    /// <summary>Clients try again.</summary>
+    /// <summary>After this time the batches are refused, and clients retry them.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>By producer id, the batches that wait for the coordinator, in the order of their arrival.</summary>
+    /// <summary>The batches that wait for the coordinator, by producer id and in the order of their arrival.</summary>
     private readonly Dictionary<long, Queue<AppendRequest>> _waiting = [];
 
-    /// <summary>To the replica's actor itself.</summary>
-    /// <param name="Waiting">Identifies the question.</param>
+    /// <summary>The coordinator's answer, as a message to the replica's actor.</summary>
+    /// <param name="Waiting">Identifies the request that is answered.</param>
     public sealed record Verified(Queue<AppendRequest> Waiting, long ProducerId, short Epoch, ErrorCode Error);
 
     /// <returns>Whether the batch waits until <see cref="Take"/>.</returns>
@@ -43,7 +41,7 @@ internal sealed class TransactionVerifier(ReplicaEnvironment environment, Replic
         return true;
     }
 
-    /// <returns>Empty: the batches have been refused or taken meanwhile.</returns>
+    /// <returns>The batches, or none if they have been refused or taken meanwhile.</returns>
     public IReadOnlyCollection<AppendRequest> Take(Verified verified)
     {
         if (!_waiting.TryGetValue(verified.ProducerId, out var waiting) || waiting != verified.Waiting) return [];
@@ -51,9 +49,10 @@ internal sealed class TransactionVerifier(ReplicaEnvironment environment, Replic
         return waiting;
     }
 
-    /// <summary>The producer's transaction has ended. The coordinator may have confirmed the waiting batches before, so its answer does not
-    /// count.</summary>
-    /// <returns>Batches that must be verified again. If they add their partition, their epoch shows the transaction (KIP-890).</returns>
+    /// <summary>Removes the waiting batches when the producer's transaction has ended. The coordinator may have confirmed them before, so
+    /// its answer does not count.</summary>
+    /// <returns>The batches that must be verified again. Batches that add their partition keep waiting, because their epoch identifies the
+    /// transaction (KIP-890).</returns>
     public IReadOnlyCollection<AppendRequest> TakeAtMarker(long producerId)
     {
         if (!_waiting.TryGetValue(producerId, out var waiting) || waiting.Peek().AddsPartition) return [];

@@ -19,7 +19,7 @@ internal sealed class UndeliveredRequests : ReceiveActor
     {
         Receive<DeadLetter>(letter =>
         {
-            // An answer to a reader that has stopped meanwhile.
+            // This is an answer to a reader that has stopped meanwhile.
             if (letter.Message is ReadRequest { IsAnswered: true } read) read.Release();
             else Refuse(letter.Message, ErrorCode.NotLeaderOrFollower, letter.Sender);
         });

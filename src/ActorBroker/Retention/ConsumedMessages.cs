@@ -12,13 +12,14 @@ internal partial interface IConsumedMessage;
 /// <summary>The messages between <see cref="ConsumedRecords"/> and the coordinators of groups, which may be on another broker.</summary>
 internal static class ConsumedMessages
 {
-    /// <summary>To the coordinator of a partition of <c>__consumer_offsets</c> or <c>__share_group_state</c>: how far have its groups
-    /// consumed these topics? Answered by <see cref="ConsumedFound"/>, or not at all if it does not know that at the moment.</summary>
-    /// <param name="Check">The answer has it too.</param>
+    /// <summary>Asks the coordinator of a partition of <c>__consumer_offsets</c> or <c>__share_group_state</c> how far its groups have
+    /// consumed these topics. The coordinator answers with <see cref="ConsumedFound"/>, or not at all if it does not know that at the
+    /// moment.</summary>
+    /// <param name="Check">The number of the check, which the answer repeats.</param>
     [Message("find")]
     public sealed record FindConsumed(long Check, int Partition, ImmutableArray<TopicId> Topics) : IConsumedMessage;
 
-    /// <param name="Topics">Those in which the coordinator's groups have offsets.</param>
+    /// <param name="Topics">The topics in which the coordinator's groups have offsets.</param>
     [Message("consumed")]
     public sealed record ConsumedFound(long Check, ImmutableArray<ConsumedTopic> Topics) : IConsumedMessage;
 }

@@ -8,8 +8,8 @@ using static ActorBroker.Retention.ConsumedMessages;
 
 namespace ActorBroker.Retention;
 
-/// <summary>Asks all groups of a coordinator how far they have consumed some topics. The last group that answers sends the result. If one
-/// does not answer, there is no result, and no record is deleted until the next check.</summary>
+/// <summary>Asks all groups of a coordinator how far they have consumed some topics. The last group that answers sends the result. If a
+/// group does not answer, there is no result, and no record is deleted until the next check.</summary>
 internal sealed class ConsumedQuery
 {
     private readonly Lock _gate = new();
@@ -22,7 +22,7 @@ internal sealed class ConsumedQuery
     private ConsumedQuery(FindConsumed find, IActorRef asker, MetadataImage image, int groups) =>
         (_find, _asker, _image, _missing) = (find, asker, image, groups);
 
-    /// <param name="asker">Gets <see cref="ConsumedFound"/>.</param>
+    /// <param name="asker">Receives <see cref="ConsumedFound"/>.</param>
     public static void Send(FindConsumed find, IActorRef asker, MetadataImage image, IReadOnlyDictionary<string, IActorRef> groups)
     {
         if (groups.Count == 0) asker.Tell(new ConsumedFound(find.Check, []));
@@ -45,7 +45,7 @@ internal sealed class ConsumedQuery
     {
         public override void Read(Group? group)
         {
-            if (group is not null) all.Add(group); // Null: it is being deleted, or another broker will coordinate it.
+            if (group is not null) all.Add(group); // A null group is being deleted, or another broker will coordinate it.
         }
 
         public override void Refuse(ErrorCode error) { }

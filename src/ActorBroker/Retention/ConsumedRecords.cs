@@ -10,11 +10,9 @@ using static ActorBroker.Retention.ConsumedMessages;
 
 namespace ActorBroker.Retention;
 
-/// <summary>
-/// <c>/user/broker/consumed-records</c>: deletes the records of topics with <c>retention.consumed=true</c> that all groups have, in the
-/// partitions that this broker leads. For each check it asks the coordinators of all groups. It deletes nothing until all have answered,
-/// and keeps nothing from one check to the next, so any leader can continue.
-/// </summary>
+/// <summary><c>/user/broker/consumed-records</c>: deletes the records of topics with <c>retention.consumed=true</c> that all groups have
+/// consumed, in the partitions that this broker leads. For each check it asks the coordinators of all groups. It deletes nothing until all
+/// have answered, and keeps nothing from one check to the next, so any leader can continue.</summary>
 internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 {
     private readonly BrokerId _self;
@@ -28,9 +26,9 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 
     private sealed record Check;
 
-    /// <param name="groupsAt">The coordinators of consumer groups on a broker; null: its node is not known.</param>
-    /// <param name="sharesAt">The same for share groups.</param>
-    /// <param name="interval"><c>log.retention.check.interval.ms</c>.</param>
+    /// <param name="groupsAt">Returns the coordinators of consumer groups on a broker, or null if its node is not known.</param>
+    /// <param name="sharesAt">Does the same for share groups.</param>
+    /// <param name="interval">The value of <c>log.retention.check.interval.ms</c>.</param>
     public static Props Props(
         BrokerId self, MetadataCache metadata, LocalReplicas replicas, Func<BrokerId, ICanTell?> groupsAt,
         Func<BrokerId, ICanTell?> sharesAt, TimeSpan interval) =>
@@ -58,7 +56,7 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
                 if (--_missing == 0) Delete();
             },
             found => found.Check == _check);
-        ReceiveAny(static _ => { }); // Late answers, and those of replicas: after a failure, the next check tries again.
+        ReceiveAny(static _ => { }); // Late answers and the answers of replicas are ignored. After a failure, the next check tries again.
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
@@ -70,7 +68,7 @@ internal sealed class ConsumedRecords : ReceiveActor, IWithTimers
 
     private bool IsLed(PartitionImage partition) => partition.Leader == _self;
 
-    /// <param name="coordinators">Null: there are no such groups yet.</param>
+    /// <param name="coordinators">The coordinators' topic, or null if there are no such groups yet.</param>
     private void Ask(TopicImage? coordinators, Func<BrokerId, ICanTell?> brokerAt)
     {
         foreach (var partition in coordinators?.Partitions ?? [])

@@ -35,7 +35,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
     /// <summary>Reads the records again that are due next.</summary>
     private readonly LogReader _copier;
 
-    /// <summary>The broker's count of waiting records has this many records of the partition.</summary>
+    /// <summary>The number of this partition's records in the broker's count of waiting records.</summary>
     private int _counted;
 
     private sealed record Trim;
@@ -83,7 +83,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
         _environment.Waiting.Add(_log.Topic, schedulers: -1, -_counted);
     }
 
-    /// <summary>Calls the machine, and carries out its effects.</summary>
+    /// <summary>Calls the machine, and runs its effects.</summary>
     private void Step(Action<SchedulerMoment> call)
     {
         var started = _environment.Time.GetElapsedTime(0);

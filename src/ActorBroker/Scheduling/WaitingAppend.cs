@@ -11,18 +11,19 @@ namespace ActorBroker.Scheduling;
 /// The batch goes there whole, also with records that are due at once, so the producer's sequences have no gaps, and the log recognizes a
 /// repeated batch.
 /// </summary>
-/// <remarks>The header's timestamps get another meaning there: the first one is when the broker received the batch, the maximum is when
-/// records without a header are due.</remarks>
+/// <remarks>The header's timestamps get another meaning there: the first timestamp is when the broker received the batch, and the maximum
+/// is when records without a header are due.</remarks>
 internal sealed class WaitingAppend(AppendRequest producer) : AppendRequest(AppendOrigin.Delayed)
 {
-    /// <summary>Limits a batch, and a record without compression, because the scheduler keeps the next records in memory.</summary>
+    /// <summary>Limits the size of a batch, and of an uncompressed record, because the scheduler keeps the next records in
+    /// memory.</summary>
     private const int MaxBytes = 1_048_588;
 
-    /// <summary>A batch without compression never has so many records. With more, one small batch could exceed
-    /// <c>scheduled.records.max</c> many times over.</summary>
+    /// <summary>An uncompressed batch never has this many records. With more, one small batch could exceed <c>scheduled.records.max</c>
+    /// many times over.</summary>
     private const int MaxRecords = 200_000;
 
-    /// <param name="request">Has passed the topic's other rules.</param>
+    /// <param name="request">The producer's request, which has passed the topic's other rules.</param>
     /// <returns>Null if the batch can't wait. The request is refused then.</returns>
     public static WaitingAppend? Of(AppendRequest request, long nowMs, long delayMs)
     {
@@ -40,7 +41,7 @@ internal sealed class WaitingAppend(AppendRequest producer) : AppendRequest(Appe
     protected override void Answered()
     {
         if (Error == ErrorCode.None) producer.Appended(Offset.None, Offset.None);
-        // The producer has the right leader. It only has to wait until the other partition has one.
+        // The producer has the right leader. It only has to wait until the other partition has a leader.
         else producer.Refused(Error == ErrorCode.NotLeaderOrFollower ? ErrorCode.NotEnoughReplicas : Error, Message);
     }
 

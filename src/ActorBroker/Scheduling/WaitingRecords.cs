@@ -7,7 +7,7 @@ namespace ActorBroker.Scheduling;
 /// <summary>Counts the delayed records in the partitions that this broker leads, and limits them. Thread-safe.</summary>
 /// <remarks>While fewer than the maximum wait, each topic may add records. Above it, only a topic that has less than its equal share may.
 /// So one topic can't shut out the others, and all topics together have at most twice the maximum.</remarks>
-/// <param name="max"><c>scheduled.records.max</c>.</param>
+/// <param name="max">The value of <c>scheduled.records.max</c>.</param>
 internal sealed class WaitingRecords(int max)
 {
     private readonly Lock _changes = new();
@@ -18,7 +18,7 @@ internal sealed class WaitingRecords(int max)
 
     public long Count => Volatile.Read(ref _count);
 
-    /// <summary>The numbers by the internal topics in which records wait.</summary>
+    /// <summary>The number of waiting records in each internal topic that has any.</summary>
     public IEnumerable<(TopicId Topic, long Records)> ByTopic =>
         _topics.Where(static each => each.Value.Records > 0).Select(static each => (each.Key, each.Value.Records));
 
@@ -37,7 +37,7 @@ internal sealed class WaitingRecords(int max)
         }
     }
 
-    /// <summary>Returns the error for a further batch of the topic; none: the batch may wait.</summary>
+    /// <summary>Returns the error for a further batch of the topic, or none if the batch may wait.</summary>
     public BatchError Admit(TopicId topic)
     {
         var all = Count;

@@ -14,7 +14,7 @@ internal static partial class AuditLog
 {
     public const string Category = "ActorBroker.Audit";
 
-    /// <summary>Characters of a name that a client has chosen.</summary>
+    /// <summary>The most characters that are logged of a name that a client has chosen.</summary>
     private const int MaxLength = 300;
 
     public static void Denied(RequestContext context, Right right, string name)
@@ -23,7 +23,7 @@ internal static partial class AuditLog
         Denied(context.Audit, Printable($"{context.Principal}"), context.Client.Address, right.Operation, right.Type, Printable(name));
     }
 
-    /// <summary>Logs each change of a command, also the refused ones.</summary>
+    /// <summary>Logs each change of a command, including the refused changes.</summary>
     public static void Changed(RequestContext context, ControllerCommand command, ControllerAnswer answer)
     {
         foreach (var (what, verdict) in ChangesOf(command, answer)) Changed(context, what, verdict.Error);
@@ -42,7 +42,7 @@ internal static partial class AuditLog
         UsesDashboard(log, new KafkaPrincipal(KafkaPrincipal.User, Printable(user)), address);
 
     /// <param name="user">The name that the client has given.</param>
-    /// <param name="count">Failed logins since the last line.</param>
+    /// <param name="count">The number of failed logins since the last line.</param>
     public static void LoginFailed(ILogger log, string user, string address, int count) =>
         LoginFailed(log, new KafkaPrincipal(KafkaPrincipal.User, Printable(user)), address, count);
 
@@ -91,7 +91,7 @@ internal static partial class AuditLog
     private static string TextOf(Acl acl) =>
         $"{acl.PermissionType} {acl.Principal} {acl.Operation} on {acl.PatternType} {acl.ResourceType} {acl.ResourceName} from {acl.Host}";
 
-    /// <summary>Names may have any characters and length, but a log line must stay one.</summary>
+    /// <summary>Names may have any characters and length, but a log entry must stay one line.</summary>
     private static string Printable(string text) =>
         string.Concat((text.Length <= MaxLength ? text : text[..MaxLength] + "...").Select(static c => char.IsControl(c) ? '?' : c));
 }

@@ -41,7 +41,7 @@ internal static class DistinguishedName
             : $"{type}=#{Convert.ToHexStringLower(element.PeekEncodedValue().Span)}";
     }
 
-    /// <returns>Null: the value is no text, and has not been read.</returns>
+    /// <returns>Null if the value is not text. It has not been read then.</returns>
     private static string? TextOf(AsnReader value) => value.PeekTag() is { TagClass: TagClass.Universal } tag
         ? (UniversalTagNumber)tag.TagValue switch
         {
@@ -53,7 +53,7 @@ internal static class DistinguishedName
         }
         : null;
 
-    /// <summary>As Java does, which escapes more characters than the RFC demands.</summary>
+    /// <summary>Escapes as Java does, which escapes more characters than the RFC demands.</summary>
     private static string Escape(string value)
     {
         var (first, end) = (value.Length - value.AsSpan().TrimStart(' ').Length, value.AsSpan().TrimEnd(' ').Length);

@@ -19,24 +19,24 @@ internal sealed class Login(SaslOptions options, UserDirectory users, TokenCheck
     private string _mechanism = "";
     private (long Since, TimeSpan Length)? _session;
 
-    /// <summary>Null until the client has logged in.</summary>
+    /// <summary>The logged-in user, or null until the client has logged in.</summary>
     public KafkaPrincipal? Principal { get; private set; }
 
-    /// <summary>Why the connection must end; null: it may go on.</summary>
+    /// <summary>Why the connection must end, or null if it may continue.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>The next frame is a token without a header, because the client has sent version 0 of SaslHandshake.</summary>
+    /// <summary>True if the next frame is a token without a header, because the client has sent version 0 of SaslHandshake.</summary>
     public bool ExpectsToken { get; private set; }
 
-    /// <summary>Bytes of a request before the login.</summary>
+    /// <summary>The largest request before the login, in bytes.</summary>
     public int MaxReceiveBytes => options.MaxReceiveBytes;
 
-    /// <summary>May the client send a request of this API now?</summary>
+    /// <summary>Returns whether the client may send a request of this API now.</summary>
     public bool Allows(ApiKey key) => key is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate
         || (Principal is not null && (_session is not { } session || time.GetElapsedTime(session.Since) < session.Length));
 
-    /// <summary>The client chooses a mechanism.</summary>
-    /// <param name="sendsTokens">The client sends its tokens without headers.</param>
+    /// <summary>Starts the exchange with the mechanism that the client has chosen.</summary>
+    /// <param name="sendsTokens">True if the client sends its tokens without headers.</param>
     public SaslHandshakeResponse Begin(string mechanism, bool sendsTokens)
     {
         string[] allowed = [.. options.Mechanisms];
@@ -67,10 +67,10 @@ internal sealed class Login(SaslOptions options, UserDirectory users, TokenCheck
         return new(ErrorCode.SaslAuthenticationFailed, WrongPassword, []);
     }
 
-    /// <summary>The name of a user may have any length, and a stranger must not fill the log.</summary>
+    /// <summary>The name of a user may have any length, and an attacker must not fill the log.</summary>
     private static string Shorten(string why) => why[..Math.Min(why.Length, 200)];
 
-    /// <returns>The session's lifetime, 0 if it has no end; null: the user is another one than before.</returns>
+    /// <returns>The session's lifetime, 0 if the session has no end, or null if the user differs from the earlier login.</returns>
     private TimeSpan? Accept(SaslStep.Accepted accepted)
     {
         var principal = new KafkaPrincipal(KafkaPrincipal.User, accepted.User);

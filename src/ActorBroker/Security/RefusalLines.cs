@@ -10,13 +10,13 @@ internal sealed class RefusalLines(TimeProvider time)
 {
     private const int LinesInTenSeconds = 100;
 
-    /// <summary>The limits start again above this number of users, because an identity provider may have any number of them.</summary>
+    /// <summary>The limits are reset above this number of users, because an identity provider may have any number of them.</summary>
     private const int MaxUsers = 10_000;
 
     private readonly ConcurrentDictionary<KafkaPrincipal, RepeatedEvent> _byUser = new();
 
     /// <param name="omitted">The user's refusals without a line since the last line.</param>
-    /// <returns><c>true</c>: this refusal gets a line.</returns>
+    /// <returns>True if this refusal gets a line.</returns>
     public bool Admits(KafkaPrincipal principal, out int omitted)
     {
         if (_byUser.Count > MaxUsers) _byUser.Clear();

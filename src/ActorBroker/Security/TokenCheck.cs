@@ -11,7 +11,7 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
 {
     private const int MaxKeysBytes = 1 << 20;
 
-    /// <summary>A token with an unknown key may be signed by a new one. So strangers can cause one request to the provider in this
+    /// <summary>A token with an unknown key may be signed by a new key. So an attacker can cause one request to the provider in this
     /// time.</summary>
     private static readonly TimeSpan ShortestRefresh = TimeSpan.FromSeconds(10);
 
@@ -24,7 +24,7 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
     private long? _read;
     private volatile bool _missed;
 
-    /// <summary>Reads the provider's keys again if they are old, or if the last check has missed one.</summary>
+    /// <summary>Reads the provider's keys again if they are old, or if a check has missed a key.</summary>
     public async ValueTask PrepareAsync()
     {
         if (!IsDue) return;
@@ -47,7 +47,7 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
         }
         finally
         {
-            _read = time.GetTimestamp(); // Not before the end: other clients must wait for the first keys.
+            _read = time.GetTimestamp(); // The time is set only at the end, because other clients must wait for the first keys.
             _turn.Release();
         }
     }
@@ -57,7 +57,7 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
 
     public SaslStep Check(string token)
     {
-        // Completes at once, because all keys are here.
+        // The task completes at once, because all keys are in memory.
         var result = Tokens.ValidateTokenAsync(token, new TokenValidationParameters
         {
             IssuerSigningKeys = _keys,
@@ -72,10 +72,10 @@ internal sealed class TokenCheck(TokenOptions options, TimeProvider time, ILogge
             // Otherwise a public key could be used as the secret of an HMAC.
             ValidAlgorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"],
         }).GetAwaiter().GetResult();
-        // A provider may give its new key the id of the old one.
+        // A provider may give its new key the id of the old key.
         _missed |= result.Exception is SecurityTokenSignatureKeyNotFoundException or SecurityTokenInvalidSignatureException;
         if (!result.IsValid) return new SaslStep.Refused($"the token is not valid: {result.Exception?.GetType().Name}");
-        if (options.Audiences.IsEmpty && result.Claims.ContainsKey(JwtRegisteredClaimNames.Aud)) // RFC 7519, 4.1.3.
+        if (options.Audiences.IsEmpty && result.Claims.ContainsKey(JwtRegisteredClaimNames.Aud)) // RFC 7519, 4.1.3 demands this refusal.
             return new SaslStep.Refused("the token has an audience, but sasl.oauthbearer.expected.audience is not set");
         var end = result.SecurityToken.ValidTo; // Some providers write the last second of the year 9999.
         return result.Claims.TryGetValue(options.NameClaim, out var name) && name is string { Length: > 0 } user

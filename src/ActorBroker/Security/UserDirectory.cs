@@ -10,14 +10,14 @@ using ActorBroker.Protocol.Sasl;
 namespace ActorBroker.Security;
 
 /// <summary>The credentials of users who may log in at a listener: those of the controller's metadata, then those of the configuration
-/// file. All salts depend on one secret of the cluster, so that a client can't tell an unknown user from others by asking several
-/// brokers.</summary>
+/// file. All salts depend on one secret of the cluster, so that a client can't detect an unknown user by asking several brokers.</summary>
 /// <param name="passwords">The users of the configuration file.</param>
 internal sealed class UserDirectory(IReadOnlyDictionary<string, string> passwords, Func<MetadataImage> metadata)
 {
     private static readonly ImmutableArray<byte> SecretOfProcess = [.. RandomNumberGenerator.GetBytes(32)];
 
-    /// <summary>The last right password of each user, as a hash by a secret of this process, and the credential that it matched.</summary>
+    /// <summary>The last correct password of each user, as a hash by a secret of this process, and the credential that it
+    /// matched.</summary>
     private readonly ConcurrentDictionary<string, (ScramCredential Credential, byte[] Hash)> _verified = new(StringComparer.Ordinal);
     private readonly byte[] _key = RandomNumberGenerator.GetBytes(32);
     private readonly Lock _gate = new();
@@ -30,8 +30,8 @@ internal sealed class UserDirectory(IReadOnlyDictionary<string, string> password
         return stored.GetValueOrDefault((user, mechanism)) ?? SnapshotOf(stored).Find(user, mechanism);
     }
 
-    /// <summary>Is it the user's password, for any of the mechanisms? Takes milliseconds, unless <see cref="IsVerified"/>. Checks a
-    /// credential of each mechanism, whichever the user has, so that the time does not tell whether the user exists.</summary>
+    /// <summary>Returns whether this is the user's password for any mechanism. Takes milliseconds, unless <see cref="IsVerified"/>. Checks
+    /// a credential of each mechanism, whichever the user has, so that the time does not reveal whether the user exists.</summary>
     public bool Matches(string user, string password)
     {
         if (IsVerified(user, password)) return true;
@@ -46,7 +46,7 @@ internal sealed class UserDirectory(IReadOnlyDictionary<string, string> password
         return isRight;
     }
 
-    /// <summary>Has this been the user's password before, and has it not changed since? Takes microseconds.</summary>
+    /// <summary>Returns whether this password has matched before, and the credential has not changed since. Takes microseconds.</summary>
     public bool IsVerified(string user, string password)
     {
         var hash = HashOf(user, password);

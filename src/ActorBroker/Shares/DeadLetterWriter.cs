@@ -12,14 +12,14 @@ namespace ActorBroker.Shares;
 
 /// <summary>Writes records that a share group has discarded to its dead-letter topic (KIP-1191), whose leader may be another broker. Then
 /// it sends <see cref="Written"/> to its parent and stops.</summary>
-/// <remarks>If the topic takes no records for <see cref="LongestAttempt"/>, the rest is only logged: it would hold up the group. The same
-/// applies to a single record that the topic refuses. The records stay in their own topic.</remarks>
+/// <remarks>If the topic accepts no records for <see cref="LongestAttempt"/>, the rest is only logged, because it would block the group.
+/// The same applies to a single record that the topic refuses. The records stay in their own topic.</remarks>
 internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan LongestAttempt = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    /// <summary>The writer reads so many bytes at a time, and holds about as many bytes of letters.</summary>
+    /// <summary>The writer reads this many bytes at a time, and holds about as many bytes of letters.</summary>
     private const int RoundBytes = 1 << 20;
 
     private readonly ShareKey _key;
@@ -33,17 +33,18 @@ internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
     private readonly TimeSpan _patience;
     private TimeSpan _lastProgress;
 
-    /// <summary>The first record that is not in the dead-letter topic yet, and the one after those that are being written.</summary>
+    /// <summary>The first record that is not in the dead-letter topic yet. The next field is the offset after the records that are being
+    /// written.</summary>
     private Offset _next;
     private Offset _roundEnd;
 
-    /// <summary>To the parent.</summary>
-    /// <param name="HasFailed">The topic can't be used now, so the last records are only logged.</param>
+    /// <summary>Reports the end of the work to the parent.</summary>
+    /// <param name="HasFailed">True if the topic can't be used now, so that the last records are only logged.</param>
     public sealed record Written(DeadLetters Letters, bool HasFailed);
 
     private sealed record Retry;
 
-    /// <param name="isPatient">Tries for <see cref="LongestAttempt"/>; otherwise once.</param>
+    /// <param name="isPatient">If true, the writer retries for <see cref="LongestAttempt"/>. Otherwise it tries once.</param>
     public static Props Props(
         ShareKey key, Leadership source, DeadLetters letters, ShareConfigValues configs, SharesEnvironment environment, bool isPatient) =>
         Akka.Actor.Props.Create(() => new DeadLetterWriter(key, source, letters, configs, environment, isPatient))
@@ -104,7 +105,7 @@ internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
         else Repeat($"the record can't be read: {_reader.Answer.Error}");
     }
 
-    /// <returns>The offset after the last record that was looked at.</returns>
+    /// <returns>The offset after the last record that was examined.</returns>
     private Offset AddLetters(TopicPartition target)
     {
         var rules = _rules.Of(target.Topic);

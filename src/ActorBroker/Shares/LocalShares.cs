@@ -13,14 +13,14 @@ internal sealed class LocalShares(ServingLease lease)
     private volatile IActorRef _partitions = ActorRefs.Nobody;
     private volatile IActorRef _coordinators = ActorRefs.Nobody;
 
-    /// <summary><see cref="SharePartitions"/>.</summary>
+    /// <summary>The <see cref="SharePartitions"/> actor.</summary>
     public IActorRef Partitions
     {
         get => _partitions;
         set => _partitions = value;
     }
 
-    /// <summary><see cref="ShareCoordinators"/>.</summary>
+    /// <summary>The <see cref="ShareCoordinators"/> actor.</summary>
     public IActorRef Coordinators
     {
         get => _coordinators;
@@ -28,7 +28,7 @@ internal sealed class LocalShares(ServingLease lease)
     }
 
     /// <summary>Asks the coordinator of a group, for administrators.</summary>
-    /// <param name="failed">The answer if it does not answer in time.</param>
+    /// <param name="failed">Makes the answer if the coordinator does not answer in time.</param>
     public async Task<T> AskAsync<T>(ShareMessages.IForGroup question, Func<ErrorCode, T> failed)
     {
         try

@@ -10,7 +10,7 @@ namespace ActorBroker.Shares;
 internal static class ShareBatches
 {
     /// <summary>The member acquires the available records, until it has enough.</summary>
-    /// <param name="reader">Has read the log for this member.</param>
+    /// <param name="reader">The reader that has read the log for this member.</param>
     /// <param name="from">The offset at which that read began.</param>
     /// <returns>The batches with these records.</returns>
     public static Acquisition Acquire(

@@ -31,7 +31,7 @@ internal sealed class ShareCoordinator(Leadership leadership, SharesEnvironment 
 
     private long NowMs => environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <summary>From the parent.</summary>
+    /// <summary>The parent reports that these topics were deleted.</summary>
     public sealed record TopicsDeleted(ImmutableArray<TopicId> Topics);
 
     /// <summary>The event of a record. A tombstone has no state.</summary>
@@ -48,7 +48,7 @@ internal sealed class ShareCoordinator(Leadership leadership, SharesEnvironment 
     protected override void Recover(object message)
     {
         if (message is StateStored stored) Apply(stored);
-        // The last coordinator knew no newer topics than this broker, which became the leader after it.
+        // The previous coordinator knew no newer topics than this broker, which became the leader after it.
         else if (message is RecoveryCompleted) DeleteWhere(key => environment.Metadata.Current.Topic(key.Topic) is null);
     }
 
@@ -141,7 +141,7 @@ internal sealed class ShareCoordinator(Leadership leadership, SharesEnvironment 
             Store([.. keys.Select(key => new StateStored(key, null))]);
     }
 
-    /// <param name="answer">The sender of the request gets it when the log has the changes.</param>
+    /// <param name="answer">The sender of the request gets this answer when the log has the changes.</param>
     private void Store(StateStored[] changes, IForGroup? request = null, object? answer = null)
     {
         using var builder = new RecordBatchBuilder();

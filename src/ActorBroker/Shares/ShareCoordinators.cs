@@ -45,7 +45,7 @@ internal sealed class ShareCoordinators : CoordinatorRunner
 }
 
 /// <summary>What the actors of share groups on a broker share.</summary>
-/// <param name="BrokerAt">The <see cref="ShareCoordinators"/> of a broker; null: its node is not known.</param>
+/// <param name="BrokerAt">Returns the <see cref="ShareCoordinators"/> of a broker, or null if its node is not known.</param>
 internal sealed record SharesEnvironment(
     BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, MetadataCache Metadata, LogAppender Appender,
     Func<BrokerId, ICanTell?> BrokerAt, TimeProvider Time, ILogger Log)

@@ -29,21 +29,22 @@ internal static class ShareMessages
         });
     }
 
-    /// <summary>A leader starts. From now on, no earlier leader can write. Answered by <see cref="StateRead"/>.</summary>
+    /// <summary>A starting leader reads the state. From now on, no earlier leader can write. The answer is
+    /// <see cref="StateRead"/>.</summary>
     [Message("read")]
     public sealed record ReadState(ShareKey Key, Epoch LeaderEpoch) : IForGroup
     {
         public string Group => Key.Group;
     }
 
-    /// <param name="State">Null: the group has not read this partition yet.</param>
+    /// <param name="State">The state, or null if the group has not read this partition yet.</param>
     [Message("was-read")]
     public sealed record StateRead(ErrorCode Error, StoredShare? State) : IShareMessage;
 
-    /// <summary>Answered by <see cref="StateWritten"/>.</summary>
-    /// <param name="Id">The answer has it too.</param>
-    /// <param name="IsNew">The coordinator had no state. Without one, it refuses other writes: an administrator has deleted the
-    /// state.</param>
+    /// <summary>A leader stores the state. The answer is <see cref="StateWritten"/>.</summary>
+    /// <param name="Id">The number of the write, which the answer repeats.</param>
+    /// <param name="IsNew">True if the coordinator had no state. A coordinator without a state refuses other writes, because an
+    /// administrator has deleted the state.</param>
     [Message("write")]
     public sealed record WriteState(ShareKey Key, long Id, StoredShare State, bool IsNew) : IForGroup
     {
@@ -53,7 +54,7 @@ internal static class ShareMessages
     [Message("written")]
     public sealed record StateWritten(ErrorCode Error, long Id = 0) : IShareMessage;
 
-    /// <summary>Answered by <see cref="StatesListed"/>.</summary>
+    /// <summary>Lists the states of a group. The answer is <see cref="StatesListed"/>.</summary>
     [Message("list")]
     public sealed record ListStates(string Group) : IForGroup;
 
@@ -63,10 +64,10 @@ internal static class ShareMessages
     /// <param name="Start">The first record that is not done.</param>
     public readonly record struct ListedState(TopicId Topic, int Partition, Offset Start, Epoch LeaderEpoch);
 
-    /// <summary>An administrator sets where the group starts, or deletes its state. Answered by <see cref="StateWritten"/>.</summary>
+    /// <summary>An administrator sets where the group starts, or deletes its state. The answer is <see cref="StateWritten"/>.</summary>
     [Message("replace")]
     public sealed record ReplaceStates(string Group, ImmutableArray<NewStart> Starts) : IForGroup;
 
-    /// <param name="Start">None: delete the state.</param>
+    /// <param name="Start">The new start offset, or none to delete the state.</param>
     public readonly record struct NewStart(TopicId Topic, int Partition, Offset Start);
 }

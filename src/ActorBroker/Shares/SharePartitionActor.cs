@@ -205,7 +205,8 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         var reads = _reads = new(_key, _leader.Partition, _leadership, _environment, Self);
         Log.Started(_environment.Log, _key.Group, _leadership.Log.Partition, start);
         Become(() => Serving(reads));
-        foreach (var request in _early) Apply(request, reads); // Later requests may be in the mailbox already, so these must not go there.
+        // These requests bypass the mailbox, because later requests may be in it already.
+        foreach (var request in _early) Apply(request, reads);
         _early.Clear();
     }
 }

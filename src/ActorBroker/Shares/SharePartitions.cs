@@ -15,14 +15,14 @@ internal sealed class SharePartitions : PartitionRunner
     /// <summary>The number of requests that each child was sent.</summary>
     private readonly Dictionary<IActorRef, long> _requests = [];
 
-    /// <summary>From a child: it has processed this number of requests, and has no members.</summary>
+    /// <summary>A child reports that it has processed this number of requests, and has no members.</summary>
     public sealed record Unused(ShareKey Key, long Requests);
 
-    /// <summary>From a child: the coordinator has refused its state, because a later leader or an administrator has written another
-    /// one.</summary>
+    /// <summary>A child reports that the coordinator has refused its state, because a later leader or an administrator has written another
+    /// state.</summary>
     public sealed record Outdated(ShareKey Key);
 
-    /// <param name="coordinators"><see cref="ShareCoordinators"/>, which store the deliveries.</param>
+    /// <param name="coordinators">The <see cref="ShareCoordinators"/>, which store the deliveries.</param>
     public static Props Props(SharesEnvironment environment, IActorRef coordinators) =>
         Akka.Actor.Props.Create(() => new SharePartitions(environment, coordinators));
 

@@ -28,7 +28,7 @@ internal sealed class ShareReads(
     /// <summary>The offset at which <see cref="_watcher"/> waits for new records, or none if it does not wait.</summary>
     private Offset _watched = Offset.None;
 
-    /// <summary>No member reads or waits.</summary>
+    /// <summary>True if no member reads or waits.</summary>
     public bool IsIdle => _read is null && _waiting.IsEmpty;
 
     /// <summary>The owner must call <see cref="Continue"/> at this time, because the turn of a member ends.</summary>
@@ -52,7 +52,7 @@ internal sealed class ShareReads(
     }
 
     /// <summary>Starts the read for the next member, and ends the waits of members if there are records.</summary>
-    /// <param name="onlyCommitted">The group's isolation level is read_committed.</param>
+    /// <param name="onlyCommitted">True if the group's isolation level is read_committed.</param>
     public void Continue(bool onlyCommitted)
     {
         while (_read is null && _acquires.TryDequeue(out var acquire))

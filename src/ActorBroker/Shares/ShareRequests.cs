@@ -12,11 +12,11 @@ internal abstract class ShareRequest(ShareKey key, string member)
 
     public string Member => member;
 
-    /// <summary>Answers with an error: this broker does not lead the partition.</summary>
+    /// <summary>Answers with an error, because this broker does not lead the partition.</summary>
     public abstract void Refuse(ErrorCode error);
 }
 
-/// <summary>The member acknowledges records. Answered when the acknowledgements are stored.</summary>
+/// <summary>The member acknowledges records. The request is answered when the acknowledgements are stored.</summary>
 internal sealed class AcknowledgeRecords(ShareKey key, string member, AcknowledgementBatch[] batches, WorkPool? pool = null)
     : ShareRequest(key, member)
 {
@@ -31,9 +31,10 @@ internal sealed class AcknowledgeRecords(ShareKey key, string member, Acknowledg
     public override void Refuse(ErrorCode error) => Complete(error);
 }
 
-/// <summary>The member wants records. Answered at once, even if there are none.</summary>
-/// <param name="maxRecords">The last batch may exceed it, as far as <see cref="Size"/> allows.</param>
-/// <param name="maxBytes">The first batch may exceed it.</param>
+/// <summary>The member requests records. The request is answered at once, even if there are none.</summary>
+/// <param name="maxRecords">The most records to acquire. The last batch may exceed this number, as far as <see cref="Size"/>
+/// allows.</param>
+/// <param name="maxBytes">The most bytes to return. The first batch may exceed this size.</param>
 internal sealed class AcquireRecords(ShareKey key, string member, int maxRecords, int maxBytes, WorkPool? pool = null)
     : ShareRequest(key, member)
 {
@@ -49,13 +50,13 @@ internal sealed class AcquireRecords(ShareKey key, string member, int maxRecords
     /// <summary>Counts the records of the member's whole response. It belongs to the share partition until the answer.</summary>
     public DeliverySize Size { get; init; } = new();
 
-    /// <summary>The best number of records for a range of the answer.</summary>
+    /// <summary>The preferred number of records in a range of the answer.</summary>
     public int RangeSize { get; init; } = int.MaxValue;
 
-    /// <summary>The member will wait if it gets no records, so those that wait already come first.</summary>
+    /// <summary>True if the member will wait if it gets no records. Then the members that already wait come first.</summary>
     public bool CanWait { get; init; }
 
-    /// <summary>The member has left since.</summary>
+    /// <summary>True if the member has left since it sent the request.</summary>
     public bool IsCancelled { get; set; }
 
     public Task<Acquisition> Answer => _answer.Task;
@@ -99,9 +100,9 @@ internal sealed class ShareWait(WorkPool? pool = null)
     }
 }
 
-/// <summary>The member's session with this broker has ended. Others get its records.</summary>
+/// <summary>The member's session with this broker has ended. Other members get its records.</summary>
 internal sealed class LeavePartition(ShareKey key, string member) : ShareRequest(key, member)
 {
-    /// <summary>Another leader does not know that the member had records.</summary>
+    /// <summary>Does nothing, because another leader does not know that the member had records.</summary>
     public override void Refuse(ErrorCode error) { }
 }

@@ -2,7 +2,7 @@ using ActorBroker.Core.Shares;
 
 namespace ActorBroker.Shares;
 
-/// <summary>The members that wait for records of one share partition, in the order of their arrival. New records go to the first one: it
+/// <summary>The members that wait for records of one share partition, in the order of their arrival. New records go to the first member: it
 /// is called, and has the turn until it has asked for them. Otherwise the member that has just finished a record would often win.</summary>
 internal sealed class WaitingMembers(ShareKey key)
 {
@@ -14,7 +14,7 @@ internal sealed class WaitingMembers(ShareKey key)
 
     public bool IsEmpty => _line.Count == 0;
 
-    /// <summary>Null if no member has the turn.</summary>
+    /// <summary>When the turn ends, or null if no member has the turn.</summary>
     public TimeSpan? TurnEndsAt => _turn?.End;
 
     public void Add(AwaitRecords request) => _line.Add(request);

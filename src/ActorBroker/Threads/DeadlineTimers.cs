@@ -6,8 +6,8 @@ internal static class DeadlineTimers
 {
     private static readonly TimeSpan MaxLate = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Starts a timer that ends at a deadline, also if a test advances the clock while the timer is being started.</summary>
-    /// <param name="message">It is also the timer's key.</param>
+    /// <summary>Starts a timer that ends at a deadline, even if a test advances the clock while the timer is being started.</summary>
+    /// <param name="message">The message, which is also the timer's key.</param>
     /// <param name="deadline">The time since the timestamp 0.</param>
     public static void StartUntil(this ITimerScheduler timers, object message, TimeSpan deadline, TimeProvider time)
     {

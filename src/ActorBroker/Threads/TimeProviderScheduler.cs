@@ -21,7 +21,7 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
     private readonly long _start;
     private volatile bool _isStopped;
 
-    /// <summary>Called by Akka, see <c>akka.scheduler.implementation</c>.</summary>
+    /// <summary>Akka calls this constructor; see <c>akka.scheduler.implementation</c>.</summary>
     public TimeProviderScheduler(Config config, ILoggingAdapter log)
         : base(config, log) => _start = _time.GetTimestamp();
 
@@ -118,7 +118,7 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
             }
         }
 
-        /// <returns><c>false</c>: the timer was dropped before.</returns>
+        /// <returns>False if the timer was dropped before.</returns>
         public bool Drop()
         {
             lock (_gate)

@@ -8,12 +8,12 @@ internal abstract class WorkPool
     /// <summary>.NET's thread pool.</summary>
     public static readonly WorkPool Real = new ThreadPoolWork();
 
-    /// <summary>For a <see cref="TaskCompletionSource"/> that is completed by <see cref="End"/>.</summary>
+    /// <summary>The options for a <see cref="TaskCompletionSource"/> that is completed by <see cref="End"/>.</summary>
     public abstract TaskCreationOptions SourceOptions { get; }
 
     public abstract void Queue(IThreadPoolWorkItem work);
 
-    /// <summary>Awaited, continues the method on this pool, after the work that is queued already.</summary>
+    /// <summary>Awaiting the result continues the method on this pool, after the work that is already queued.</summary>
     public Switching SwitchTo() => new(this);
 
     /// <summary>Completes a task that was created with <see cref="SourceOptions"/>. Code that awaits the task continues on this
@@ -29,7 +29,7 @@ internal abstract class WorkPool
 
         public void GetResult()
         {
-            // It has no result.
+            // The switch has no result.
         }
 
         public void OnCompleted(Action continuation) => UnsafeOnCompleted(continuation);
@@ -58,7 +58,7 @@ internal sealed class Promise<T>
     private readonly WorkPool _pool;
     private readonly TaskCompletionSource<T> _source;
 
-    /// <param name="pool">Continues code that awaits the task; null: .NET's thread pool.</param>
+    /// <param name="pool">Continues code that awaits the task. Null means .NET's thread pool.</param>
     public Promise(WorkPool? pool = null)
     {
         _pool = pool ?? WorkPool.Real;

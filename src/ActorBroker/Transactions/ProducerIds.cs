@@ -10,7 +10,7 @@ namespace ActorBroker.Transactions;
 /// </summary>
 internal sealed class ProducerIds(IController controller, BrokerId broker, WorkPool? pool = null)
 {
-    /// <summary>Kafka's value.</summary>
+    /// <summary>This is Kafka's block size.</summary>
     private const int BlockSize = 1000;
 
     private static readonly TimeSpan AllocationTimeout = TimeSpan.FromSeconds(15);
@@ -54,7 +54,7 @@ internal sealed class ProducerIds(IController controller, BrokerId broker, WorkP
                     if (!_isAllocating) return;
                 }
             }
-            catch (Exception e) // The callers get it, because this task is not awaited.
+            catch (Exception e) // The callers get the exception, because this task is not awaited.
             {
                 lock (_gate)
                 {

@@ -19,7 +19,7 @@ namespace ActorBroker.Transactions;
 internal sealed class TransactionCoordinator(Leadership leadership, TransactionsEnvironment environment) : PersistentCoordinator(
     new(leadership, environment.Appender, environment.AppendTimeout, environment.Log, new(Decode, environment.LoadBufferBytes)))
 {
-    /// <summary>How long a request waits for the end of another one or of a transaction, which mostly takes milliseconds.</summary>
+    /// <summary>How long a request waits for the end of another request or of a transaction, which usually takes milliseconds.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
     private readonly Dictionary<string, TransactionalProducer> _producers = [];
@@ -27,16 +27,16 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
     private readonly Dictionary<string, TransactionState> _recovered = [];
     private long _lastTicket;
 
-    /// <summary>From the parent: look for transactions that are open for too long.</summary>
+    /// <summary>The parent asks to look for transactions that are open for too long.</summary>
     public sealed record CheckTimeouts
     {
         public static readonly CheckTimeouts Instance = new();
     }
 
-    /// <summary>From the parent.</summary>
+    /// <summary>The parent reports new metadata.</summary>
     public sealed record MetadataChanged(MetadataImage Before, MetadataImage After);
 
-    /// <summary>To the actor itself, also as the key of its timer.</summary>
+    /// <summary>The actor sends this message to itself. It is also the key of its timer.</summary>
     private sealed record RetryMarkers(string TransactionalId);
 
     /// <inheritdoc cref="RetryMarkers"/>
@@ -107,7 +107,8 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
             : new TransactionInput.Verify(ticket, verify.Producer, [verify.Partition]));
     }
 
-    /// <summary>The next regular attempt may be 20 seconds away.</summary>
+    /// <summary>Retries markers at once for partitions with a new leader, because the next regular attempt may be 20 seconds
+    /// away.</summary>
     private void RetryAtNewLeaders(MetadataChanged change)
     {
         foreach (var (id, _) in _producers.Where(
@@ -155,7 +156,7 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
         }
     }
 
-    /// <param name="state">Null: a tombstone.</param>
+    /// <param name="state">The state, or null for a tombstone.</param>
     private void Store(string id, TransactionState? state)
     {
         using var builder = new RecordBatchBuilder();
@@ -165,7 +166,7 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
         Persist(builder, error => Step(id, new TransactionInput.Appended(error)));
     }
 
-    /// <summary>Sends each leader its partitions. A partition without a leader gets its marker when it has one.</summary>
+    /// <summary>Sends each leader its partitions. A partition without a leader gets its marker when it has a leader again.</summary>
     private void Write(string id, TransactionEffect.WriteMarkers markers)
     {
         var (request, metadata) = (new MarkerRequest(id, Leadership.Epoch, markers.Attempt), environment.Metadata.Current);

@@ -60,7 +60,7 @@ internal sealed class TransactionCoordinators : CoordinatorRunner
                 .ConfigureAwait(false);
         ImmutableArray<TopicPartition> written =
         [
-            // A newer coordinator has ended the transaction already.
+            // InvalidProducerEpoch counts as written, because a newer coordinator has ended the transaction already.
             .. write.Partitions.Where((_, i) => errors[i] is ErrorCode.None or ErrorCode.InvalidProducerEpoch)
                 .Select(marked => marked.Partition),
         ];
@@ -70,9 +70,9 @@ internal sealed class TransactionCoordinators : CoordinatorRunner
 
 /// <summary>What all coordinators of transactions of a broker share.</summary>
 /// <param name="AppendTimeout">How long a state may wait for the replicas.</param>
-/// <param name="LoadBufferBytes"><c>transaction.state.log.load.buffer.size</c>.</param>
-/// <param name="TimeoutCheckInterval"><c>transaction.abort.timed.out.transaction.cleanup.interval.ms</c>.</param>
-/// <param name="BrokerAt">The <see cref="TransactionCoordinators"/> of a broker; null: its node is not known.</param>
+/// <param name="LoadBufferBytes">The value of <c>transaction.state.log.load.buffer.size</c>.</param>
+/// <param name="TimeoutCheckInterval">The value of <c>transaction.abort.timed.out.transaction.cleanup.interval.ms</c>.</param>
+/// <param name="BrokerAt">Returns the <see cref="TransactionCoordinators"/> of a broker, or null if its node is not known.</param>
 internal sealed record TransactionsEnvironment(
     BrokerId Self, TransactionSettings Settings, TimeSpan AppendTimeout, int LoadBufferBytes, TimeSpan TimeoutCheckInterval,
     MetadataCache Metadata, LogAppender Appender, Func<BrokerId, ICanTell?> BrokerAt, TimeProvider Time, ILogger Log);

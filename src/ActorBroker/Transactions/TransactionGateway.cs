@@ -9,10 +9,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Transactions;
 
-/// <summary>Sends requests to the coordinators of transactions on this broker, and refuses those for others.</summary>
+/// <summary>Sends requests to the coordinators of transactions on this broker, and refuses requests for other coordinators.</summary>
 internal sealed class TransactionGateway(BrokerId self, MetadataCache metadata, LocalCoordinators coordinators, WorkPool? pool = null)
 {
-    /// <param name="closed">The client's connection has closed.</param>
+    /// <param name="closed">Is cancelled when the client's connection closes.</param>
     public Task<TransactionReply> CallAsync(string transactionalId, Func<Ticket, TransactionInput> input, CancellationToken closed)
     {
         closed.ThrowIfCancellationRequested(); // The client may have a new producer, which a late InitProducerId would fence.
@@ -31,7 +31,7 @@ internal sealed class TransactionGateway(BrokerId self, MetadataCache metadata, 
     }
 
     /// <summary>Reads all transactional ids that this broker coordinates.</summary>
-    /// <returns>An error if some are not loaded yet.</returns>
+    /// <returns>The values, and an error if some ids are not loaded yet.</returns>
     public async Task<(ErrorCode Error, IEnumerable<T> Values)> ReadAllAsync<T>(
         Func<string, TransactionState, T> read, CancellationToken closed)
     {
@@ -58,7 +58,7 @@ internal static class TransactionErrors
     public static TransactionTopicResult Of(string topic, IEnumerable<int> partitions, Func<TopicPartition, ErrorCode> errorOf) =>
         new(topic, [.. partitions.Select(partition => new TransactionPartitionResult(partition, errorOf(new(topic, partition))))]);
 
-    /// <summary>Replaces an error that an older client does not know by one that it knows.</summary>
+    /// <summary>Replaces an error that an older client does not know with an error that it knows.</summary>
     /// <param name="knowsFenced">ProducerFenced exists since Kafka 2.7.</param>
     /// <param name="knowsAbortable">TransactionAbortable exists since Kafka 3.8.</param>
     public static ErrorCode For(ErrorCode error, bool knowsFenced, bool knowsAbortable) => error switch

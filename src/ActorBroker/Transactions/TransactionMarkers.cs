@@ -12,15 +12,15 @@ using Akka.Actor;
 namespace ActorBroker.Transactions;
 
 /// <summary>Appends the markers that end transactions to the partitions that this broker leads.</summary>
-/// <param name="groups">Receive a message when a transaction with their offsets has ended.</param>
+/// <param name="groups">The group coordinators, which receive a message when a transaction with their offsets has ended.</param>
 internal sealed class TransactionMarkers(
     LocalReplicas replicas, LogAppender appender, LocalCoordinators groups, TimeProvider time, WorkPool? pool = null)
 {
-    /// <summary>After that, the coordinator tries again.</summary>
+    /// <summary>After this time, the coordinator retries the marker.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    /// <param name="leaderEpoch">Only the leader of this epoch appends the marker; none: any leader does.</param>
-    /// <returns>When the marker is committed.</returns>
+    /// <param name="leaderEpoch">Only the leader of this epoch appends the marker. With none, any leader does.</param>
+    /// <returns>A task that ends when the marker is committed or refused.</returns>
     public Task<ErrorCode> WriteAsync(
         TopicPartition partition, Epoch leaderEpoch, ProducerIdentity producer, bool commits, int coordinatorEpoch)
     {

@@ -15,9 +15,9 @@ internal partial interface ITransactionMessage;
 /// brokers.</summary>
 internal static class TransactionMessages
 {
-    /// <summary>From a leader: does the partition belong to the producer's open transaction? Answered by
+    /// <summary>A leader asks whether the partition belongs to the producer's open transaction. The answer is
     /// <see cref="PartitionVerified"/>.</summary>
-    /// <param name="Adds">Add the partition if it does not.</param>
+    /// <param name="Adds">True if the coordinator must add the partition if it is missing.</param>
     [Message("verify")]
     public sealed record VerifyPartition(string TransactionalId, ProducerIdentity Producer, TopicPartition Partition, bool Adds)
         : ITransactionMessage, ICoordinatorRequest
@@ -28,13 +28,13 @@ internal static class TransactionMessages
     [Message("verified")]
     public sealed record PartitionVerified(ErrorCode Error) : ITransactionMessage;
 
-    /// <summary>From a coordinator: append markers. Answered by <see cref="MarkersWritten"/>.</summary>
+    /// <summary>A coordinator asks a leader to append markers. The answer is <see cref="MarkersWritten"/>.</summary>
     [Message("write-markers")]
     public sealed record WriteMarkers(
         MarkerRequest Request, ProducerIdentity Producer, bool Commits, ImmutableArray<MarkedPartition> Partitions) : ITransactionMessage;
 
-    /// <param name="Partitions">Those that have the marker.</param>
-    /// <param name="HasRefused">The other partitions don't get it by this request.</param>
+    /// <param name="Partitions">The partitions that have the marker.</param>
+    /// <param name="HasRefused">True if other partitions have refused the marker, and don't get it by this request.</param>
     [Message("markers-written")]
     public sealed record MarkersWritten(MarkerRequest Request, ImmutableArray<TopicPartition> Partitions, bool HasRefused)
         : ITransactionMessage;
@@ -43,6 +43,6 @@ internal static class TransactionMessages
     /// <param name="CoordinatorEpoch">The leader epoch of the coordinator's partition.</param>
     public sealed record MarkerRequest(string TransactionalId, Epoch CoordinatorEpoch, int Attempt);
 
-    /// <param name="LeaderEpoch">A leader of a later epoch refuses the marker, which may be an old one that was delayed.</param>
+    /// <param name="LeaderEpoch">A leader of a later epoch refuses the marker, which may be old and delayed.</param>
     public readonly record struct MarkedPartition(TopicPartition Partition, Epoch LeaderEpoch);
 }

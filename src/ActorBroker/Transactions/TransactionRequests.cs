@@ -10,7 +10,7 @@ namespace ActorBroker.Transactions;
 /// <summary>A client's request to a coordinator, which completes its task.</summary>
 internal abstract class TransactionRequest : ICoordinatorRequest
 {
-    /// <summary>Answers with an error: the coordinator loads its partition, or another broker leads it.</summary>
+    /// <summary>Answers with an error, because the coordinator is loading its partition, or another broker leads the partition.</summary>
     public abstract void Refuse(ErrorCode error);
 
     void ICoordinatorRequest.Refuse(ErrorCode error, IActorRef sender) => Refuse(error);
@@ -36,7 +36,7 @@ internal sealed class TransactionCall(string transactionalId, Func<Ticket, Trans
 /// <summary>A request that reads the states of all transactional ids.</summary>
 internal abstract class TransactionsQuery : TransactionRequest
 {
-    /// <param name="producers">By transactional id. They belong to the coordinator, so the query may not keep them.</param>
+    /// <param name="producers">The producers by transactional id. They belong to the coordinator, so the query must not keep them.</param>
     public abstract void Read(IReadOnlyDictionary<string, TransactionalProducer> producers);
 }
 

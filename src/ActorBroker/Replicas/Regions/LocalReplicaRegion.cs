@@ -4,10 +4,8 @@ using Akka.Cluster.Sharding;
 
 namespace ActorBroker.Replicas.Regions;
 
-/// <summary>
-/// Starts the replicas of this broker, and sends them messages by their ids: a region of cluster sharding, or a replacement for a
-/// broker without a cluster.
-/// </summary>
+/// <summary>Starts the replicas of this broker, and sends them messages by their ids. It is a region of cluster sharding, or a replacement
+/// for a broker without a cluster.</summary>
 internal interface IReplicaRegion
 {
     /// <summary>Sends a message to a replica. <see cref="Replica.Assign"/> starts it.</summary>
@@ -39,7 +37,7 @@ internal sealed class LocalReplicaRegion(IActorRef region) : IReplicaRegion
 
     public void Watch(IActorContext watcher) => watcher.Watch(region);
 
-    /// <summary>Not needed: the region ends with the broker's guardian.</summary>
+    /// <summary>Does nothing, because the region ends with the broker's guardian.</summary>
     public void Close()
     {
     }
@@ -50,7 +48,7 @@ internal sealed class LocalReplicaRegion(IActorRef region) : IReplicaRegion
     {
         private readonly Dictionary<IActorRef, string> _ids = [];
 
-        /// <summary>Messages to replicas that stop. The next replica of that id receives them.</summary>
+        /// <summary>The messages to replicas that are stopping. The next replica with the same id receives them.</summary>
         private readonly Dictionary<string, Queue<(object Message, IActorRef Sender)>> _stopping = [];
 
         public RegionActor(ReplicaEnvironment environment)

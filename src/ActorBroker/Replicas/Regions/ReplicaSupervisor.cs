@@ -3,11 +3,9 @@ using Akka.Cluster.Sharding;
 
 namespace ActorBroker.Replicas.Regions;
 
-/// <summary>
-/// The region's entity for one replica. Starts a <see cref="ReplicaActor"/> with the first <see cref="Replica.Assign"/>, and a
-/// new one with the last <see cref="Replica.Assign"/> after a failure. Ends when the replica has been stopped.
-/// </summary>
-/// <remarks>The new actor starts from the log. The state of the failed one may be the cause of the failure.</remarks>
+/// <summary>The region's entity for one replica. Starts a <see cref="ReplicaActor"/> with the first <see cref="Replica.Assign"/>, and after
+/// a failure a new actor with the last <see cref="Replica.Assign"/>. Ends when the replica has been stopped.</summary>
+/// <remarks>The new actor starts from the log, because the state of the failed actor may be the cause of the failure.</remarks>
 internal sealed class ReplicaSupervisor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
@@ -68,8 +66,8 @@ internal sealed class ReplicaSupervisor : ReceiveActor, IWithTimers
         else End();
     }
 
-    /// <summary>In this order: when the asker sends the next <see cref="Replica.Assign"/>, the region already knows that this
-    /// entity ends, and starts a new one.</summary>
+    /// <summary>Passivates before it answers. When the asker sends the next <see cref="Replica.Assign"/>, the region then already knows
+    /// that this entity ends, and starts a new entity.</summary>
     private void End()
     {
         Passivate();

@@ -7,8 +7,8 @@ using Akka.Cluster.Sharding;
 namespace ActorBroker.Replicas.Regions;
 
 /// <summary><c>/system/sharding/replica-N</c>: the region of broker N in a cluster. Its replicas are the entities of one shard.</summary>
-/// <remarks>The shard type is bound to the broker's role, so it runs only on that broker's node, where the logs are; only the controller
-/// moves replicas (reassignment). The shard coordinator runs there too, so a broker needs no third one to open its replicas.</remarks>
+/// <remarks>The shard type is bound to the broker's role, so it runs only on that broker's node, where the logs are. Only the controller
+/// moves replicas (reassignment). The shard coordinator runs there too, so a broker needs no other broker to open its replicas.</remarks>
 internal sealed class ShardedReplicaRegion : IReplicaRegion
 {
     private const string Shard = "replicas";
@@ -32,7 +32,7 @@ internal sealed class ShardedReplicaRegion : IReplicaRegion
     /// <summary>Ends without a hand-over of the shard, which has no other node to go to.</summary>
     public void Close() => _region.Tell(PoisonPill.Instance, ActorRefs.NoSender);
 
-    /// <summary>Never sent to another node.</summary>
+    /// <summary>This message is never sent to another node.</summary>
     private sealed record Envelope(ReplicaId Replica, object Message) : INoSerializationVerificationNeeded;
 
     private sealed class Extractor : IMessageExtractor

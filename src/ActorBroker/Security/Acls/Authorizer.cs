@@ -10,7 +10,7 @@ namespace ActorBroker.Security.Acls;
 /// <summary>Decides by the ACLs of the cluster what clients may do. Denials go to the audit log.</summary>
 internal sealed class Authorizer
 {
-    /// <summary>The answer to requests about ACLs.</summary>
+    /// <summary>The answer to requests about ACLs if the broker has no authorizer.</summary>
     public static readonly Verdict None = new(
         ErrorCode.SecurityDisabled, "This broker has no ACLs. They need authorizer.class.name in its configuration.");
 

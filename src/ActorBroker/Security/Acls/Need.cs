@@ -29,10 +29,10 @@ internal sealed record Need(Right Right, Refused Refused)
 
     public AclResourceType Type => Right.Type;
 
-    /// <summary>The error of what is refused.</summary>
+    /// <summary>The error for a refused request or part.</summary>
     public ErrorCode Error => ErrorOf(Type);
 
-    /// <summary>For responses with a text. It does not tell whether the resource exists.</summary>
+    /// <summary>The text for responses that have a message. It does not reveal whether the resource exists.</summary>
     public string Message => $"The client lacks the right {Operation} for this {Type}.";
 
     public static ErrorCode ErrorOf(AclResourceType type) => type switch
@@ -46,10 +46,10 @@ internal sealed record Need(Right Right, Refused Refused)
 }
 
 /// <summary>The rights of a client, and the topics that its request may name by their ids.</summary>
-/// <param name="CreatesTopics">Requests for metadata may create topics: <c>auto.create.topics.enable</c>.</param>
+/// <param name="CreatesTopics">True if requests for metadata may create topics (<c>auto.create.topics.enable</c>).</param>
 internal sealed record Access(ClientRights Rights, MetadataImage Image, bool CreatesTopics)
 {
-    /// <returns>Null: there is no such topic, and the handler's answer says that.</returns>
+    /// <returns>Null if there is no such topic. The handler's answer then reports that.</returns>
     public string? NameOf(string? name, TopicId id) => string.IsNullOrEmpty(name) ? Image.Topic(id)?.Name : name;
 
     /// <returns>Null if the rights for the configs of this resource belong to another type of resources.</returns>
@@ -66,30 +66,30 @@ internal sealed record Access(ClientRights Rights, MetadataImage Image, bool Cre
     /// <inheritdoc cref="May"/>
     public bool MayOnCluster(AclOperation operation) => May(new(operation, AclResourceType.Cluster), AclMatching.ClusterName);
 
-    /// <param name="topics">Null: the member keeps its subscription.</param>
+    /// <param name="topics">The topics, or null if the member keeps its subscription.</param>
     public bool MaySubscribe(string[]? topics) => Array.TrueForAll(topics ?? [], topic => Rights.Check(Right.DescribeTopic, topic));
 
-    /// <param name="topic">Null: there is no such topic, and the handler's answer says that.</param>
+    /// <param name="topic">The topic, or null if there is no such topic. The handler's answer then reports that.</param>
     public bool MayRead(string? topic) => topic is null || MayRead(Rights, Image, topic);
 
     /// <summary>To read a scheduled topic, the client must also have the right for the topic whose records wait there.</summary>
     public static bool MayRead(ClientRights rights, MetadataImage image, string topic) => rights.Check(Right.ReadTopic, topic)
         && (!ScheduledTopic.TryParse(topic, out var id) || (image.Topic(id) is { } target && rights.Check(Right.ReadTopic, target.Name)));
 
-    /// <summary>An exchange sends the records of its topic to others. So a client that changes one must have the right to read the
-    /// topic.</summary>
-    /// <returns>Null: the configs are not those of an exchange.</returns>
+    /// <summary>An exchange sends the records of its topic to other topics. So a client that changes an exchange must have the right to
+    /// read its topic.</summary>
+    /// <returns>Null if the configs are not those of an exchange.</returns>
     public static string? ExchangeOf(string topic, IEnumerable<(string Key, string? Value)> configs) =>
         configs.Any(config => Exchange.IsConfig(config.Key)) ? topic : null;
 
-    /// <summary>The client may write to all topics to which these configs bind an exchange. Otherwise it could write to any topic by an
-    /// exchange.</summary>
+    /// <summary>True if the client may write to all topics to which these configs bind an exchange. Without this check it could write to
+    /// any topic through an exchange.</summary>
     public bool MayBind(IEnumerable<(string Key, string? Value)> configs) => configs
         .Where(config => config.Key is Exchange.BindingsKey or Exchange.AlternateKey)
         .SelectMany(config => ConfigRule.Elements(config.Value ?? ""))
         .All(binding => Rights.Check(Right.WriteTopic, binding.Split('?')[0]));
 
-    /// <summary>The allowed operations among those that the handler found possible.</summary>
+    /// <summary>Returns the allowed operations among those that the handler found possible.</summary>
     public int Among(int operations, AclResourceType type, string name) =>
         operations == AuthorizedOperations.NotRequested ? operations : Rights.Among(operations, type, name);
 
@@ -101,6 +101,6 @@ internal interface IApiRights
 {
     ApiKey Key { get; }
 
-    /// <summary>Empty: each client may send the request.</summary>
+    /// <summary>The rights. If there are none, every client may send the request.</summary>
     ImmutableArray<Need> Needs { get; }
 }

@@ -70,7 +70,7 @@ internal sealed class AlterClientQuotasHandler(IController controller) : ApiHand
         })]);
     }
 
-    /// <summary>Without an exponent, because most quotas are whole numbers of 64 bits.</summary>
+    /// <summary>Writes whole numbers without an exponent, because most quotas are whole numbers of 64 bits.</summary>
     private static string TextOf(double value) => value == Math.Floor(value) && Math.Abs(value) < long.MaxValue
         ? ((long)value).ToString(CultureInfo.InvariantCulture)
         : value.ToString(CultureInfo.InvariantCulture);

@@ -35,8 +35,8 @@ internal sealed class DescribeUserScramCredentialsHandler(MetadataCache metadata
     }
 }
 
-/// <summary>Users of the configuration file (<c>sasl.users</c>) are refused: their new password would replace that of the file, with which
-/// brokers and administrators log in.</summary>
+/// <summary>Refuses users of the configuration file (<c>sasl.users</c>), because their new password would replace the file's password, with
+/// which brokers and administrators log in.</summary>
 internal sealed class AlterUserScramCredentialsHandler(IController controller, BrokerSettings settings)
     : ApiHandler<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
 {

@@ -9,10 +9,11 @@ namespace ActorBroker.Security.Quotas;
 /// <summary>The quotas that this broker enforces. Clients with the same quota share it. Thread-safe.</summary>
 internal sealed class ClientQuotas(MetadataCache metadata, TimeProvider time)
 {
-    /// <summary>Unused rate that a client may catch up, as Kafka's ten windows of a second.</summary>
+    /// <summary>A client may catch up on unused rate for this long, as with Kafka's ten windows of a second.</summary>
     internal static readonly TimeSpan Burst = TimeSpan.FromSeconds(10);
 
-    /// <summary>When there are more, those without effect at the moment are forgotten: a new one is the same.</summary>
+    /// <summary>Above this number, the quotas that have no effect at the moment are removed, because a new quota would be the
+    /// same.</summary>
     private const int MaxIdle = 10_000;
 
     private readonly ConcurrentDictionary<(string Key, QuotaEntity Sharing), RateQuota> _quotas = new();
@@ -26,7 +27,7 @@ internal sealed class ClientQuotas(MetadataCache metadata, TimeProvider time)
         Of(key, QuotaConfigs.Find(Image, key, user, clientId), unit);
 
     /// <summary>Counts a new connection.</summary>
-    /// <returns>Not null: the address has opened more connections per second than this.</returns>
+    /// <returns>The limit if the address has opened more connections per second, otherwise null.</returns>
     public int? ExceededConnectionRate(string ip)
     {
         if (Of(QuotaConfigs.Connection, QuotaConfigs.Find(Image, ip), unit: 1) is not { } quota) return null;

@@ -20,10 +20,10 @@ internal sealed class ConnectionQuotas(ClientQuotas quotas)
     private RateQuota? _producer, _consumer, _work, _mutation;
     private TimeSpan _startedAt;
 
-    /// <summary>Ticks; -1 while the request is worked on.</summary>
+    /// <summary>The work time in ticks, or -1 while the broker works on the request.</summary>
     private long _worked;
 
-    /// <summary>Bytes that a Fetch response should have at most, so that the client need not wait for longer than the burst.</summary>
+    /// <summary>The most bytes that a Fetch response should have, so that the client need not wait for longer than the burst.</summary>
     public int MaxFetchBytes =>
         _consumer is null ? int.MaxValue : (int)Math.Min(_consumer.PerSecond * ClientQuotas.Burst.TotalSeconds, int.MaxValue);
 
@@ -46,13 +46,14 @@ internal sealed class ConnectionQuotas(ClientQuotas quotas)
     /// <inheritdoc cref="Produced"/>
     public TimeSpan Fetched(long bytes) => Count(_consumer, bytes);
 
-    /// <summary>The broker starts to work for a request.</summary>
+    /// <summary>Starts to measure the broker's work for a request.</summary>
     public void StartWork()
     {
         if (_work is not null) (_startedAt, _worked) = (quotas.Now, -1);
     }
 
-    /// <summary>The request waits for replicas, records or members of a group. What follows is not counted: it is short.</summary>
+    /// <summary>Stops measuring when the request waits for replicas, records or members of a group. The later work is short, and is not
+    /// counted.</summary>
     public void PauseWork()
     {
         if (_work is not null) Interlocked.CompareExchange(ref _worked, (quotas.Now - _startedAt).Ticks, -1);
@@ -69,7 +70,7 @@ internal sealed class ConnectionQuotas(ClientQuotas quotas)
     }
 
     /// <summary>Counts partitions that a request creates or deletes (KIP-599).</summary>
-    /// <param name="isStrict">If the quota is exceeded already, the request is refused, and nothing is counted.</param>
+    /// <param name="isStrict">If true and the quota is already exceeded, the request is refused, and nothing is counted.</param>
     /// <param name="wait">How long the client must wait before its next request.</param>
     public bool TryMutate(int partitions, bool isStrict, out TimeSpan wait)
     {

@@ -10,7 +10,7 @@ internal static class MutationQuota
     private static readonly Verdict Exceeded = new(
         ErrorCode.ThrottlingQuotaExceeded, "The quota controller_mutation_rate is exceeded. Try again after the throttle time.");
 
-    /// <param name="strictFrom">The first version of the API in which the client understands the refusal. Others are only
+    /// <param name="strictFrom">The first version of the API in which the client understands the refusal. Older clients are only
     /// throttled.</param>
     public static Verdict CountMutations(this RequestContext context, int partitions, short strictFrom)
     {

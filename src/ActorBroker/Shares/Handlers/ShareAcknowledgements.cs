@@ -8,11 +8,12 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Shares.Handlers;
 
-/// <summary>Sends the acknowledgements of a request to their partitions, and finds the leaders for clients that use a wrong one.</summary>
+/// <summary>Sends the acknowledgements of a request to their partitions, and finds the leaders for clients that use a wrong
+/// leader.</summary>
 internal sealed class ShareAcknowledgements(LocalShares shares, MetadataCache metadata, BrokerSettings settings, WorkPool? pool = null)
 {
-    /// <summary>Waits until the acknowledgements are stored, or until the client closes its connection: after an error the client would
-    /// think that they do not count.</summary>
+    /// <summary>Waits until the acknowledgements are stored, or until the client closes its connection. It has no timeout, because after an
+    /// error the client would assume that they do not count.</summary>
     /// <returns>The result of each partition with acknowledgements.</returns>
     public async Task<List<(TopicIdPartition Partition, ErrorCode Error)>> SendAsync(
         ShareSession session, ShareAcknowledgeRequest.Topic[] topics, CancellationToken closed)
@@ -34,11 +35,11 @@ internal sealed class ShareAcknowledgements(LocalShares shares, MetadataCache me
         return results;
     }
 
-    /// <summary>How long a member of the group has a record.</summary>
+    /// <summary>Returns how long a member of the group holds the lock of a record.</summary>
     public int LockTimeoutMsOf(string group) =>
         (int)ShareConfigValues.Of(group, metadata.Current, settings).Deliveries.LockDuration.TotalMilliseconds;
 
-    /// <summary>The present leader, if the error says that this broker does not lead the partition.</summary>
+    /// <summary>Returns the current leader, if the error means that this broker does not lead the partition.</summary>
     public LeaderIdAndEpoch LeaderOf(TopicIdPartition partition, ErrorCode error) =>
         error is ErrorCode.NotLeaderOrFollower && ImageOf(partition) is { } image
             ? new(image.Leader, image.LeaderEpoch)

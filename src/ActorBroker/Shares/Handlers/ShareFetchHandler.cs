@@ -9,13 +9,13 @@ using ActorBroker.Threads;
 namespace ActorBroker.Shares.Handlers;
 
 /// <summary>Known gap: the handler answers as soon as there are any records, whatever MinBytes says.</summary>
-/// <param name="maxBytes"><c>fetch.max.bytes</c>.</param>
+/// <param name="maxBytes">The value of <c>fetch.max.bytes</c>.</param>
 internal sealed class ShareFetchHandler(
     ShareSessions sessions, ShareAcknowledgements acknowledgements, LocalShares shares, MetadataCache metadata, int maxBytes,
     TimeProvider time,
     WorkPool? pool = null) : ApiHandler<ShareFetchRequest, ShareFetchResponse>
 {
-    /// <summary>Limit of MaxWaitMs.</summary>
+    /// <summary>The upper limit of MaxWaitMs.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
 
     protected override Rule Rights => new Rule()

@@ -15,14 +15,14 @@ namespace ActorBroker.Shares.Handlers;
 /// <summary>Reads and changes where share groups start, for administrators.</summary>
 internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, MetadataCache metadata)
 {
-    /// <summary>The names of topics, at the time of a request.</summary>
+    /// <summary>The metadata in which a request looks up the names of topics.</summary>
     public MetadataImage Image => metadata.Current;
 
     public Task<StatesListed> ListAsync(string group) =>
         shares.AskAsync(new ListStates(group), static error => new StatesListed(error, []));
 
-    /// <summary>Only the offsets of a share group without members can be changed: members would still get records from the old
-    /// ones.</summary>
+    /// <summary>Only the offsets of a share group without members can be changed, because members would still get records from the old
+    /// offsets.</summary>
     public async Task<ErrorCode> CheckEmptyAsync(string group, CancellationToken closed)
     {
         var (error, found) = await groups.ReadAsync(group, each => each?.DescribeShares(), closed).ConfigureAwait(false);
@@ -36,10 +36,10 @@ internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, Meta
         ? ErrorCode.None
         : (await shares.AskAsync(new ReplaceStates(group, starts), static error => new StateWritten(error)).ConfigureAwait(false)).Error;
 
-    /// <summary>Deletes what the group has read, if it is an empty share group.</summary>
+    /// <summary>Deletes the group's states, if it is an empty share group.</summary>
     public async Task<ErrorCode> DeleteAllAsync(string group, CancellationToken closed)
     {
-        // The group itself refuses.
+        // The group itself refuses the deletion.
         if (await CheckEmptyAsync(group, closed).ConfigureAwait(false) is not ErrorCode.None) return ErrorCode.None;
         var listed = await ListAsync(group).ConfigureAwait(false);
         return listed.Error is not ErrorCode.None

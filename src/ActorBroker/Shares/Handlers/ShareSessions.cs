@@ -11,12 +11,12 @@ namespace ActorBroker.Shares.Handlers;
 /// <summary>The session of one member of a share group with this broker: the partitions from which it fetches.</summary>
 internal sealed class ShareSession(string group, string member, string tenant)
 {
-    /// <summary>Partitions of a session that do not exist. A client could otherwise add invented ones for ever.</summary>
+    /// <summary>The most partitions of a session that do not exist. A client could otherwise add invented partitions forever.</summary>
     private const int MaxUnknownPartitions = 1000;
 
     private readonly HashSet<TopicIdPartition> _partitions = [];
 
-    /// <summary>All partitions in which the member may have records, also those that have left the session.</summary>
+    /// <summary>All partitions in which the member may have records, including those that have left the session.</summary>
     private readonly HashSet<TopicIdPartition> _used = [];
     private volatile bool _isOver;
     private int _turn;
@@ -74,7 +74,7 @@ internal sealed class ShareSession(string group, string member, string tenant)
         bool IsUnknown(TopicIdPartition each) => (uint)each.Partition >= (uint)(image.Topic(each.Topic)?.Partitions.Length ?? 0);
     }
 
-    /// <summary>Each request starts with another partition, so that the first ones do not always fill the response.</summary>
+    /// <summary>Each request starts with another partition, so that the first partitions do not always fill the response.</summary>
     public TopicIdPartition[] InTurn()
     {
         if (_partitions.Count == 0) return [];
@@ -83,20 +83,22 @@ internal sealed class ShareSession(string group, string member, string tenant)
     }
 }
 
-/// <summary>The share sessions of this broker (KIP-932). When one ends, or its connection closes, other members get its records.</summary>
-/// <param name="maxSessions"><c>group.share.max.share.sessions</c>.</param>
+/// <summary>The share sessions of this broker (KIP-932). When a session ends, or its connection closes, other members get its
+/// records.</summary>
+/// <param name="maxSessions">The value of <c>group.share.max.share.sessions</c>.</param>
 internal sealed class ShareSessions(LocalShares shares, MetadataCache metadata, int maxSessions)
 {
-    /// <summary>Also orders the end of a session before the requests of the next one.</summary>
+    /// <summary>This lock also orders the end of a session before the requests of the next session.</summary>
     private readonly Lock _gate = new();
     private readonly Dictionary<(string Group, string Member), ShareSession> _all = [];
     private readonly SharedSlots<ShareSession> _slots = new(maxSessions);
 
-    /// <param name="epoch">0: a new session; -1: the last request of the session, after which the caller ends it.</param>
+    /// <param name="epoch">The session epoch. 0 opens a new session. -1 marks the last request of the session, after which the caller ends
+    /// it.</param>
     /// <param name="context">The session ends when this connection closes.</param>
     public ErrorCode Begin(string? group, string? member, int epoch, RequestContext context, out ShareSession session)
     {
-        session = null!; // Callers use it only if there is no error.
+        session = null!; // Callers use the session only if there is no error.
         if (string.IsNullOrEmpty(group) || string.IsNullOrEmpty(member) || epoch < -1) return ErrorCode.InvalidRequest;
         lock (_gate)
         {

@@ -20,7 +20,7 @@ internal sealed class AddPartitionsToTxnHandler(TransactionGateway transactions,
         .Parts(
             Right.WriteTransactionalId, request => request.Transactions, (transaction, _) => transaction.TransactionalId,
             (_, transactions) => new(transactions), AddRefused)
-        // All partitions of a transaction are added, or none. Those that the client could add by themselves have another error.
+        // All partitions of a transaction are added, or none. The partitions that the client may write to get another error.
         .Completes((_, response, access) => response with
         {
             Results = Array.ConvertAll(response.Results, result => result with

@@ -26,7 +26,7 @@ internal sealed class EndTxnHandler(TransactionGateway transactions, ProducerIds
         }
         catch (TimeoutException)
         {
-            return new(ErrorCode.CoordinatorNotAvailable); // Clients try again.
+            return new(ErrorCode.CoordinatorNotAvailable); // Clients retry after this error.
         }
         var reply = await transactions.CallAsync(
             request.TransactionalId,

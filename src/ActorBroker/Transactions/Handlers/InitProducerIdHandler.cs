@@ -29,7 +29,7 @@ internal sealed class InitProducerIdHandler(ProducerIds ids, TransactionGateway 
         }
         catch (TimeoutException)
         {
-            return Failed(ErrorCode.CoordinatorLoadInProgress); // Clients try again.
+            return Failed(ErrorCode.CoordinatorLoadInProgress); // Clients retry after this error.
         }
         if (request.TransactionalId is not { } id) return new(ErrorCode.None, newId, ProducerEpoch: 0);
         ProducerIdentity? known = request.ProducerId >= 0 ? new(request.ProducerId, request.ProducerEpoch) : null;

@@ -8,7 +8,7 @@ using ActorBroker.Replicas;
 
 namespace ActorBroker.Transactions.Handlers;
 
-/// <summary>Each broker lists those that it coordinates.</summary>
+/// <summary>Lists the transactions that this broker coordinates.</summary>
 internal sealed class ListTransactionsHandler(TransactionGateway transactions, TimeProvider time)
     : ApiHandler<ListTransactionsRequest, ListTransactionsResponse>
 {
@@ -113,7 +113,7 @@ internal sealed class DescribeProducersHandler(LocalReplicas replicas) : ApiHand
         var described = await replicas.AskAsync(
             topic, index, Replica.DescribeProducers.Instance, static error => new Replica.ProducersDescribed(error, []))
                 .ConfigureAwait(false);
-        // Of several entries of a producer, the last one has its newest batch.
+        // Of several entries of a producer, the last entry has its newest batch.
         var newest = described.Producers.GroupBy(entry => entry.ProducerId).Select(entries => entries.Last());
         return new(index, described.Error, null,
         [

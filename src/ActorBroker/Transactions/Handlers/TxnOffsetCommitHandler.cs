@@ -8,7 +8,7 @@ using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Transactions.Handlers;
 
-/// <summary>The group has the offsets when the transaction is committed.</summary>
+/// <summary>Stores offsets that take effect in the group when the transaction is committed.</summary>
 internal sealed class TxnOffsetCommitHandler(GroupGateway groups) : ApiHandler<TxnOffsetCommitRequest, TxnOffsetCommitResponse>
 {
     private const short FirstVersionThatAddsPartition = 5;
