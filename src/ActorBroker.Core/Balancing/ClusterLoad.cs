@@ -6,14 +6,15 @@ namespace ActorBroker.Core.Balancing;
 /// <summary>The brokers and partitions for which <see cref="ReplicaBalance"/> makes a plan.</summary>
 internal sealed record ClusterLoad(ImmutableArray<ClusterLoad.Broker> Brokers, ImmutableArray<ClusterLoad.Partition> Partitions)
 {
-    /// <param name="Rack">Null: the broker is a rack of its own.</param>
+    /// <param name="Rack">The rack, or null if the broker is a rack of its own.</param>
     public sealed record Broker(BrokerId Id, string? Rack, BrokerUse Use);
 
-    /// <param name="Replicas">The preferred leader comes first.</param>
-    /// <param name="Isr">Empty: the partition has no leader from which a new replica could copy.</param>
+    /// <param name="Replicas">The brokers of the partition. The preferred leader comes first.</param>
+    /// <param name="Isr">The in-sync replicas. The list is empty if the partition has no leader from which a new replica could
+    /// copy.</param>
     public sealed record Partition(TopicPartition Id, ImmutableArray<BrokerId> Replicas, ImmutableArray<BrokerId> Isr, long SizeBytes)
     {
-        /// <summary>A partition with fewer replicas gets more, as far as there are brokers.</summary>
+        /// <summary>The plan adds replicas up to this number, if there are enough brokers.</summary>
         public int MinReplicas { get; init; }
     }
 
@@ -42,7 +43,7 @@ internal enum BrokerUse
 /// <summary>The change of one partition's replicas.</summary>
 internal sealed record ReplicaMove(TopicPartition Partition, ImmutableArray<BrokerId> From, ImmutableArray<BrokerId> To, long SizeBytes)
 {
-    /// <summary>Empty: only the order of the replicas changes, or replicas are removed.</summary>
+    /// <summary>The new replicas. The list is empty if the move only reorders or removes replicas.</summary>
     public ImmutableArray<BrokerId> Added => To.RemoveRange(From);
 
     public long CopiedBytes => SizeBytes * Added.Length;

@@ -25,10 +25,10 @@ internal sealed class Layout
             }
     }
 
-    /// <summary>In the order of their ids.</summary>
+    /// <summary>The usable brokers, in the order of their ids.</summary>
     public Host[] Usable { get; }
 
-    /// <summary>The largest come first.</summary>
+    /// <summary>All partitions, the largest first.</summary>
     public Placed[] Partitions { get; }
 
     /// <summary>A broker with its replicas.</summary>
@@ -43,7 +43,7 @@ internal sealed class Layout
 
         public BrokerUse Use { get; } = use;
 
-        /// <summary>The largest come first.</summary>
+        /// <summary>The partitions that have a replica on this broker, the largest first.</summary>
         public SortedSet<Placed> Partitions { get; } = new(Comparer<Placed>.Create(static (a, b) => a.Rank - b.Rank));
 
         public int Count => Partitions.Count;
@@ -83,15 +83,16 @@ internal sealed class Layout
 
         public long SizeBytes => Before.SizeBytes;
 
-        /// <summary>The preferred leader comes first.</summary>
+        /// <summary>The brokers of the partition, the preferred leader first.</summary>
         public IReadOnlyList<Host> Hosts => _hosts;
 
         public bool IsOn(Host host) => _hosts.Contains(host);
 
-        /// <summary>The plan has put the replica on this broker, so another broker in its place costs no further copy.</summary>
+        /// <summary>True if the plan has put the replica on this broker. Another broker in its place then costs no further copy.</summary>
         public bool IsNewOn(Host host) => !Before.Replicas.Contains(host.Id);
 
-        /// <summary>The replicas in the rack of a broker, without the one on <paramref name="except"/>.</summary>
+        /// <summary>Counts the replicas in the rack of a broker, without those on <paramref name="except"/> and on leaving
+        /// brokers.</summary>
         public int InRackOf(Host host, Host? except)
         {
             var count = 0;
@@ -100,7 +101,7 @@ internal sealed class Layout
             return count;
         }
 
-        /// <summary>A leader can send the records, and the replicas stay spread over the racks as well as they are.</summary>
+        /// <summary>True if a leader can send the records, and the move does not make the spread over the racks worse.</summary>
         public bool MayMove(Host from, Host to) => !Before.Isr.IsEmpty && !IsOn(to) && InRackOf(to, from) <= InRackOf(from, from);
 
         public void Add(Host host)

@@ -25,7 +25,7 @@ internal sealed class ReplicaBalance
 
     private const long MinSlackBytes = 16 << 20;
 
-    /// <summary>An exchange is not worth it if more than so many of its kind are needed to even out two brokers.</summary>
+    /// <summary>The plan skips an exchange if it would need more than this many of that size to even out two brokers.</summary>
     private const int MaxExchanges = 10_000;
 
     private readonly Layout _layout;
@@ -54,7 +54,7 @@ internal sealed class ReplicaBalance
     }
 
     /// <summary>Reaches all goals.</summary>
-    /// <param name="maxSteps">Limits the work for the last three goals. The next plan goes on from there.</param>
+    /// <param name="maxSteps">Limits the work for the last three goals. The next plan continues the work.</param>
     public static ImmutableArray<ReplicaMove> Plan(ClusterLoad load, int maxSteps = int.MaxValue)
     {
         var balance = new ReplicaBalance(load);
@@ -76,7 +76,7 @@ internal sealed class ReplicaBalance
         while (partition.Hosts.Count < partition.Before.MinReplicas && BestFor(partition, null) is { } added) partition.Add(added);
     }
 
-    /// <returns>Null: all usable brokers have a replica of the partition.</returns>
+    /// <returns>Null if all usable brokers have a replica of the partition.</returns>
     private Host? BestFor(Placed partition, Host? replaced) => _layout.Usable.Where(h => !partition.IsOn(h))
         .MinBy(h => (partition.InRackOf(h, replaced), h.Count, h.CountOfTopic(partition), h.Bytes));
 

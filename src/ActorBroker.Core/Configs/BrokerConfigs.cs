@@ -12,10 +12,10 @@ namespace ActorBroker.Core.Configs;
 /// whether the value is fixed at the start, can change while the broker runs, or can differ for each group.</remarks>
 internal static class BrokerConfigs
 {
-    /// <summary>Start of the configs of a single listener.</summary>
+    /// <summary>The prefix of the configs of a single listener.</summary>
     public const string ListenerPrefix = "listener.name.";
 
-    /// <summary>Start of the names of users in a configuration file. The values are their passwords.</summary>
+    /// <summary>The prefix of the names of users in a configuration file. The values are their passwords.</summary>
     public const string UserPrefix = "sasl.users.";
 
     private static readonly string[] Mechanisms = ["plain.", "scram-sha-256.", "scram-sha-512.", "oauthbearer."];
@@ -115,7 +115,7 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<string?> SuperUsers = new(OptionalText("super.users"));
     public static readonly BrokerKey<bool> AllowEveryoneIfNoAclFound = new(Flag("allow.everyone.if.no.acl.found"));
 
-    // Authentication. A listener can have its own value, see Find.
+    // These keys configure authentication. A listener can have its own value for most of them (see Find).
     public static readonly BrokerKey<TimeSpan> AuthenticationTimeout = new(Time("authentication.timeout.ms", AtLeast(1)));
     public static readonly BrokerKey<TimeSpan> ConnectionFailedAuthenticationDelay =
         new(Time("connection.failed.authentication.delay.ms", AtLeast(0)));
@@ -253,7 +253,7 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<int> GroupShareMaxSize = new(Int("group.share.max.size", AtLeast(1)));
     public static readonly BrokerKey<TimeSpan> GroupShareMinRecordLockDuration =
         new(Time("group.share.min.record.lock.duration.ms", AtLeast(1)));
-    // The state must fit into a message between brokers.
+    // The upper limit lets the state of a share partition fit into a message between brokers.
     public static readonly GroupKey<int> GroupSharePartitionMaxRecordLocks =
         new(Int("group.share.partition.max.record.locks", Between(1, 50_000)));
     public static readonly GroupKey<TimeSpan> GroupShareRecordLockDuration = new(Time("group.share.record.lock.duration.ms", AtLeast(1)));
@@ -287,10 +287,8 @@ internal static class BrokerConfigs
     public static readonly FrozenDictionary<string, ConfigKey> ByName = All.ToFrozenDictionary(
         k => k.Name, StringComparer.Ordinal);
 
-    /// <summary>
-    /// The config with this name. Its name may also be that of a single listener or mechanism, as in
-    /// <c>listener.name.internal.scram-sha-256.sasl.jaas.config</c>, or that of a user, <c>sasl.users.NAME</c>.
-    /// </summary>
+    /// <summary>Finds the config with this name. The name may also be that of a single listener or mechanism, as in
+    /// <c>listener.name.internal.scram-sha-256.sasl.jaas.config</c>, or that of a user, <c>sasl.users.NAME</c>.</summary>
     public static ConfigKey? Find(string name)
     {
         if (ByName.TryGetValue(name, out var key)) return key;
@@ -304,7 +302,7 @@ internal static class BrokerConfigs
     /// <summary>Adds a key to <see cref="All"/>, and to <see cref="OfGroups"/> if it has a name there. Returns its name.</summary>
     internal static string Declare(ConfigKey key, string? nameInGroup = null)
     {
-        Invariant.Holds(All.IsDefault); // A key is a field of this class, above All.
+        Invariant.Holds(All.IsDefault); // Each key must be a field of this class that is declared above All.
         Declared.Add(key);
         if (nameInGroup is not null) DeclaredForGroups.Add(new(key with { Name = nameInGroup }, key.Name));
         return nameInGroup ?? key.Name;
@@ -317,7 +315,7 @@ internal static class BrokerConfigs
     /// <summary>A config of Kafka that has no effect here. It is stored and listed, because Kafka's tools expect that.</summary>
     public static ConfigKey Unused(string name) => (IsSecret(name) ? Secret(name) : OptionalText(name)) with { IsDynamic = true };
 
-    /// <summary>May the value of an unknown config be a secret? Then no message may contain it.</summary>
+    /// <summary>True if the value of an unknown config may be a secret. No message may then contain the value.</summary>
     public static bool IsSecret(string name) =>
         name.Contains("password", StringComparison.OrdinalIgnoreCase) || name.Contains("jaas", StringComparison.OrdinalIgnoreCase)
         || name.StartsWith("sasl.", StringComparison.Ordinal) || name.StartsWith("ssl.", StringComparison.Ordinal);

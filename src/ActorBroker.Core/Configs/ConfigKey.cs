@@ -4,7 +4,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Configs;
 
 /// <summary>The name, type and allowed values of a config. Only hocon/reference.conf has the defaults.</summary>
-/// <param name="IsDynamic">Clients can change this config of a broker while it runs.</param>
+/// <param name="IsDynamic">True if clients can change this config of a broker while the broker runs.</param>
 internal record ConfigKey(string Name, ConfigType Type, ConfigRule Rule, bool IsDynamic = false)
 {
     /// <summary>The allowed values as text, for example "a whole number of 64 bits, at least -1".</summary>
@@ -21,7 +21,7 @@ internal record ConfigKey(string Name, ConfigType Type, ConfigRule Rule, bool Is
 
     private string Shown(string value) => Type == ConfigType.Password ? "" : $" '{value}'";
 
-    /// <summary>Null for an allowed value; otherwise a sentence with the key, the value and the allowed values.</summary>
+    /// <summary>Returns null for an allowed value, and otherwise a sentence with the key, the value and the allowed values.</summary>
     public string? Problem(string value)
     {
         var text = value.Trim();

@@ -12,7 +12,7 @@ namespace ActorBroker.Core.Configs;
 /// </summary>
 internal static class ConfigLayers
 {
-    /// <summary>All configs of brokers, and those that this broker has without using them.</summary>
+    /// <summary>All known configs of brokers, followed by the other configs that are set for this broker.</summary>
     public static IEnumerable<ConfigKey> KeysOfBroker(MetadataImage image, BrokerId broker, BrokerSettings settings)
     {
         var set = image.ConfigsOf(ConfigResource.Broker(broker)).Keys
@@ -22,7 +22,7 @@ internal static class ConfigLayers
         return BrokerConfigs.All.Concat(unused.Select(name => BrokerConfigs.Find(name) ?? BrokerConfigs.Unused(name)));
     }
 
-    /// <summary>The values of a broker's config in all sources. The first one counts.</summary>
+    /// <summary>The values of a broker's config in all sources. The first value takes effect.</summary>
     public static ImmutableArray<ConfigValue> OfBroker(string key, MetadataImage image, BrokerId broker, BrokerSettings settings)
     {
         var values = ImmutableArray.CreateBuilder<ConfigValue>();
@@ -35,7 +35,7 @@ internal static class ConfigLayers
         return values.DrainToImmutable();
     }
 
-    /// <summary>The values of a topic's config in all sources, each in the unit of its key there. The first one counts.</summary>
+    /// <summary>The values of a topic's config in all sources, each in the unit of its key there. The first value takes effect.</summary>
     public static ImmutableArray<ConfigValue> OfTopic(
         TopicConfigKey key, ImmutableSortedDictionary<string, string> overrides, MetadataImage image, BrokerId broker,
         BrokerSettings settings)
@@ -54,7 +54,7 @@ internal static class ConfigLayers
             if (synonym.Factor != 1 && synonym.BrokerKey == value.Key
                 && long.Parse(value.Value, CultureInfo.InvariantCulture) is var number and >= 0)
                 return (number * synonym.Factor).ToString(CultureInfo.InvariantCulture);
-        return value.Value; // Also -1, which means no limit in each unit.
+        return value.Value; // The value -1 also stays, because it means no limit in each unit.
     }
 
     /// <param name="overrides">The configs of the topic itself.</param>
@@ -64,7 +64,7 @@ internal static class ConfigLayers
     {
         var values = OfTopic(key, overrides, image, broker, settings);
         var first = values.IsEmpty ? null : values[0];
-        // To clients, null means that they may not read the list.
+        // Clients read null as a value that they may not see, so an unset list is empty.
         var none = key.Key.Type switch { ConfigType.List => "", ConfigType.Boolean => "false", _ => null };
         return new ConfigEntry(
             key.Key, first is null ? none : InTopicUnit(key, first), first?.Source ?? ConfigSource.DefaultConfig,
@@ -98,7 +98,7 @@ internal sealed record ConfigValue(string Key, string Value, ConfigSource Source
 
 /// <summary>A config as DescribeConfigs shows it.</summary>
 /// <param name="Value">Null if no source has a value, and for secrets.</param>
-/// <param name="Synonyms">The values of all sources. The first one counts.</param>
+/// <param name="Synonyms">The values of all sources. The first value takes effect.</param>
 internal sealed record ConfigEntry(
     ConfigKey Key, string? Value, ConfigSource Source, bool IsReadOnly, bool IsSensitive, ImmutableArray<ConfigValue> Synonyms,
     string Doc);

@@ -20,8 +20,8 @@ internal static class ConfigTypes
     public static ConfigKey<double> Number(string name, ConfigRule rule) =>
         Key(name, ConfigType.Double, rule, text => double.Parse(Required(name, text), CultureInfo.InvariantCulture));
 
-    /// <summary>A time of 32 bits in the unit at the end of the name: ms, seconds or minutes. More milliseconds than 49 days, which in
-    /// Kafka mean "never", are 49 days.</summary>
+    /// <summary>Declares a time of 32 bits, in the unit at the end of the name: ms, seconds or minutes. A value in ms is limited to 49
+    /// days; Kafka's users set larger values to mean "never".</summary>
     public static ConfigKey<TimeSpan> Time(string name, ConfigRule rule) =>
         Key<TimeSpan>(name, ConfigType.Int, rule, name[(name.LastIndexOf('.') + 1)..] switch
         {
@@ -34,7 +34,7 @@ internal static class ConfigTypes
     /// <summary>A <see cref="Time"/> of 64 bits.</summary>
     public static ConfigKey<TimeSpan> LongTime(string name, ConfigRule rule) => Time(name, rule) with { Type = ConfigType.Long };
 
-    /// <summary>A list without a value is empty.</summary>
+    /// <summary>Declares a list, which is empty if the config has no value.</summary>
     public static ConfigKey<string[]> Items(string name, ConfigRule? rule = null) =>
         Key(name, ConfigType.List, rule, text => ConfigRule.Elements(text ?? ""));
 
@@ -43,7 +43,7 @@ internal static class ConfigTypes
 
     public static ConfigKey<string?> OptionalText(string name, ConfigRule? rule = null) => Key(name, ConfigType.String, rule, text => text);
 
-    /// <summary>No response and no message shows the value.</summary>
+    /// <summary>Declares a secret. No response and no message shows its value.</summary>
     public static ConfigKey<string?> Secret(string name) => OptionalText(name) with { Type = ConfigType.Password };
 
     /// <summary>Lets a number be null, if it has no default.</summary>

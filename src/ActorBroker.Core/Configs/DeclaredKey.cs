@@ -20,7 +20,7 @@ internal sealed class BrokerKey<T>(ConfigKey<T> key) : DeclaredKey(BrokerConfigs
     public T Of(BrokerSettings settings) => key.Parse(settings[Name]);
 }
 
-/// <summary>A config of the broker that clients can change while the broker runs. So each read needs the metadata.</summary>
+/// <summary>A config of the broker that clients can change while the broker runs. Each read therefore needs the metadata.</summary>
 internal sealed class DynamicKey<T>(ConfigKey<T> key) : DeclaredKey(BrokerConfigs.Declare(key with { IsDynamic = true }))
 {
     public T Of(MetadataImage image, BrokerId broker, BrokerSettings settings) =>
@@ -43,7 +43,7 @@ internal sealed class GroupKey<T>(ConfigKey<T> key, string? name = null)
 
 /// <summary>A config of each topic, and the configs of the broker that are its default.</summary>
 /// <param name="synonym">The name of the default, which becomes a dynamic config of the broker.</param>
-/// <param name="others">These configs of the broker count if <paramref name="synonym"/> has no value.</param>
+/// <param name="others">These configs of the broker apply if <paramref name="synonym"/> has no value.</param>
 internal sealed class TopicKey<T>(ConfigKey<T> key, string doc, string synonym, params Synonym[] others)
     : DeclaredKey(TopicConfigs.Declare(new(key, [synonym, .. others], doc)))
 {

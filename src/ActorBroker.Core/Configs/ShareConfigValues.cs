@@ -6,18 +6,20 @@ using static ActorBroker.Core.Configs.BrokerConfigs;
 namespace ActorBroker.Core.Configs;
 
 /// <summary>The configs of a share group (KIP-932): its own, or the broker's defaults.</summary>
-/// <param name="OffsetReset"><c>share.auto.offset.reset</c>: where a partition without stored state starts.</param>
-/// <param name="OnlyCommitted"><c>share.isolation.level</c> is read_committed.</param>
-/// <param name="DeadLetterTopic"><c>errors.deadletterqueue.topic.name</c> (KIP-1191); empty: none.</param>
-/// <param name="CopiesDeadLetters"><c>errors.deadletterqueue.copy.record.enable</c>: with key, value and headers of the record.</param>
-/// <param name="Deliveries">What the group's partitions need.</param>
+/// <param name="OffsetReset">The value of <c>share.auto.offset.reset</c>, which says where a partition without stored state starts.</param>
+/// <param name="OnlyCommitted">True if <c>share.isolation.level</c> is read_committed.</param>
+/// <param name="DeadLetterTopic">The value of <c>errors.deadletterqueue.topic.name</c> (KIP-1191), or empty if the group has no such
+/// topic.</param>
+/// <param name="CopiesDeadLetters">True if a dead letter has the record's key, value and headers
+/// (<c>errors.deadletterqueue.copy.record.enable</c>).</param>
+/// <param name="Deliveries">The settings that the group's share partitions need.</param>
 internal sealed record ShareConfigValues(
     TimeSpan SessionTimeout, TimeSpan HeartbeatInterval, string OffsetReset, bool OnlyCommitted, string DeadLetterTopic,
     bool CopiesDeadLetters, ShareSettings Deliveries)
 {
     private const string ByDuration = "by_duration:";
 
-    /// <summary>The values of one group. These are the defaults of the broker.</summary>
+    /// <summary>Returns the values of one group, with the broker's settings as the defaults.</summary>
     public static ShareConfigValues Of(string group, MetadataImage image, BrokerSettings settings) =>
         With(image.ConfigsOf(ConfigResource.Group(group)), settings);
 
@@ -33,11 +35,11 @@ internal sealed record ShareConfigValues(
                 : values;
     }
 
-    /// <summary>Whether the group starts at the end only by default, so that its first member may ask for the oldest record.</summary>
+    /// <summary>True if the group starts at the end only by default. Its first member may then ask for the oldest record.</summary>
     public bool IsLatestByDefault(string group, MetadataImage image) =>
         OffsetReset == "latest" && !image.ConfigsOf(ConfigResource.Group(group)).ContainsKey(GroupShareAutoOffsetReset);
 
-    /// <summary>Records that are older than this are not delivered; null: the reset is not by duration.</summary>
+    /// <summary>The age of the oldest record that a new group gets, or null if the reset is not by duration.</summary>
     public TimeSpan? ResetAge => AgeOf(OffsetReset);
 
     /// <summary>Finds a config of a group that is outside of the broker's limits.</summary>

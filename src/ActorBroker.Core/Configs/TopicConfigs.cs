@@ -17,12 +17,13 @@ internal sealed record Synonym(string BrokerKey, long Factor)
     public static implicit operator Synonym(string brokerKey) => new(brokerKey, 1);
 }
 
-/// <param name="Synonyms">The broker's keys. The first one with a value counts.</param>
+/// <param name="Synonyms">The broker's keys. The first key that has a value takes effect.</param>
 internal sealed record TopicConfigKey(ConfigKey Key, ImmutableArray<Synonym> Synonyms, string Doc)
 {
     public string Name => Key.Name;
 
-    /// <summary>The value of a key without a synonym, if the topic has none of its own; null: it has no value then.</summary>
+    /// <summary>The value of a key without a synonym if the topic does not set the key. Null means that the key then has no
+    /// value.</summary>
     public string? Default { get; init; }
 
     /// <summary>The synonyms as configs of the broker. As in Kafka, only the first is dynamic, and coarser units have 32 bits.</summary>
@@ -144,7 +145,7 @@ internal static class TopicConfigs
     /// <summary>Adds a key to <see cref="All"/>, and returns its name.</summary>
     internal static string Declare(TopicConfigKey key)
     {
-        Invariant.Holds(All.IsDefault); // A key is a field of this class, above All.
+        Invariant.Holds(All.IsDefault); // Each key must be a field of this class that is declared above All.
         Declared.Add(key);
         return key.Name;
     }

@@ -17,7 +17,7 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
 
     public bool HasKeyIndex => TopicConfigs.KeyIndex.Of(image, topic);
 
-    /// <summary>What each batch for the topic must obey.</summary>
+    /// <summary>The rules that each batch for the topic must obey.</summary>
     public TopicRecordRules RecordRules => new(
         MaxMessageBytes, TopicConfigs.SegmentBytes.Of(this), RequiresKeys: Compact,
         TopicConfigs.MessageTimestampType.Of(this) == "LogAppendTime" ? TimestampType.LogAppendTime : TimestampType.CreateTime,
@@ -30,7 +30,7 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
 
     private long DeliveryDelayMs => TopicConfigs.DeliveryDelay.Of(image, topic) ?? -1;
 
-    /// <summary>Null: batches keep the producer's compression.</summary>
+    /// <summary>The compression of stored batches, or null if batches keep the producer's compression.</summary>
     private StoredCompression? Compression => TopicConfigs.CompressionType.Of(this) switch
     {
         "uncompressed" => new(CompressionCodec.None),

@@ -11,13 +11,14 @@ namespace ActorBroker.Core.Controller;
 /// <summary>Creates and deletes ACLs.</summary>
 internal static class AclRules
 {
-    /// <summary>Each filter is answered with all ACLs that it selects. A request may list each ACL once, and this many again.</summary>
+    /// <summary>The response lists all ACLs that each filter selects. A request may select as many ACLs as exist, plus this
+    /// number.</summary>
     private const int MaxDeletions = 10_000;
 
     private static readonly Verdict TooManyDeletions =
         new(ErrorCode.PolicyViolation, "The filters select too many ACLs. Send fewer at once.");
 
-    /// <summary>An ACL that exists already is no error.</summary>
+    /// <summary>Creates ACLs. An ACL that already exists is not an error.</summary>
     internal static Decision Create(MetadataImage image, ControllerCommand.CreateAcls command)
     {
         var verdicts = command.Acls.Select(
@@ -44,7 +45,7 @@ internal static class AclRules
             new ControllerCommand.DeleteAcls.Answer(results));
     }
 
-    /// <summary>Null if the filter is valid; otherwise a sentence.</summary>
+    /// <summary>Returns null if the filter is valid, and otherwise a sentence for the client.</summary>
     public static string? ProblemWith(AclFilter filter) =>
         ProblemWith(filter.ResourceTypeFilter) ?? ProblemWith(filter.PatternTypeFilter) ?? ProblemWith(filter.Operation)
         ?? ProblemWith(filter.PermissionType);
@@ -66,8 +67,8 @@ internal static class AclRules
             _ => null,
         };
 
-    /// <summary>Kafka accepts such ACLs, and their author then trusts a protection that does not exist. An ACL that allows nothing does no
-    /// harm, so it is accepted.</summary>
+    /// <summary>Says why an ACL can never match, or returns null. Kafka accepts such a DENY, and its author then trusts a protection that
+    /// does not exist. An ALLOW that never matches does no harm, so the controller accepts it.</summary>
     private static string? WhyNeverMatches(Acl acl) => acl switch
     {
         _ when acl.Host != AclMatching.Any && !IsAddress(acl.Host) =>
@@ -84,7 +85,8 @@ internal static class AclRules
         _ => null,
     };
 
-    /// <summary>.NET also reads a port after brackets, and short or octal forms of IPv4, such as <c>10.1</c>.</summary>
+    /// <summary>True for a plain IP address. .NET alone would also accept a port after brackets, and short or octal forms of IPv4, such as
+    /// <c>10.1</c>.</summary>
     private static bool IsAddress(string host) =>
         IPAddress.TryParse(host, out var address) && !host.Contains("]:", StringComparison.Ordinal)
         && (host.Contains(':', StringComparison.Ordinal) || address.ToString() == host);

@@ -11,7 +11,7 @@ namespace ActorBroker.Core.Controller;
 /// <param name="BytesPerSecond">The throttle of each broker.</param>
 internal sealed record BalancePolicy(TimeSpan Interval, TimeSpan DeadAfter, long BytesPerSecond)
 {
-    /// <returns>Null: the controller does not balance replicas.</returns>
+    /// <returns>Null if the controller does not balance replicas.</returns>
     public static BalancePolicy? From(BrokerSettings settings) => BrokerConfigs.AutoReplicaRebalanceEnable.Of(settings)
         ? new(
             BrokerConfigs.ReplicaRebalanceCheckInterval.Of(settings),
@@ -21,8 +21,8 @@ internal sealed record BalancePolicy(TimeSpan Interval, TimeSpan DeadAfter, long
 }
 
 /// <summary>Runs <see cref="ReplicaBalance"/> in the controller.</summary>
-/// <remarks>A plan becomes reassignments and throttles in the metadata, all at once. The controller remembers nothing else of the plan, so
-/// the next controller finishes it as any other reassignment.</remarks>
+/// <remarks>A plan becomes reassignments and throttles in the metadata, all at once. The controller keeps nothing else of the plan, so the
+/// next controller finishes the moves like any other reassignment.</remarks>
 internal static class BalanceRules
 {
     /// <summary>Limits the steps of a plan times the partitions, because each step searches the partitions of a broker.</summary>
@@ -31,7 +31,7 @@ internal static class BalanceRules
     /// <summary>A broker has joined if a plan would give it more than this fraction of the average number of replicas.</summary>
     private const int JoinedFraction = 10;
 
-    /// <summary>Balances the cluster if a broker has joined or is dead. Sizes that drift apart are no reason.</summary>
+    /// <summary>Balances the cluster if a broker has joined or is dead. Sizes that drift apart do not start a balance.</summary>
     public static Decision Balance(MetadataImage image, ControllerCommand.Balance command, ControllerPolicy policy)
     {
         // A broker may have returned while the command waited.
@@ -43,8 +43,8 @@ internal static class BalanceRules
         return new Decision([.. throttled, .. started], new ControllerCommand.Balance.Answer(moves));
     }
 
-    /// <summary>A partition that is being moved counts with its target.</summary>
-    /// <param name="sizes">Null, or without a partition: the size is not known and counts as 0.</param>
+    /// <summary>Describes the cluster for a plan. A partition that is being moved counts with its target replicas.</summary>
+    /// <param name="sizes">The bytes of each partition. A partition that is missing, or a null dictionary, counts as 0 bytes.</param>
     public static ClusterLoad LoadOf(
         MetadataImage image, ImmutableArray<BrokerId> leaving, ImmutableDictionary<(TopicId, int), long>? sizes = null) => new(
         [.. image.DataBrokers.Select(b => new ClusterLoad.Broker(
@@ -52,7 +52,8 @@ internal static class BalanceRules
         [.. image.Topics.Values.SelectMany(t => t.Partitions, (t, p) => new ClusterLoad.Partition(
             new(t.Name, p.Index), p.Target, p.Leader.IsNone ? [] : p.Isr, sizes?.GetValueOrDefault((t.Id, p.Index)) ?? 0))]);
 
-    /// <summary>The controller does nothing else while it plans, so a large balance takes several rounds.</summary>
+    /// <summary>Limits the steps of one plan, because the controller does nothing else while it plans. A large balance takes several
+    /// rounds.</summary>
     public static int MaxSteps(ClusterLoad load) => Math.Clamp(MaxWork / (load.Partitions.Length + 1), 20, 500);
 
     /// <summary>The events that start these moves.</summary>
@@ -68,7 +69,7 @@ internal static class BalanceRules
         var dead = load.Brokers.Where(b => b.Use == BrokerUse.Leaving && counts.ContainsKey(b.Id)).Select(b => b.Id).ToList();
         if (usable.Count == 0) return [];
         var tolerated = usable.Sum() / usable.Count / JoinedFraction;
-        if (dead.Count == 0 && usable.Max() - usable.Min() <= Math.Max(tolerated, 1)) return []; // This saves the plan.
+        if (dead.Count == 0 && usable.Max() - usable.Min() <= Math.Max(tolerated, 1)) return []; // This check avoids the cost of a plan.
 
         var moves = ReplicaBalance.Plan(load, MaxSteps(load));
         var gains = moves.SelectMany(m => m.To.Select(b => (Broker: b, Gain: 1)).Concat(m.From.Select(b => (Broker: b, Gain: -1))))

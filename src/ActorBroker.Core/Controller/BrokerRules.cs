@@ -47,7 +47,8 @@ internal static class BrokerRules
                 Versions = command.Versions,
                 Settings = command.Settings,
                 IsFenced = command.IsFenced,
-                // A decommissioned broker without replicas is removed when it stops, so it returns as a new broker.
+                // The controller removes a decommissioned broker without replicas when the broker stops, so that broker returns as a new
+                // one.
                 IsDraining = before is { IsDraining: true } && image.HasReplicas(id),
             }));
         var isClean = before is not null && command.PreviousEpoch == before.Epoch;
@@ -55,7 +56,8 @@ internal static class BrokerRules
         return new Decision(sweep.Events, new ControllerCommand.RegisterBroker.Answer(clusterId, epoch));
     }
 
-    /// <summary>The last release would show such a node to clients, and give it replicas.</summary>
+    /// <summary>Checks a node that has only the controller role. The last release would show such a node to clients, and give it
+    /// replicas.</summary>
     private static Verdict AdmitsOnlyController(MetadataImage image, BrokerId id) =>
         image.ClusterId.Length == 0 ? Verdict.Ok
         : !image.HasReplicas(id) ? VersionGate.Needs(image, MetadataVersion.V2, "process.roles=controller")
@@ -64,12 +66,10 @@ internal static class BrokerRules
             $"Broker {id} has replicas, so it needs the role broker. Start it with that role, and move them away: actorbroker cluster "
             + $"remove-voter {id}, if it is a voter, and actorbroker cluster decommission {id}");
 
-    /// <summary>
-    /// A broker that registers again gets a new leader epoch for the partitions that it led. It may have lost records that it had not
-    /// flushed, and readers of these records must be able to tell them from the new ones at the same offsets.
-    /// </summary>
-    /// <remarks>If it may have lost records, it is neither in sync nor eligible, unless no other replica is; then it copies the records of
-    /// the others. Failed storage may work again; if not, the broker reports it.</remarks>
+    /// <summary>Gives a new leader epoch to a partition whose leader registers again. The broker may have lost records that it had not
+    /// flushed, and readers must be able to distinguish these records from the new ones at the same offsets.</summary>
+    /// <remarks>A broker that may have lost records is neither in sync nor eligible, unless no other replica is. It then copies the records
+    /// of the other replicas. Its replicas count as online again; if the storage still fails, the broker reports that.</remarks>
     private static PartitionEdit Returned(PartitionImage p, BrokerId id, bool isClean, bool isFenced)
     {
         var edit = PartitionEdit.Of(p) with { NewLeaderEpoch = p.Leader == id, Offline = p.Offline.Remove(id) };
@@ -105,7 +105,7 @@ internal static class BrokerRules
             case BrokerChange.Unfence:
                 sweep.All(p => p.Leader.IsNone && p.Replicas.Contains(next.Id) ? PartitionEdit.Of(p) : null);
                 break;
-            // It leads partitions without another active replica until it stops.
+            // The broker keeps leading the partitions that have no other active in-sync replica, until it stops.
             case BrokerChange.Stop:
                 sweep.All(
                     p => p.Isr.Contains(next.Id) && p.Isr.Any(sweep.Image.IsActive) ? PartitionEdit.Without(p, next.Id) : null);
@@ -114,7 +114,7 @@ internal static class BrokerRules
                 sweep.All(p => p.Removing.Contains(next.Id) && ReassignmentRules.Cancel(p, out var edit).IsOk ? edit : null);
                 break;
         }
-        // Without another active replica, waiting is no use.
+        // The count omits partitions without another active replica, because the broker would wait for them in vain.
         var leads = sweep.Image.Topics.Values.Sum(t => t.Partitions.Count(
             p => p.Leader == next.Id && p.Replicas.Any(r => r != next.Id && sweep.Image.IsActive(r))));
         return new Decision(sweep.Events, new ControllerCommand.ChangeBroker.Answer(Verdict.Ok, leads));

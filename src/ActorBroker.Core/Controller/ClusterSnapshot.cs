@@ -7,7 +7,8 @@ namespace ActorBroker.Core.Controller;
 
 /// <summary>A state as a short list of events, so that a controller need not replay all events since the first one.</summary>
 /// <param name="Version">The image's version, which is larger than the number of these events.</param>
-/// <param name="FirstEpoch">See <see cref="ClusterState"/>; only the controller needs it.</param>
+/// <param name="FirstEpoch">The first leader epoch of new partitions (see <see cref="ClusterState"/>). Only the controller needs
+/// it.</param>
 internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEvent> Events, Epoch FirstEpoch = default)
 {
     private const short Format = 0;
@@ -46,7 +47,7 @@ internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEven
         MetadataEvent.Codec.WriteAll(wire, Events);
     }
 
-    /// <exception cref="WireException">The bytes are no snapshot, or one that is newer than this broker.</exception>
+    /// <exception cref="WireException">The bytes are not a snapshot, or their format is newer than this broker.</exception>
     public static ClusterSnapshot Read(ref WireReader wire)
     {
         wire.FormatVersion(Format, "the controller's snapshot");

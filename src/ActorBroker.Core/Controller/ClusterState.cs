@@ -6,25 +6,26 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Settings of the controller, and defaults for requests.</summary>
-/// <param name="Settings">Defaults of configs.</param>
+/// <param name="Settings">The source of the defaults of configs.</param>
 internal sealed record ControllerPolicy(
     int NumPartitions, int DefaultReplicationFactor, bool DeleteTopicEnabled, BrokerSettings Settings)
 {
-    /// <summary>Between two checks whether preferred replicas should lead again; null: never.</summary>
+    /// <summary>The time between two checks whether preferred replicas should lead again, or null if the controller never checks.</summary>
     public TimeSpan? RebalanceInterval { get; init; }
 
-    /// <summary>See <see cref="ElectionRules.IsImbalanced"/>.</summary>
+    /// <summary>The limit for <see cref="ElectionRules.IsImbalanced"/>.</summary>
     public int ImbalancePercentage { get; init; }
 
-    /// <summary>For how long the controller waits for a heartbeat of a broker, before it fences the broker.</summary>
+    /// <summary>The controller fences a broker that has sent no heartbeat for this long.</summary>
     public TimeSpan BrokerSessionTimeout { get; init; }
 
-    /// <summary><c>controller.quorum.voters</c>, until the controller has read those of the journal; empty without a cluster.</summary>
+    /// <summary>The voters, or empty without a cluster. They come from <c>controller.quorum.voters</c> until the controller has read those
+    /// of the journal.</summary>
     public ImmutableArray<BrokerId> Voters { get; init; } = [];
 
     public ImmutableArray<InternalReplication> InternalTopics { get; init; } = [];
 
-    /// <summary>Null: the controller does not balance replicas by itself.</summary>
+    /// <summary>The settings of automatic balancing, or null if the controller does not balance replicas by itself.</summary>
     public BalancePolicy? Balance { get; init; }
 
     public static ControllerPolicy From(BrokerSettings settings) => new(
@@ -47,8 +48,9 @@ internal sealed record ControllerPolicy(
 /// The state of the controller. It decides which events follow from a command, and changes only by events. The shell commits the events of
 /// a decision before it applies them and answers.
 /// </summary>
-/// <param name="FirstEpoch">The leader epoch of new partitions: higher than that of every deleted partition. Clients ignore a leader with a
-/// lower epoch than one that they have seen for the same topic name. One number for all names needs no memory of deleted topics.</param>
+/// <param name="FirstEpoch">The leader epoch of new partitions, which is higher than that of every deleted partition. Clients ignore a
+/// leader with a lower epoch than they have seen for the same topic name. With one number for all names, the controller need not remember
+/// deleted topics.</param>
 /// <remarks>The same events, applied to <see cref="Empty"/>, give the same state. A refused command has no events.</remarks>
 internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Epoch FirstEpoch)
 {

@@ -16,7 +16,8 @@ internal static class ConfigRules
     {
         var events = ImmutableArray.CreateBuilder<MetadataEvent>();
         var results = ImmutableArray.CreateBuilder<ConfigResult>(command.Resources.Length);
-        // Kafka refuses a repeated resource too. A few bytes can change a long list, which the journal would get each time.
+        // Kafka also refuses a repeated resource. Each repetition could change a long list with a few bytes, and the journal would store
+        // the whole list each time.
         var counts = command.Resources.CountBy(static each => each.Resource).ToDictionary();
         foreach (var resource in command.Resources)
         {
@@ -35,7 +36,7 @@ internal static class ConfigRules
             new ControllerCommand.ChangeConfigs.Answer(results.DrainToImmutable()));
     }
 
-    /// <summary>The configs that a topic is created with; a key without a value keeps its default.</summary>
+    /// <summary>Checks the configs with which a topic is created. A key without a value is an error.</summary>
     internal static Verdict ForNewTopic(
         ImmutableArray<KeyValuePair<string, string?>> given, out ImmutableSortedDictionary<string, string?> configs)
     {

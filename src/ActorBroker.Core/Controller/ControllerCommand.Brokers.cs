@@ -10,12 +10,13 @@ internal abstract partial record ControllerCommand
 {
     /// <summary>A broker has started. It gets a broker epoch, and its partitions get leaders. The first broker also creates the
     /// cluster.</summary>
-    /// <param name="NewClusterId">Id of the cluster, if this is the first broker.</param>
-    /// <param name="Incarnation">Identifies the process; a second registration of the same process changes nothing. 0: not known.</param>
-    /// <param name="PreviousEpoch">Its broker epoch when it last closed all logs; -1: it did not, and may have lost records that it had not
-    /// flushed.</param>
-    /// <param name="IsFenced">It can't serve yet; <see cref="BrokerChange.Unfence"/> follows.</param>
-    /// <param name="RivalIsAlive">Another process is registered with this id, and is reachable.</param>
+    /// <param name="NewClusterId">The id of the cluster, if this is the first broker.</param>
+    /// <param name="Incarnation">The id of the process, or 0 if it is unknown. A second registration of the same process changes
+    /// nothing.</param>
+    /// <param name="PreviousEpoch">The broker's epoch when it last closed all logs, or -1 if it did not close them and may have lost
+    /// unflushed records.</param>
+    /// <param name="IsFenced">True if the broker can't serve yet. <see cref="BrokerChange.Unfence"/> then follows.</param>
+    /// <param name="RivalIsAlive">True if another process is registered with this id and is reachable.</param>
     [Message("register-broker")]
     public sealed record RegisterBroker(
         BrokerId Broker, ImmutableArray<BrokerEndpoint> Endpoints, string? Rack, string NewClusterId,
@@ -32,21 +33,21 @@ internal abstract partial record ControllerCommand
         public sealed record Answer(string ClusterId, long BrokerEpoch, Verdict Verdict = default) : ControllerAnswer;
     }
 
-    /// <param name="Epoch">Of the registration to change; a later registration stays as it is.</param>
+    /// <param name="Epoch">The broker epoch of the registration to change. A later registration stays as it is.</param>
     [Message("change-broker")]
     public sealed record ChangeBroker(BrokerId Broker, long Epoch, BrokerChange Change) : ControllerCommand
     {
-        /// <param name="Leads">Number of partitions that the broker still leads, and that another active broker can lead when it has caught
-        /// up. A broker that stops may wait for that.</param>
+        /// <param name="Leads">The number of partitions that the broker still leads, and that another active broker can lead when it has
+        /// caught up. A broker that stops may wait for these partitions.</param>
         [Message("change-broker")]
         public sealed record Answer(Verdict Verdict, int Leads) : ControllerAnswer;
     }
 
-    /// <summary>Moves all replicas away from a broker. It gets no new ones.</summary>
+    /// <summary>Moves all replicas away from a broker. The broker gets no new replicas.</summary>
     [Message("decommission-broker")]
     public sealed record DecommissionBroker(BrokerId Broker) : ControllerCommand
     {
-        /// <param name="Moving">Number of partitions that are being moved.</param>
+        /// <param name="Moving">The number of partitions that are being moved.</param>
         [Message("decommission-broker")]
         public sealed record Answer(Verdict Verdict, int Moving) : ControllerAnswer;
     }
@@ -63,16 +64,16 @@ internal abstract partial record ControllerCommand
 
 internal enum BrokerChange : byte
 {
-    /// <summary>It is unreachable.</summary>
+    /// <summary>The broker is unreachable.</summary>
     Fence,
 
-    /// <summary>It is reachable and up to date.</summary>
+    /// <summary>The broker is reachable and up to date.</summary>
     Unfence,
 
-    /// <summary>It is about to stop (controlled shutdown), until it registers again.</summary>
+    /// <summary>The broker is about to stop (controlled shutdown). This state lasts until it registers again.</summary>
     Stop,
 
-    /// <summary>Its decommission is cancelled, and so are the reassignments away from it. Replicas that have moved stay on their new
+    /// <summary>Cancels the broker's decommission and the reassignments away from it. Replicas that have moved stay on their new
     /// brokers.</summary>
     Undrain,
 }

@@ -13,14 +13,14 @@ internal abstract partial record ControllerCommand
     [Message("alter-partition")]
     public sealed record AlterPartition(BrokerId Broker, long BrokerEpoch, ImmutableArray<IsrChange> Partitions) : ControllerCommand
     {
-        /// <param name="Error">Of the whole command; then there are no partitions.</param>
+        /// <param name="Error">The error of the whole command. After an error, the answer has no partitions.</param>
         [Message("alter-partition")]
         public sealed record Answer(ErrorCode Error, ImmutableArray<IsrResult> Partitions) : ControllerAnswer;
     }
 
     /// <summary>A broker reports replicas whose storage has failed, or works again. (Kafka's brokers report the directory in a heartbeat,
     /// KIP-858; here the controller need not know the directories.)</summary>
-    /// <param name="Losses">Records that its replicas have truncated after unclean elections.</param>
+    /// <param name="Losses">The records that the broker's replicas have truncated after unclean elections.</param>
     [Message("report-replicas")]
     public sealed record ReportReplicas(
         BrokerId Broker, long BrokerEpoch, ImmutableArray<ReplicaStorage> Replicas, ImmutableArray<LostRange> Losses)
@@ -30,7 +30,8 @@ internal abstract partial record ControllerCommand
         public sealed record Answer(ErrorCode Error) : ControllerAnswer;
     }
 
-    /// <param name="Partitions">Default: all; then the answer has only those that changed or failed.</param>
+    /// <param name="Partitions">The partitions, or default for all. With default, the answer has only the partitions that changed or
+    /// failed.</param>
     [Message("elect-leaders")]
     public sealed record ElectLeaders(ElectionType Type, ImmutableArray<TopicPartition> Partitions = default) : ControllerCommand
     {
@@ -56,7 +57,7 @@ internal abstract partial record ControllerCommand
     }
 
     /// <summary>Starts a balance if the cluster needs one. Only the controller itself issues this command.</summary>
-    /// <param name="Dead">Brokers that have been fenced for long.</param>
+    /// <param name="Dead">The brokers that have been fenced for longer than <c>replica.rebalance.dead.broker.ms</c>.</param>
     [NotSent]
     public sealed record Balance(ImmutableArray<BrokerId> Dead, ImmutableDictionary<(TopicId, int), long> Sizes) : ControllerCommand
     {
@@ -72,7 +73,7 @@ internal readonly record struct PartitionSize(TopicId Topic, int Partition, long
 internal sealed record IsrChange(
     TopicId Topic, int Partition, Epoch LeaderEpoch, int PartitionEpoch, ImmutableArray<InSyncReplica> Isr);
 
-/// <param name="Now">The partition after the command; null if there is none.</param>
+/// <param name="Now">The partition after the command, or null if it does not exist.</param>
 internal sealed record IsrResult(
     TopicId Topic, int Partition, ErrorCode Error, [Codec(typeof(IsrResult.PartitionList))] PartitionImage? Now)
 {
@@ -91,7 +92,7 @@ internal sealed record IsrResult(
 }
 
 /// <summary>The state of one replica's storage.</summary>
-/// <param name="IsOnlyFull">It is offline only because its disk is full, so it can still be read.</param>
+/// <param name="IsOnlyFull">True if the replica is offline only because its disk is full, so it can still be read.</param>
 internal readonly record struct ReplicaStorage(TopicId Topic, int Partition, bool IsOffline, bool IsOnlyFull = false)
 {
     /// <summary>The last release reads this state as "offline".</summary>
@@ -112,23 +113,24 @@ internal readonly record struct ReplicaStorage(TopicId Topic, int Partition, boo
 }
 
 /// <summary>Records that a replica has truncated, since the leader from an unclean election does not have them.</summary>
-/// <param name="LeaderEpoch">Of that leader.</param>
+/// <param name="LeaderEpoch">The epoch of the leader from the unclean election.</param>
 /// <param name="From">The first lost offset.</param>
-/// <param name="To">The end of the replica's log before.</param>
-/// <param name="HighWatermark">Of the replica before. It may be too low if the replica was started again.</param>
+/// <param name="To">The log end offset of the replica before the truncation.</param>
+/// <param name="HighWatermark">The high watermark of the replica before the truncation. It may be too low if the replica has
+/// restarted.</param>
 internal readonly record struct LostRange(
     TopicId Topic, int Partition, Epoch LeaderEpoch, Offset From, Offset To, Offset HighWatermark);
 
 internal sealed record PartitionResult(TopicPartition Partition, Verdict Verdict);
 
-/// <param name="Replicas">The first one is the preferred leader. Default: cancels the current move.</param>
+/// <param name="Replicas">The new replicas, the preferred leader first. The default value cancels the current move.</param>
 internal sealed record Reassignment(TopicPartition Partition, ImmutableArray<BrokerId> Replicas);
 
 internal enum ElectionType : byte
 {
-    /// <summary>The first replica, if it is in sync.</summary>
+    /// <summary>Elects the first replica, if it is in sync.</summary>
     Preferred,
 
-    /// <summary>Any active replica, for a partition without a leader. It may lack records.</summary>
+    /// <summary>Elects any active replica for a partition without a leader. The replica may lack records.</summary>
     Unclean,
 }

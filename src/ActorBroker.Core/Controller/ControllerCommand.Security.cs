@@ -8,8 +8,8 @@ namespace ActorBroker.Core.Controller;
 /// <summary>Commands that change what clients may do.</summary>
 internal abstract partial record ControllerCommand
 {
-    /// <summary>Changes passwords. If a change of a user is refused, none of this user is made.</summary>
-    /// <param name="Secret">A random credential. The controller stores that of the first command as
+    /// <summary>Changes passwords. If the controller refuses one change of a user, it makes no change for that user.</summary>
+    /// <param name="Secret">A random credential. The controller stores the secret of the first command as
     /// <see cref="DecoyCredentials.SecretKey"/>.</param>
     [Message("alter-credentials")]
     public sealed record AlterCredentials(

@@ -17,7 +17,7 @@ internal abstract partial record ControllerCommand
 
     /// <summary>Stores the levels of a broker's heartbeat, because an older controller drops them from registrations and snapshots. It is
     /// never sent between processes.</summary>
-    /// <param name="Epoch">Of the registration to change; a later registration stays as it is.</param>
+    /// <param name="Epoch">The broker epoch of the registration to change. A later registration stays as it is.</param>
     [NotSent]
     public sealed record RecordVersions(BrokerId Broker, long Epoch, MetadataVersions Versions) : ControllerCommand
     {

@@ -12,13 +12,13 @@ internal abstract partial record ControllerCommand
     [Message("describe-quorum")]
     public sealed record DescribeQuorum : ControllerCommand
     {
-        /// <param name="Status">Null after an error.</param>
+        /// <param name="Status">The status, or null after an error.</param>
         [Message("describe-quorum")]
         public sealed record Answer(Verdict Verdict, QuorumStatus? Status) : ControllerAnswer;
     }
 
     /// <summary>Makes a serving broker a voter, at the address from which its heartbeats come.</summary>
-    /// <param name="Listeners">The addresses at which the sender expects the broker; may be empty.</param>
+    /// <param name="Listeners">The addresses at which the sender expects the broker. The list may be empty.</param>
     [Message("add-voter")]
     public sealed record AddVoter(BrokerId Broker, ImmutableArray<VoterAddress> Listeners) : ControllerCommand
     {
@@ -26,7 +26,7 @@ internal abstract partial record ControllerCommand
         public sealed record Answer(VoterOutcome Outcome) : ControllerAnswer;
     }
 
-    /// <param name="Disk">Of the voter; 0: any.</param>
+    /// <param name="Disk">The id of the voter's disk, or 0 for any disk.</param>
     [Message("remove-voter")]
     public sealed record RemoveVoter(BrokerId Broker, UInt128 Disk) : ControllerCommand
     {

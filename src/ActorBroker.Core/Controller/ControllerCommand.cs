@@ -55,7 +55,7 @@ internal abstract partial record ControllerAnswer;
 internal sealed record Decision(ImmutableArray<MetadataEvent> Events, ControllerAnswer Answer);
 
 /// <summary>The result for one topic, partition or resource of a command.</summary>
-/// <param name="Message">Says what to do; null without an error.</param>
+/// <param name="Message">A sentence that says what to do, or null if there is no error.</param>
 internal readonly record struct Verdict(ErrorCode Error, string? Message)
 {
     public static readonly Verdict Ok = new(ErrorCode.None, null);
@@ -63,10 +63,10 @@ internal readonly record struct Verdict(ErrorCode Error, string? Message)
     public bool IsOk => Error == ErrorCode.None;
 }
 
-/// <param name="Id">Drawn by the sender.</param>
-/// <param name="Partitions">-1: the broker's default.</param>
-/// <param name="ReplicationFactor">-1: the broker's default.</param>
-/// <param name="Assignment">Replicas of each partition by its index; empty: the controller chooses them.</param>
+/// <param name="Id">The random id that the sender has chosen.</param>
+/// <param name="Partitions">The number of partitions, or -1 for the broker's default.</param>
+/// <param name="ReplicationFactor">The number of replicas, or -1 for the broker's default.</param>
+/// <param name="Assignment">The replicas of each partition by its index. If it is empty, the controller chooses the replicas.</param>
 internal sealed record NewTopic(
     string Name, TopicId Id, int Partitions, int ReplicationFactor,
     ImmutableSortedDictionary<int, ImmutableArray<BrokerId>> Assignment,
@@ -85,16 +85,16 @@ internal sealed record NewTopic(
 internal readonly record struct TopicRef(string? Name, TopicId Id);
 
 /// <param name="Count">The new number of partitions.</param>
-/// <param name="Assignment">Replicas of each new partition in order; default: the controller chooses them.</param>
+/// <param name="Assignment">The replicas of each new partition in order. If it is default, the controller chooses the replicas.</param>
 internal sealed record MorePartitions(string Topic, int Count, ImmutableArray<ImmutableArray<BrokerId>> Assignment);
 
-/// <param name="Name">Null if the command named the topic by an unknown id.</param>
-/// <param name="Topic">The topic after the command, or before its deletion; null after an error.</param>
+/// <param name="Name">The name, or null if the command named the topic by an unknown id.</param>
+/// <param name="Topic">The topic after the command, or before its deletion. It is null after an error.</param>
 internal sealed record TopicResult(string? Name, TopicId Id, Verdict Verdict, TopicImage? Topic = null);
 
 internal readonly record struct ConfigEdit(string Key, ConfigOperation Operation, string? Value);
 
-/// <param name="Replace">Other keys get their defaults (AlterConfigs); else they stay (IncrementalAlterConfigs).</param>
+/// <param name="Replace">True if the other keys get their defaults (AlterConfigs), false if they stay (IncrementalAlterConfigs).</param>
 internal sealed record ConfigChange(ConfigResource Resource, ImmutableArray<ConfigEdit> Edits, bool Replace);
 
 internal sealed record ConfigResult(ConfigResource Resource, Verdict Verdict);

@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;
 
-/// <summary>Moves all replicas away from a broker that is decommissioned, also those that are being moved there.</summary>
+/// <summary>Moves all replicas away from a decommissioned broker, including those that are being moved to it.</summary>
 internal static class DecommissionRules
 {
     public static Decision Decommission(MetadataImage image, ControllerCommand.DecommissionBroker command, ControllerPolicy policy)

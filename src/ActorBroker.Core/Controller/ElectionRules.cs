@@ -7,8 +7,8 @@ namespace ActorBroker.Core.Controller;
 /// <summary>Elections by request (ElectLeaders), and those that follow from changed configs.</summary>
 internal static class ElectionRules
 {
-    /// <summary>A broker does not lead too many of the partitions whose preferred leader it is.</summary>
-    /// <param name="percentage">Of these partitions; an imbalance above it is too much.</param>
+    /// <summary>True if an active broker is not the leader of too many of the partitions whose preferred leader it is.</summary>
+    /// <param name="percentage">The largest tolerated share of a broker's preferred partitions that it does not lead.</param>
     public static bool IsImbalanced(MetadataImage image, int percentage)
     {
         var preferred = new Dictionary<BrokerId, (int All, int NotLed)>();
@@ -73,8 +73,8 @@ internal static class ElectionRules
     /// Adds the changes that follow from new configs. With a smaller <c>min.insync.replicas</c>, a leader commits without the eligible
     /// leader replicas, so these are no longer eligible. Where unclean elections are allowed now, partitions without a leader get one.
     /// </summary>
-    /// <remarks>The configs come last. All events may need several entries of the journal: if the controller fails in between, no leader
-    /// has the smaller <c>min.insync.replicas</c> while replicas without its new records are still eligible.</remarks>
+    /// <remarks>The events of the configs come last, because all events may need several entries of the journal. If the controller fails in
+    /// between, no leader has the smaller <c>min.insync.replicas</c> while replicas without its new records are still eligible.</remarks>
     internal static Decision AfterConfigs(MetadataImage image, Decision decision, ControllerPolicy policy)
     {
         var concerns = decision.Events.OfType<MetadataEvent.ConfigChanged>().Any(

@@ -6,14 +6,15 @@ using ActorBroker.Protocol.Exchanges;
 
 namespace ActorBroker.Core.Controller;
 
-/// <summary>Checks the bindings of exchanges. Each leads to a topic that exists, and no record comes back to an exchange.</summary>
+/// <summary>Checks the bindings of exchanges. Each must lead to an existing topic or a local actor, and no record may return to an
+/// exchange.</summary>
 internal static class ExchangeRules
 {
     /// <summary>Kafka clients can't read a longer config.</summary>
     private const int MaxBindingsLength = short.MaxValue;
 
-    /// <param name="topic">It need not exist yet.</param>
-    /// <param name="changes">The changes of the topic's configs; null: without a value of its own.</param>
+    /// <param name="topic">The topic, which need not exist yet.</param>
+    /// <param name="changes">The changes of the topic's configs. A null value deletes the key.</param>
     public static Verdict Check(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes)
     {
         if (Delays(changes) && image.Configs.Any(configs => Of(configs.Value)?.Targets.Contains(topic) is true))
@@ -45,7 +46,7 @@ internal static class ExchangeRules
             : Verdict.Ok;
     }
 
-    /// <summary>A deleted topic has no bindings. Otherwise a new topic of the same name would get records.</summary>
+    /// <summary>Removes the bindings that lead to a deleted topic. Otherwise a new topic of the same name would get records.</summary>
     public static IEnumerable<MetadataEvent> Unbind(MetadataImage image, string deleted)
     {
         foreach (var (resource, configs) in image.Configs)
@@ -60,7 +61,7 @@ internal static class ExchangeRules
         }
     }
 
-    /// <returns>The way of a record from the exchange back to it; null: there is none.</returns>
+    /// <returns>The path of a record from the exchange back to the exchange, or null if there is no such path.</returns>
     private static List<string>? CircleOf(MetadataImage image, string topic, Exchange exchange)
     {
         var cameFrom = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -90,7 +91,7 @@ internal static class ExchangeRules
         return exchange;
     }
 
-    /// <summary>Such a topic accepts no transactions, but exchanges need them.</summary>
+    /// <summary>True if the topic delays records. Such a topic accepts no transactions, but exchanges need them.</summary>
     private static bool Delays<TValue>(ImmutableSortedDictionary<string, TValue> configs) =>
         configs.TryGetValue(TopicConfigs.DeliveryDelay, out var delay) && delay is not (null or "-1");
 

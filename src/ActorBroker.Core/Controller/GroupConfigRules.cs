@@ -10,10 +10,10 @@ namespace ActorBroker.Core.Controller;
 /// <remarks>The limits protect the memory of all brokers, because a client can configure any group id, also without members.</remarks>
 internal static class GroupConfigRules
 {
-    /// <summary>Groups with configs of their own, and clients with quotas.</summary>
+    /// <summary>The limit for the sum of groups with configs of their own and clients with quotas.</summary>
     public const int MaxGroups = 100_000;
 
-    /// <summary>Characters in the id of a group with configs, as in the name of a topic.</summary>
+    /// <summary>The most characters in the id of a group with configs, as in the name of a topic.</summary>
     public const int MaxIdLength = TopicNames.MaxLength;
 
     public static Verdict Check(
@@ -36,7 +36,7 @@ internal static class GroupConfigRules
         return outside is var (key, why) ? new Verdict(ErrorCode.InvalidConfig, $"{key} {why}") : Verdict.Ok;
     }
 
-    /// <summary>Also for clients with quotas.</summary>
+    /// <summary>Refuses configs for one more group, or quotas for one more client, if the limit is reached.</summary>
     public static Verdict CheckCount(MetadataImage image, ConfigResource resource) =>
         image.ConfigsOf(resource).IsEmpty && image.ConfiguredGroups >= MaxGroups
             ? new Verdict(

@@ -7,7 +7,7 @@ using ActorBroker.Core.Metadata;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>The configured replication of an internal topic.</summary>
-/// <param name="MinInSync">Null: the topic has the brokers' <c>min.insync.replicas</c>.</param>
+/// <param name="MinInSync">The topic's <c>min.insync.replicas</c>, or null if the topic uses that of the brokers.</param>
 internal sealed record InternalReplication(string Topic, int Replicas, int? MinInSync)
 {
     public static ImmutableArray<InternalReplication> From(BrokerSettings settings) =>
@@ -51,11 +51,12 @@ internal static class InternalTopicRules
     {
         MetadataEvent.BrokerRegistered e => Placement.IsUsable(e.Broker),
         MetadataEvent.BrokerChanged e => e is { IsFenced: false, IsStopping: false, IsDraining: false },
-        MetadataEvent.TopicCreated e => e.Topic.IsInternal, // The broker that asked for the topic may have known fewer brokers.
+        MetadataEvent.TopicCreated e => e.Topic.IsInternal, // The broker that requested the topic may have known fewer brokers.
         _ => false,
     };
 
-    /// <summary>The topic's <c>min.insync.replicas</c> was limited to its replicas. Any other value is an operator's, and stays.</summary>
+    /// <summary>Raises a <c>min.insync.replicas</c> that was limited to the topic's replicas. An operator has set any other value, so it
+    /// stays.</summary>
     private static IEnumerable<MetadataEvent> RaisedMinimum(MetadataImage image, InternalReplication wanted)
     {
         var resource = ConfigResource.Topic(wanted.Topic);

@@ -31,7 +31,7 @@ internal static class IsrRules
             var error = Check(sweep.Image, before.Partitions[change.Partition], change, leader);
             return error == ErrorCode.None && !accepted.TryAdd(change.Partition, change) ? ErrorCode.InvalidRequest : error;
         }).ToList();
-        // In the order of the replicas, so that equal ISRs are equal lists.
+        // The ISR gets the order of the replicas, so that equal ISRs are equal lists.
         if (accepted.Count > 0)
             sweep.Topic(before!, p => accepted.TryGetValue(p.Index, out var change)
                 ? PartitionEdit.Of(p) with { Isr = p.Replicas.RemoveAll(r => !change.Isr.Any(i => i.Broker == r)) }
@@ -40,7 +40,7 @@ internal static class IsrRules
         for (var i = 0; i < changes.Length; i++)
         {
             var now = partitions.ElementAtOrDefault(changes[i].Partition);
-            // The move of the partition is done, and removes the leader.
+            // The leader changes here only if the new ISR completes a move that removes the leader.
             var error = errors[i] == ErrorCode.None && now!.Leader != leader ? ErrorCode.NewLeaderElected : errors[i];
             results.Add(new IsrResult(changes[i].Topic, changes[i].Partition, error, now));
         }
@@ -48,7 +48,7 @@ internal static class IsrRules
 
     private static ErrorCode Check(MetadataImage image, PartitionImage now, IsrChange change, BrokerId leader)
     {
-        // The leader has a newer partition than this controller, which must have been replaced.
+        // A leader with newer epochs shows that another controller has replaced this one.
         if (change.LeaderEpoch > now.LeaderEpoch || change.PartitionEpoch > now.PartitionEpoch) return ErrorCode.NotController;
         if (change.LeaderEpoch < now.LeaderEpoch) return ErrorCode.FencedLeaderEpoch;
         if (leader != now.Leader) return ErrorCode.InvalidRequest;
@@ -60,7 +60,7 @@ internal static class IsrRules
             if (!now.Replicas.Contains(replica.Broker)) return ErrorCode.InvalidRequest;
             if (now.Offline.Contains(replica.Broker)) return ErrorCode.IneligibleReplica;
             if (!image.Brokers.TryGetValue(replica.Broker, out var broker)) return ErrorCode.IneligibleReplica;
-            // The replica may have lost records since it fetched from the leader.
+            // A replica whose broker has registered again may have lost records since it fetched from the leader.
             var isAnother = replica.BrokerEpoch != -1 && replica.BrokerEpoch != broker.Epoch;
             if (isAnother || (!broker.IsActive && replica.Broker != leader)) return ErrorCode.IneligibleReplica;
         }

@@ -11,8 +11,8 @@ namespace ActorBroker.Core.Controller;
 /// </remarks>
 internal static class LeaderBalance
 {
-    /// <param name="leads">Partitions of the topic that each broker leads already.</param>
-    /// <param name="tieBreak">Of brokers with equal numbers, the one with the lower value here leads.</param>
+    /// <param name="leads">The number of the topic's partitions that each broker already leads.</param>
+    /// <param name="tieBreak">Among brokers with equal numbers, the broker with the lowest value here leads.</param>
     public static ImmutableArray<ImmutableArray<BrokerId>> Order(
         ImmutableArray<ImmutableArray<BrokerId>> replicas, Dictionary<BrokerId, int> leads, Dictionary<BrokerId, int> tieBreak)
     {
@@ -56,7 +56,7 @@ internal static class LeaderBalance
         return false;
     }
 
-    /// <summary>Searches, breadth first, for a broker that leads two less than <paramref name="from"/>.</summary>
+    /// <summary>Searches, breadth first, for a broker that leads at least two partitions fewer than <paramref name="from"/>.</summary>
     private static bool MoveAlongChain(
         BrokerId from, ImmutableArray<ImmutableArray<BrokerId>> replicas, BrokerId[] leaders, Dictionary<BrokerId, int> leads,
         Dictionary<BrokerId, List<int>> ledBy)

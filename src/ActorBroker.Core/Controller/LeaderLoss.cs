@@ -4,13 +4,13 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;
 
-/// <summary>Partitions that lose their leader by a change, and get no other one. For the log.</summary>
-/// <param name="First">One of them.</param>
-/// <param name="Complete">Brokers with all committed records of that partition. None of them can lead now.</param>
+/// <summary>The partitions that lose their leader by a change and get no other leader. The controller logs them.</summary>
+/// <param name="First">The first of these partitions.</param>
+/// <param name="Complete">The brokers that have all committed records of the first partition. None of them can lead now.</param>
 internal sealed record LeaderLoss(int Count, TopicPartition First, ImmutableArray<BrokerId> Complete)
 {
     /// <param name="before">The image before the events.</param>
-    /// <returns>Null: there are none.</returns>
+    /// <returns>Null if no partition loses its leader.</returns>
     public static LeaderLoss? In(MetadataImage before, ImmutableArray<MetadataEvent> events)
     {
         LeaderLoss? loss = null;

@@ -19,8 +19,8 @@ internal static class OfflineRules
             if (sweep.Image.Topic(reports.Key) is not { } topic) continue;
             var latest = new Dictionary<int, ReplicaStorage>();
             foreach (var report in reports) latest[report.Partition] = report;
-            // Two disks may fill at once, and each broker takes the other one for the last replica in sync. Without both, a replica that
-            // lacks records could be elected.
+            // Two disks may fill at once, and each broker may assume that the other is the last replica in sync. If both left the ISR, the
+            // controller could elect a replica that lacks records.
             sweep.Topic(topic, p => p.Replicas.Contains(broker.Id) && latest.TryGetValue(p.Index, out var report)
                 ? With(p, broker.Id, report.IsOffline && !(report.IsOnlyFull && p.DependsOn(broker.Id)))
                 : null);

@@ -54,7 +54,7 @@ internal sealed class PartitionSweep(MetadataImage image, ControllerPolicy polic
         }
         foreach (var election in unclean) Add(election);
         if (changed.Count > 0) Add(new MetadataEvent.PartitionsChanged(topic.Id, changed.DrainToImmutable()));
-        // A replica that a move was adding is in sync by such an election, so the move may be done.
+        // An unclean election can put a replica into the ISR that a move was adding, so the move may be done.
         if (unclean.Count > 0)
             Topic(Image.Topic(topic.Id)!, p => p.IsMoving && unclean.Exists(e => e.Partition == p.Index) ? PartitionEdit.Of(p) : null);
     }

@@ -28,7 +28,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
     private readonly TopicImage _topic = topic;
     private readonly TopicPolicy _policy = policy;
 
-    /// <returns>The partition afterwards; the same object if nothing changes.</returns>
+    /// <returns>The partition after the change, or the same object if nothing changes.</returns>
     public PartitionImage Next(PartitionImage before, PartitionEdit edit, out MetadataEvent.UncleanElection? unclean)
     {
         unclean = null;
@@ -52,7 +52,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         }
         else if (!leader.IsNone && !isr.Contains(leader))
         {
-            // The others stay eligible: the leader commits nothing before the ISR has grown again.
+            // The other replicas stay eligible, because the leader commits nothing before the ISR has grown again.
             elr = Eligible(elr.Remove(leader), [leader], replicas, least);
             isr = [leader];
         }
@@ -72,7 +72,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         return IsSame(before, after) ? before : after;
     }
 
-    /// <summary>All added replicas are in sync, and enough are in sync without the removed ones.</summary>
+    /// <summary>True if all added replicas are in sync, and enough replicas are in sync without the removed ones.</summary>
     private bool IsMoveDone(PartitionEdit edit)
     {
         if (edit.Adding.IsEmpty && edit.Removing.IsEmpty) return false;
@@ -96,7 +96,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         if (isr.Contains(before.Leader) && CanLead(before.Leader, edit)) return before.Leader;
         foreach (var replica in replicas)
             if (isr.Contains(replica) && CanLead(replica, edit)) return replica;
-        // A broker that is about to stop leads until another one can, or until it is fenced.
+        // A broker that is about to stop leads until another broker can lead, or until it is fenced.
         if (isr.Contains(before.Leader) && _image.IsServing(before.Leader)) return before.Leader;
         foreach (var replica in replicas)
             if (isr.Contains(replica) && _image.IsServing(replica)) return replica;
