@@ -2,7 +2,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core;
 
-/// <summary>Clients of a coordinator do not expect the errors of the partition in which it stores its state.</summary>
+/// <summary>Translates the errors of the partition in which a coordinator stores its state, because its clients do not expect
+/// them.</summary>
 internal static class CoordinatorErrors
 {
     /// <param name="tooLarge">The error if the records are too large for one batch.</param>

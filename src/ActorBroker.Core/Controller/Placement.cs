@@ -5,9 +5,9 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>Chooses brokers for new partitions, so that a topic's leaders and replicas spread over all brokers.</summary>
-/// <remarks>In a new topic, no broker leads two partitions more than another one, nor has two replicas more, as far as racks permit. The
+/// <remarks>In a new topic, no broker leads two partitions more than another broker, or has two replicas more, as far as racks permit. The
 /// replicas of a partition are on different brokers, and spread evenly over racks. Brokers that are fenced, about to stop, or being
-/// decommissioned get none.</remarks>
+/// decommissioned get no replicas.</remarks>
 internal static class Placement
 {
     /// <param name="existing">The topic's partitions so far.</param>
@@ -27,7 +27,7 @@ internal static class Placement
     /// <summary>The largest replication factor for a new partition.</summary>
     public static int UsableBrokers(MetadataImage image) => image.Brokers.Values.Count(IsUsable);
 
-    /// <summary>A new partition on these replicas. The active ones are in sync.</summary>
+    /// <summary>Creates a partition on these replicas. The replicas on active brokers are in sync.</summary>
     internal static PartitionImage New(MetadataImage image, int index, ImmutableArray<BrokerId> replicas, Epoch epoch)
     {
         var running = replicas.RemoveAll(replica => !image.IsActive(replica));

@@ -32,7 +32,7 @@ internal static class ReassignmentRules
         return new Decision(sweep.Events, new ControllerCommand.AlterReassignments.Answer(results.DrainToImmutable()));
     }
 
-    /// <param name="edit">Null after an error.</param>
+    /// <param name="edit">The change of the partition, or null after an error.</param>
     private static Verdict Alter(MetadataImage image, Reassignment move, bool allowOtherFactor, out PartitionEdit? edit)
     {
         edit = null;
@@ -52,10 +52,10 @@ internal static class ReassignmentRules
         MetadataImage image, PartitionImage now, ImmutableArray<BrokerId> target, bool allowOtherFactor, out PartitionEdit? edit)
     {
         edit = null;
-        // A replica may be on a broker that is down: the move waits for it, and can be cancelled.
+        // A replica may be on a broker that is down. The move then waits for the broker, and can be cancelled.
         var verdict = PartitionRules.CheckReplicas(image, target);
         if (!verdict.IsOk) return verdict;
-        // The replicas before the current move, if there is one.
+        // The origin is the list of replicas before the current move, if there is a move.
         var origin = now.Replicas.RemoveRange(now.Adding);
         if (!allowOtherFactor && target.Length != origin.Length)
             return new Verdict(
@@ -72,7 +72,7 @@ internal static class ReassignmentRules
     {
         edit = null;
         var isr = now.Isr.RemoveRange(dropped);
-        // An eligible replica may have lost records, so it can't replace one in sync.
+        // An eligible replica may have lost records, so it can't replace an in-sync replica.
         var complete = now.Isr.IsEmpty ? now.Elr.RemoveRange(dropped) : isr;
         if (complete.IsEmpty && !dropped.IsEmpty)
             return new Verdict(

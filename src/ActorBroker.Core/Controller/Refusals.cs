@@ -7,7 +7,7 @@ internal static class Refusals
 {
     public static IEnumerable<(string What, Verdict Verdict)> Of(ControllerAnswer answer) => All(answer).Where(r => !r.Verdict.IsOk);
 
-    /// <summary>Also the results without an error.</summary>
+    /// <summary>Returns all results, including those without an error.</summary>
     public static IEnumerable<(string What, Verdict Verdict)> All(ControllerAnswer answer) => answer switch
     {
         ControllerCommand.RegisterBroker.Answer a => [("registration", a.Verdict)],

@@ -19,7 +19,7 @@ internal sealed class ReplicaChooser
 {
     private readonly List<Load> _loads;
 
-    /// <summary>Number of the topic's partitions that two brokers share.</summary>
+    /// <summary>The number of the topic's partitions that two brokers share.</summary>
     private readonly Dictionary<(BrokerId, BrokerId), int> _shared = [];
 
     /// <param name="topic">The topic's partitions so far.</param>
@@ -49,7 +49,7 @@ internal sealed class ReplicaChooser
         foreach (var partition in topic) Share(partition.Replicas);
     }
 
-    /// <summary>Brokers for one more partition, in any order.</summary>
+    /// <summary>Chooses the brokers for one more partition, in any order.</summary>
     public ImmutableArray<BrokerId> Next(int replicationFactor)
     {
         Invariant.Holds(replicationFactor >= 1 && replicationFactor <= _loads.Count);
@@ -100,7 +100,7 @@ internal sealed class ReplicaChooser
         public int Brokers { get; set; }
         public int TopicReplicas { get; set; }
 
-        /// <summary>Replicas of the current partition.</summary>
+        /// <summary>The number of replicas of the current partition in this rack.</summary>
         public int Taken { get; set; }
     }
 
@@ -111,16 +111,16 @@ internal sealed class ReplicaChooser
         public int TopicReplicas { get; set; }
         public int Replicas { get; set; }
 
-        /// <summary>Partitions of the topic that it shares with those chosen so far.</summary>
+        /// <summary>The number of the topic's partitions that this broker shares with the brokers chosen so far.</summary>
         public int Shared { get; set; }
 
-        /// <summary>Partitions whose preferred leader it is.</summary>
+        /// <summary>The number of partitions whose preferred leader this broker is.</summary>
         public int Leaders { get; set; }
 
         public int CompareTo(Load other)
         {
             var order = Rack.Taken.CompareTo(other.Rack.Taken);
-            // Replicas for each broker of the rack, as fractions with the same denominator.
+            // This compares the replicas per broker of both racks, as fractions with the same denominator.
             if (order == 0)
                 order = ((long)Rack.TopicReplicas * other.Rack.Brokers).CompareTo((long)other.Rack.TopicReplicas * Rack.Brokers);
             if (order == 0) order = TopicReplicas.CompareTo(other.TopicReplicas);

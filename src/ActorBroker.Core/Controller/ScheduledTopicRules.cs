@@ -36,8 +36,8 @@ internal static class ScheduledTopicRules
         return events.Count == decision.Events.Length ? decision : decision with { Events = events.DrainToImmutable() };
     }
 
-    /// <summary>When a partition gets more replicas, its waiting records get them too. Otherwise an acknowledged record would have fewer
-    /// copies than its topic promises.</summary>
+    /// <summary>Adds replicas for a partition's waiting records when the partition gets more replicas. Otherwise an acknowledged record
+    /// would have fewer copies than its topic promises.</summary>
     public static Decision WithReplicas(MetadataImage image, Decision decision, ControllerPolicy policy)
     {
         var targets = new Dictionary<TopicPartition, ImmutableArray<BrokerId>>();
@@ -74,7 +74,7 @@ internal static class ScheduledTopicRules
         var first = existing?.Partitions.Length ?? 0;
         ImmutableArray<PartitionImage> missing =
             [.. topic.Partitions.Skip(first).Select(p => New(image, p.Index, p.Replicas, firstEpoch))];
-        // The id must be new, and follow from the event alone. Topics' ids are random, so no other topic has this one.
+        // The id must be new, and follow from the event alone. Ids of topics are random, so no other topic has this id.
         if (existing is null) yield return new MetadataEvent.TopicCreated(new TopicImage(name, new TopicId(topic.Id.Value ^ 1), missing));
         else if (missing.Length > 0) yield return new MetadataEvent.PartitionsAdded(existing.Id, missing);
 
@@ -84,7 +84,7 @@ internal static class ScheduledTopicRules
         if (existing is null)
             changes = changes
                 .Add("cleanup.policy", "delete")
-                .Add("compression.type", "producer") // The topic's own codec has been applied.
+                .Add("compression.type", "producer") // The records already have the topic's own codec.
                 .Add("message.timestamp.type", "CreateTime")
                 .Add("retention.bytes", "-1")
                 .Add("retention.ms", "-1")
@@ -95,8 +95,8 @@ internal static class ScheduledTopicRules
         if (changes.Count > 0) yield return new MetadataEvent.ConfigChanged(resource, changes);
     }
 
-    /// <summary>On the brokers of the topic's partition, so that most records need no way between brokers. If none of them is active, the
-    /// first one leads as soon as it is.</summary>
+    /// <summary>Creates a partition on the brokers of the topic's partition, so that most records need not move between brokers. If none of
+    /// these brokers is active, the first leads as soon as it is active.</summary>
     private static PartitionImage New(MetadataImage image, int index, ImmutableArray<BrokerId> replicas, Epoch epoch) =>
         replicas.Any(image.IsActive)
             ? Placement.New(image, index, replicas, epoch)

@@ -17,13 +17,13 @@ internal static class SharedSettings
         ShareCoordinatorStateTopicMinIsr,
     ];
 
-    /// <summary>What a broker registers: the keys that its user has set, and always the minimum with which it commits records.</summary>
+    /// <summary>The settings that a broker registers: the keys that its user has set, and always <c>min.insync.replicas</c>.</summary>
     public static ImmutableArray<KeyValuePair<string, string>> Of(BrokerSettings settings) =>
         [.. Keys.Where(settings.Given.ContainsKey).Append(TopicPolicy.MinInSyncKey)
             .Select(key => KeyValuePair.Create(key, settings[key]!))];
 
-    /// <summary>A key that is not set on the controller gets the value of the broker with the lowest id that sets it. Of
-    /// <c>min.insync.replicas</c> the lowest value of all brokers counts, because it decides which replicas have all committed
+    /// <summary>Gives each key that is not set on the controller the value of the broker with the lowest id that sets it. For
+    /// <c>min.insync.replicas</c> the lowest value of all brokers applies, because it decides which replicas have all committed
     /// records.</summary>
     internal static ControllerPolicy Apply(ControllerPolicy policy, MetadataImage image)
     {

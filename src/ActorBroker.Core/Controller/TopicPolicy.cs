@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Controller;
 
 /// <summary>Configs of a topic for the election of leaders.</summary>
 /// <param name="MinInSync"><c>min.insync.replicas</c>, the lowest value that any broker uses.</param>
-/// <param name="UncleanElection"><c>unclean.leader.election.enable</c></param>
+/// <param name="UncleanElection">The value of <c>unclean.leader.election.enable</c>.</param>
 internal readonly record struct TopicPolicy(int MinInSync, bool UncleanElection)
 {
     public const string MinInSyncKey = "min.insync.replicas";
@@ -32,6 +32,7 @@ internal readonly record struct TopicPolicy(int MinInSync, bool UncleanElection)
         }
     }
 
-    /// <summary>Of a partition with fewer replicas than <see cref="MinInSync"/>, all are enough.</summary>
+    /// <summary>The smallest ISR that can commit. If a partition has fewer replicas than <see cref="MinInSync"/>, all its replicas are
+    /// enough.</summary>
     public int MinInSyncOf(ImmutableArray<Protocol.BrokerId> replicas) => Math.Min(MinInSync, replicas.Length);
 }

@@ -16,7 +16,7 @@ internal static class TopicRules
     public static readonly Verdict TooManyPartitions = new(
         ErrorCode.PolicyViolation, $"One request makes at most {MaxPartitionsPerRequest} partitions. Request fewer at once.");
 
-    /// <param name="firstEpoch">See <see cref="ClusterState.FirstEpoch"/>.</param>
+    /// <param name="firstEpoch">The leader epoch of the new partitions; see <see cref="ClusterState.FirstEpoch"/>.</param>
     public static Decision Create(
         MetadataImage image, ControllerCommand.CreateTopics command, ControllerPolicy policy, Epoch firstEpoch)
     {
@@ -43,7 +43,7 @@ internal static class TopicRules
             }
             foreach (var change in created)
             {
-                image = image.Apply(change); // For the placement of the next topic.
+                image = image.Apply(change); // The placement of the next topic must see this topic.
                 events.Add(change);
             }
             byKey.TryAdd(TopicNames.CollisionKey(topic.Name), topic.Name);
@@ -105,7 +105,7 @@ internal static class TopicRules
                 $"'{topic.Name}' is a name of an internal topic, which the controller creates for {TopicConfigs.DeliveryDelay}.");
         if (image.Topic(topic.Name) is { } existing)
         {
-            // The last controller has created it, but failed before it answered. The sender has repeated the command.
+            // The last controller created the topic, but failed before it answered, so the sender has repeated the command.
             if (existing.Id == topic.Id) return Verdict.Ok;
             return new Verdict(ErrorCode.TopicAlreadyExists, $"The topic '{topic.Name}' already exists.");
         }

@@ -22,19 +22,19 @@ internal static class VersionGate
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event without a metadata.version."),
     };
 
-    /// <summary>The answer to a command that needs a higher level than the cluster has. The sender asks too, because an older controller
-    /// would drop the command without an answer.</summary>
-    /// <returns>Null: the command may be sent and decided.</returns>
+    /// <summary>Refuses a command that needs a higher level than the cluster has. The sender also calls this method, because an older
+    /// controller would drop the command without an answer.</summary>
+    /// <returns>The refusal, or null if the command may be sent and decided.</returns>
     public static ControllerAnswer? Refusal(MetadataImage image, ControllerCommand command) => command switch
     {
         RegisterBroker or ChangeBroker or DecommissionBroker or UnregisterBroker or CreateTopics or DeleteTopics or CreatePartitions
             or ChangeConfigs or AlterCredentials or CreateAcls or DeleteAcls or AlterPartition or ReportReplicas or ElectLeaders
             or AlterReassignments or AllocateProducerIds => null,
-        RecordVersions => null, // Only the controller itself issues it.
-        Balance => null, // Only the controller itself issues it.
+        RecordVersions => null, // Only the controller itself issues this command.
+        Balance => null, // Only the controller itself issues this command.
         ReportSizes => Needs(image, MetadataVersion.V2, "Balancing by bytes") is { IsOk: false } no ? new ReportSizes.Answer(no) : null,
         RaiseMetadataVersion c => VersionRules.Check(image, c.Level) is { IsOk: false } no ? new RaiseMetadataVersion.Answer(no) : null,
-        RecordVoters => null, // Only the controller itself issues it.
+        RecordVoters => null, // Only the controller itself issues this command.
         DescribeQuorum =>
             Needs(image, MetadataVersion.V2, "DescribeQuorum") is { IsOk: false } no ? new DescribeQuorum.Answer(no, null) : null,
         AddVoter => Needs(image, MetadataVersion.V2, "A new voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,

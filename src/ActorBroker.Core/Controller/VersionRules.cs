@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Controller;
 /// <remarks>Invariants: the level never falls, and each registered broker supports it.</remarks>
 internal static class VersionRules
 {
-    /// <summary>Whether a broker with such a program may be in the cluster.</summary>
+    /// <summary>Checks that a broker whose release supports these levels may be in the cluster.</summary>
     public static Verdict Admits(MetadataImage image, MetadataVersions versions) => versions.Contains(image.MetadataVersion)
         ? Verdict.Ok
         : new Verdict(
@@ -37,12 +37,13 @@ internal static class VersionRules
                 + "Start each broker with the new release first, or remove it from the cluster.");
     }
 
-    /// <summary><see cref="VersionGate"/> has checked the command.</summary>
+    /// <summary>Raises the level. <see cref="VersionGate"/> has already checked the command.</summary>
     internal static Decision Raise(MetadataImage image, ControllerCommand.RaiseMetadataVersion command) => new(
         command.ValidateOnly || command.Level == image.MetadataVersion ? [] : [new MetadataEvent.MetadataVersionRaised(command.Level)],
         new ControllerCommand.RaiseMetadataVersion.Answer(Verdict.Ok));
 
-    /// <summary>The event repeats the registration with its epoch, because older brokers can read that.</summary>
+    /// <summary>Stores the levels of a broker. The event repeats the registration with its epoch, because older brokers can read that
+    /// event.</summary>
     internal static Decision Record(MetadataImage image, ControllerCommand.RecordVersions command) => new(
         image.Brokers.TryGetValue(command.Broker, out var broker) && broker.Epoch == command.Epoch
             ? [new MetadataEvent.BrokerRegistered(broker with { Versions = command.Versions })]

@@ -4,11 +4,13 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller;
 
-/// <summary>What the metadata say about a change of the voters. <see cref="VoterChange"/> has the rules of the quorum.</summary>
+/// <summary>Checks a change of the voters against the metadata. <see cref="VoterChange"/> has the rules of the quorum.</summary>
 internal static class VoterRules
 {
-    /// <param name="node">The address of the broker's actor system; not known: the broker has no cluster, or has sent no heartbeat.</param>
-    /// <param name="hasFixedPort">The address is the same after a restart. Otherwise no candidate would find the voter then.</param>
+    /// <param name="node">The address of the broker's actor system. It is unknown if the broker has no cluster, or has sent no
+    /// heartbeat.</param>
+    /// <param name="hasFixedPort">True if the address stays the same after a restart. Otherwise no candidate would find the restarted
+    /// voter.</param>
     public static Verdict MayAdd(MetadataImage image, ControllerCommand.AddVoter command, VoterAddress node, bool hasFixedPort = true)
     {
         var verdict = BrokerRules.Find(image, command.Broker, out var broker);
@@ -30,7 +32,7 @@ internal static class VoterRules
     }
 
     /// <summary>Ends the wait for a broker that the controller would add; see <see cref="RecordedVoters.Awaited"/>.</summary>
-    /// <returns>Null: the broker is not awaited.</returns>
+    /// <returns>Null if the controller does not await the broker.</returns>
     public static Decision? StopAwaiting(MetadataImage image, BrokerId broker) => !image.Voters.Awaited.Contains(broker) ? null : new(
         [new MetadataEvent.VotersRecorded(image.Voters with { Awaited = image.Voters.Awaited.Remove(broker) })],
         new ControllerCommand.RemoveVoter.Answer(default));

@@ -3,12 +3,12 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Exchanges;
 
-/// <summary>Finds the topics for the records of an exchange. Not thread-safe.</summary>
+/// <summary>Finds the topics for the records of an exchange. It is not thread-safe.</summary>
 internal sealed class ExchangeRouter
 {
     private readonly Exchange _exchange;
-    private readonly Dictionary<string, List<int>> _keys = new(StringComparer.Ordinal); // direct
-    private readonly KeyPatterns _patterns = new(); // topic and fanout
+    private readonly Dictionary<string, List<int>> _keys = new(StringComparer.Ordinal); // Direct exchanges use these keys.
+    private readonly KeyPatterns _patterns = new(); // Topic and fanout exchanges use these patterns.
     private readonly HeaderConditions _headers = new();
     private readonly List<int> _bindings = [];
     private readonly HashSet<string> _targets = new(StringComparer.Ordinal);
@@ -39,7 +39,7 @@ internal sealed class ExchangeRouter
 
     /// <summary>The topics of all bindings that match, each once, or else the alternate topic.</summary>
     /// <param name="key">The routing key.</param>
-    /// <returns>Valid until the next call.</returns>
+    /// <returns>A set that is valid until the next call.</returns>
     public HashSet<string> Route(ReadOnlySpan<char> key, ReadOnlySpan<RecordHeader> headers)
     {
         _bindings.Clear();

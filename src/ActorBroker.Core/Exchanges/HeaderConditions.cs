@@ -5,8 +5,8 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Core.Exchanges;
 
 /// <summary>Finds the bindings whose headers a record has, for exchanges of the type headers.</summary>
-/// <remarks>The time depends on the headers of the record and on the bindings that have one of them, not on the number of all bindings. Not
-/// thread-safe.</remarks>
+/// <remarks>The time depends on the headers of the record and on the bindings that have one of them, not on the number of all bindings.
+/// This class is not thread-safe.</remarks>
 internal sealed class HeaderConditions
 {
     private readonly Dictionary<string, OfName> _names = new(StringComparer.Ordinal);

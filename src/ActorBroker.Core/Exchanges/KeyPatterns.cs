@@ -60,7 +60,7 @@ internal sealed class KeyPatterns
     {
         private readonly Dictionary<string, Node> _words = new(StringComparer.Ordinal);
 
-        /// <summary>The node is that of <c>#</c>.</summary>
+        /// <summary>True if this is the node of <c>#</c>.</summary>
         public bool IsAnyWords { get; } = isAnyWords;
 
         public Node? AnyWord { get; private set; }
@@ -75,7 +75,7 @@ internal sealed class KeyPatterns
         public Node? Find(ReadOnlySpan<char> word) =>
             _words.Count > 0 && _words.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(word, out var node) ? node : null;
 
-        /// <summary>The node after this one in a pattern.</summary>
+        /// <summary>Returns the node that follows this node for a word of a pattern, and creates it if needed.</summary>
         public Node After(string word)
         {
             if (word == "#") return IsAnyWords ? this : AnyWords ??= new(isAnyWords: true); // #.# is the same as #.

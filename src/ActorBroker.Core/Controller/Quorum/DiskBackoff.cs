@@ -1,6 +1,6 @@
 namespace ActorBroker.Core.Controller.Quorum;
 
-/// <summary>When a voter uses its disk again after an operation failed, and when it logs the failure. Time is time since some
+/// <summary>Decides when a voter uses its disk again after a failed operation, and when it logs the failure. All times are since one fixed
 /// start.</summary>
 /// <remarks>Each attempt reads the whole journal, so the pauses grow. They stay short enough that a voter is back soon after the disk
 /// has room again.</remarks>
@@ -14,13 +14,13 @@ internal sealed class DiskBackoff
     private TimeSpan _until;
     private TimeSpan? _logged;
 
-    /// <summary>The last disk operation failed.</summary>
+    /// <summary>True if the last disk operation failed.</summary>
     public bool HasFailed => _pause > TimeSpan.Zero;
 
     public bool IsPausing(TimeSpan now) => HasFailed && now < _until;
 
     /// <summary>Notes a failed operation.</summary>
-    /// <returns>Log it.</returns>
+    /// <returns>True if the caller should log the failure.</returns>
     public bool Failed(TimeSpan now)
     {
         _pause = HasFailed ? TimeSpan.FromTicks(Math.Min(2 * _pause.Ticks, LongestPause.Ticks)) : FirstPause;
@@ -31,7 +31,7 @@ internal sealed class DiskBackoff
     }
 
     /// <summary>Notes a successful write.</summary>
-    /// <returns>Log it: the operation before failed.</returns>
+    /// <returns>True if the operation before failed, so the caller should log the recovery.</returns>
     public bool Succeeded()
     {
         var hadFailed = HasFailed;

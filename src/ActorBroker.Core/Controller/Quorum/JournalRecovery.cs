@@ -5,16 +5,14 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
-/// <summary>
-/// Makes a new journal of one voter's disk, after the disks of a majority were lost. That voter is the only one of the new journal, and
-/// all its entries count as committed. The cluster keeps its id, so the other brokers can return with the partitions that they still have.
-/// </summary>
-/// <remarks>
-/// The lost voters may have committed changes that this disk lacks, and clients and logs may have seen them. So every counter jumps past
-/// the values that the old journal can have used: epochs of the quorum and of leaders, producer ids, and the version of the metadata.
-/// The id of the new journal says that it replaces the old one (<see cref="JournalId"/>): a disk with the old journal is not counted by a
-/// candidate that has an answer of the new one, and is replaced when the new leader writes to it.
-/// </remarks>
+/// <summary>Makes a new journal from one voter's disk, after the disks of a majority were lost. That voter is the only voter of the new
+/// journal, and all its entries count as committed. The cluster keeps its id, so the other brokers can return with the partitions that they
+/// still have.</summary>
+/// <remarks>The lost voters may have committed changes that this disk lacks, and clients and logs may have seen them. So every counter
+/// jumps past the values that the old journal can have used: epochs of the quorum and of leaders, producer ids, and the version of the
+/// metadata. The id of the new journal says that it replaces the old journal (<see cref="JournalId"/>). A candidate that has received an
+/// answer with the new id does not count a disk with the old journal, and the voter replaces that disk's journal when the new leader writes
+/// to it.</remarks>
 internal sealed class JournalRecovery
 {
     private const int EpochJump = 100_000;
@@ -24,8 +22,9 @@ internal sealed class JournalRecovery
     private readonly QuorumVoter _voter;
     private readonly ClusterState _state;
 
-    /// <param name="voter">Has the journal.</param>
-    /// <param name="intact">Other voters that still have their partitions. Brokers that are no voters are expected to have theirs.</param>
+    /// <param name="voter">The voter whose disk has the journal.</param>
+    /// <param name="intact">The other voters that still have their partitions. The recovery assumes that brokers that are not voters have
+    /// theirs.</param>
     /// <exception cref="WireException">An entry is damaged, or newer than this program.</exception>
     public JournalRecovery(BrokerId self, QuorumVoter voter, IEnumerable<BrokerId> intact)
     {
@@ -44,20 +43,21 @@ internal sealed class JournalRecovery
         }
     }
 
-    /// <summary>The metadata as the disk has them.</summary>
+    /// <summary>The metadata that is on the disk.</summary>
     public MetadataImage Image => _state.Image;
 
-    /// <summary>The brokers whose partitions are taken to be lost.</summary>
+    /// <summary>The brokers whose partitions the recovery treats as lost.</summary>
     public ImmutableArray<BrokerId> Lost { get; }
 
-    /// <summary>Partitions whose remaining replicas were not in sync: their newest records are lost.</summary>
+    /// <summary>The partitions whose remaining replicas were not in sync, so their newest records are lost.</summary>
     public ImmutableArray<TopicPartition> Behind => Where(p => Remaining(p.Replicas).Length > 0 && Remaining([.. p.Isr, .. p.Elr]).IsEmpty);
 
-    /// <summary>Partitions without a remaining replica: all their records are lost.</summary>
+    /// <summary>The partitions without a remaining replica, so all their records are lost.</summary>
     public ImmutableArray<TopicPartition> Gone => Where(p => Remaining(p.Replicas).IsEmpty);
 
-    /// <summary>The changes of the disk. The snapshot replaces the old journal in one step, so a crash leaves one of the two.</summary>
-    /// <param name="random">See <see cref="JournalId.After"/>.</param>
+    /// <summary>The changes of the disk. The snapshot replaces the old journal in one step, so a crash leaves one of the two
+    /// journals.</summary>
+    /// <param name="random">The random number for <see cref="JournalId.After"/>.</param>
     public ImmutableArray<VoterEffect> Effects(uint random)
     {
         var epoch = new Epoch(_voter.Meta.VotedEpoch.Value + EpochJump);
@@ -76,7 +76,7 @@ internal sealed class JournalRecovery
 
     private IEnumerable<MetadataEvent> Changes()
     {
-        // The next controller records the voters anew, and awaits those of its configuration.
+        // The next controller records the voters again, and awaits the voters of its configuration.
         yield return new MetadataEvent.VotersRecorded(RecordedVoters.None);
         yield return new MetadataEvent.ProducerIdsAllocated(BrokerId.None, _state.NextProducerId + CounterJump);
         foreach (var broker in Image.Brokers.Values.Where(b => Lost.Contains(b.Id)))
@@ -85,8 +85,8 @@ internal sealed class JournalRecovery
             yield return new MetadataEvent.PartitionsChanged(topic.Id, [.. topic.Partitions.Select(Recovered)]);
     }
 
-    /// <summary>A lost broker returns with an empty disk. If it were still in sync or the last leader, it could lead, and the remaining
-    /// replicas would truncate all their records.</summary>
+    /// <summary>Removes the lost brokers from the ISR. A lost broker returns with an empty disk. If it were still in sync or the last
+    /// leader, it could lead, and the remaining replicas would truncate all their records.</summary>
     private PartitionImage Recovered(PartitionImage p)
     {
         var next = p with { LeaderEpoch = Jumped(p.LeaderEpoch), PartitionEpoch = p.PartitionEpoch + 1 };

@@ -14,7 +14,7 @@ internal sealed partial class QuorumCandidate
     private ImmutableArray<VoterAddress> _expected = [];
     private readonly SnapshotParts _snapshot = new();
 
-    /// <summary>Asks the voters that were not asked yet, or were asked at another address.</summary>
+    /// <summary>Requests votes from the voters that have not been asked yet, or were asked at another address.</summary>
     private void RequestVotes(ImmutableArray<VoterAddress> voters, TimeSpan now)
     {
         foreach (var address in voters)
@@ -42,7 +42,7 @@ internal sealed partial class QuorumCandidate
             var voters = newest.Voters!;
             if (!IsOwn(voters)) continue;
             RequestVotes(voters.Addresses([.. _voters.Values.Select(v => v.Address)]), now);
-            // A disk that does not count gives no vote. Its log may be copied nevertheless: leaders wrote it.
+            // A disk that does not count gives no vote. The candidate may still copy its log, because leaders wrote that log.
             if (votes.Count(v => voters.Counts(v.Voter.Id, v.Voter.Disk, v.Voter.IsConfirmed)) < voters.Majority) continue;
             Stage = CandidateStage.Fetching;
             (_source, _sourceTail) = (_voters[newest.Voter.Id], newest.Tail);
@@ -54,8 +54,8 @@ internal sealed partial class QuorumCandidate
             Lead(VoterSet.Founding(votes.Select(v => KeyValuePair.Create(v.Voter.Id, v.Voter.Disk))), now);
     }
 
-    /// <summary>The journal has the voters that this broker expected, or this broker's own disk has it. Otherwise it may be that of
-    /// another cluster whose only voter has the address of one of ours, and would elect this candidate alone.</summary>
+    /// <summary>True if the journal has the voters that this broker expected, or is on this broker's own disk. Otherwise it may belong to
+    /// another cluster whose only voter has the address of one of our voters, and that voter alone would elect this candidate.</summary>
     private bool IsOwn(VoterSet voters) =>
         voters.Disks.Keys.SequenceEqual(_expected.Select(voter => voter.Id))
         || (_voters.GetValueOrDefault(_self.Broker)?.Journal is { } own
@@ -77,7 +77,8 @@ internal sealed partial class QuorumCandidate
             : "answers")));
     }
 
-    /// <summary>If the voter stops answering, the shell campaigns again after a while.</summary>
+    /// <summary>Requests the next entries of the newest log. If that voter stops answering, the shell campaigns again after a
+    /// while.</summary>
     private void Fetch(TimeSpan now) => Send(
         _source!, new QuorumRequest.Fetch(_self, Epoch, ++_requests, _log.End, _snapshot.Received), now);
 
@@ -106,7 +107,8 @@ internal sealed partial class QuorumCandidate
         Lead(Moved(_log.Voters!), now);
     }
 
-    /// <summary>If this broker is not where the journal has it, the cluster has moved, and the journal gets the new addresses.</summary>
+    /// <summary>Puts the configured addresses into the journal if it has another address for this broker, because the cluster has then
+    /// moved.</summary>
     private VoterSet Moved(VoterSet voters) =>
         voters.Disks.GetValueOrDefault(_self.Broker).Address is { } stored && !_expected.Contains(stored)
         && _expected.All(voter => voter.IsKnown) && voters.Disks.Keys.SequenceEqual(_expected.Select(voter => voter.Id))

@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <summary>Replicates the log to the voters, commits, and changes the voters.</summary>
 internal sealed partial class QuorumCandidate
 {
-    /// <summary>A voter that has not answered for so many request timeouts is missing.</summary>
+    /// <summary>A voter that has not answered for this many request timeouts is missing.</summary>
     private const int TimeoutsUntilMissing = 4;
 
     private VoterChange? _change;
@@ -17,16 +17,17 @@ internal sealed partial class QuorumCandidate
     private TimeSpan Patience => TimeoutsUntilMissing * _requestTimeout;
 
     /// <summary>Adds a voter when it has caught up; see <see cref="VoterChange"/>.</summary>
-    /// <returns>Without an error: the last entry has the new voters, and <see cref="CandidateEffect.Committed"/> follows.</returns>
+    /// <returns>The outcome. If it has no error, the last entry has the new voters, and <see cref="CandidateEffect.Committed"/>
+    /// follows.</returns>
     public VoterOutcome AddVoter(VoterAddress voter, TimeSpan now) => Change(voter, adds: true, UInt128.Zero, now);
 
     /// <summary>Removes a voter; see <see cref="VoterChange"/>.</summary>
-    /// <param name="disk">Of the voter; 0: any.</param>
+    /// <param name="disk">The id of the voter's disk, or 0 for any disk.</param>
     /// <inheritdoc cref="AddVoter"/>
     public VoterOutcome RemoveVoter(BrokerId voter, UInt128 disk, TimeSpan now) =>
         Change(VoterAddress.Unknown(voter), adds: false, disk, now);
 
-    /// <summary>Only a leader knows it.</summary>
+    /// <summary>The state of all voters. The candidate must be the leader.</summary>
     public QuorumStatus Status(TimeSpan now)
     {
         var voters = _log.Voters!;
@@ -102,10 +103,8 @@ internal sealed partial class QuorumCandidate
         return true;
     }
 
-    /// <summary>
-    /// Records the new disk of a voter that has caught up; see <see cref="VoterSet"/>. One disk at a time, each after the one before
-    /// is committed: two changes at once could make two majorities without a common voter.
-    /// </summary>
+    /// <summary>Records the new disk of a voter that has caught up; see <see cref="VoterSet"/>. The leader records a disk only after the
+    /// last change is committed, because two changes at once could make two majorities without a common voter.</summary>
     private bool RecordNewDisk(VoterProgress voter)
     {
         if (!MayAppend || voter.Disk is not { } disk || voter.HasForgotten) return false;
@@ -136,7 +135,7 @@ internal sealed partial class QuorumCandidate
 
     private void Replicate(VoterProgress voter, TimeSpan now)
     {
-        // A voter that has not answered in this epoch may have the snapshot: it gets entries first.
+        // A voter that has not answered in this epoch may already have the snapshot, so the leader sends entries first.
         if (voter.Disk is not null && voter.SnapshotEnd < _log.Start)
         {
             var position = voter.Snapshot.End == _log.Start ? voter.Snapshot.Position : 0;

@@ -3,12 +3,10 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
-/// <summary>
-/// A candidate for the controller, and then the leader of the metadata quorum: wins an epoch from a majority of the voters, copies the
-/// newest log among them, appends to it, and says what is committed. Several candidates may run at a time; the voters let at most one
-/// commit in an epoch. No clock, disk or sending here, and no state that must survive: time is passed in, effects are taken with
-/// <see cref="TryTakeEffect"/>.
-/// </summary>
+/// <summary>A candidate for the controller, and then the leader of the metadata quorum. It wins an epoch from a majority of the voters,
+/// copies the newest log among them, appends to that log, and reports what is committed. Several candidates may run at a time; the voters
+/// let at most one commit in an epoch. This class has no clock, I/O or durable state: the shell passes the time in, and takes the effects
+/// with <see cref="TryTakeEffect"/>.</summary>
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>stage</term><description>transitions</description></listheader>
@@ -39,7 +37,8 @@ internal sealed partial class QuorumCandidate
     private readonly TimeSpan _requestTimeout;
     private readonly QuorumLimits _limits;
 
-    /// <summary>While it leads: the voters of the log, and a broker that is being added. Before: all brokers that were asked.</summary>
+    /// <summary>All brokers that the campaign has asked. In a leader, these are the voters of the log and a broker that is being
+    /// added.</summary>
     private readonly SortedDictionary<BrokerId, VoterProgress> _voters = [];
 
     /// <summary>The journals on all disks that have answered, in any epoch.</summary>
@@ -51,8 +50,8 @@ internal sealed partial class QuorumCandidate
     private Offset _epochStart;
     private long _requests;
 
-    /// <param name="requestTimeout">Longer than a round trip and a flush. A request without an answer is sent again after this time,
-    /// and an idle voter gets an empty one.</param>
+    /// <param name="requestTimeout">A time longer than a round trip and a flush. After this time, the candidate repeats an unanswered
+    /// request, and sends an empty request to an idle voter.</param>
     public QuorumCandidate(CandidateId self, TimeSpan requestTimeout, QuorumLimits limits) =>
         (_self, _requestTimeout, _limits) = (self, requestTimeout, limits);
 
@@ -70,17 +69,17 @@ internal sealed partial class QuorumCandidate
     /// <summary>The offset of the next entry.</summary>
     public Offset End => _log.End;
 
-    /// <summary>From <see cref="CandidateEffect.Won"/> to <see cref="CandidateEffect.Lost"/>.</summary>
+    /// <summary>True from <see cref="CandidateEffect.Won"/> until <see cref="CandidateEffect.Lost"/>.</summary>
     public bool MayAppend => Stage == CandidateStage.Leading && Committed > _epochStart;
 
-    /// <summary>Entries of its log, for tests.</summary>
+    /// <summary>Returns entries of the candidate's log, for tests.</summary>
     internal ImmutableArray<QuorumEntry> Between(Offset start, Offset end) => _log.Between(start, end);
 
     public bool TryTakeEffect(out CandidateEffect effect) => _effects.TryDequeue(out effect!);
 
     /// <summary>Requests votes for a higher epoch than any that this candidate has seen.</summary>
-    /// <param name="voters">As far as this broker knows them. They begin the journal if none of them has one; otherwise the newest log says
-    /// whose votes count.</param>
+    /// <param name="voters">The voters that this broker knows. They begin the journal if none of them has one; otherwise the newest log
+    /// says whose votes count.</param>
     public void Campaign(ImmutableArray<VoterAddress> voters, TimeSpan now)
     {
         Invariant.Holds(!voters.IsEmpty);
@@ -98,7 +97,8 @@ internal sealed partial class QuorumCandidate
     }
 
     /// <summary>Appends entries.</summary>
-    /// <returns>The offset of the first one. <see cref="CandidateEffect.Committed"/> says when they are committed.</returns>
+    /// <returns>The offset of the first appended entry. <see cref="CandidateEffect.Committed"/> reports when the entries are
+    /// committed.</returns>
     public Offset Append(ImmutableArray<ReadOnlyMemory<byte>> entries, TimeSpan now)
     {
         Invariant.Holds(MayAppend);
@@ -159,7 +159,7 @@ internal sealed partial class QuorumCandidate
         if (Stage == CandidateStage.Leading) Advance(voter, now);
     }
 
-    /// <summary>Repeats requests without an answer. To be called periodically.</summary>
+    /// <summary>Repeats unanswered requests. The shell calls this method periodically.</summary>
     public void Tick(TimeSpan now)
     {
         if (now - _change?.RepeatedAt > Patience) EndChange();
@@ -170,7 +170,7 @@ internal sealed partial class QuorumCandidate
             {
                 case CandidateStage.Voting: if (voter.Vote is null) RequestVote(voter, now); break;
                 case CandidateStage.Fetching: if (voter == _source) Fetch(now); break;
-                // The disk of another cluster may have been emptied: the answer says so.
+                // An operator may have emptied the disk of the other cluster. The answer to a vote request shows that.
                 case CandidateStage.Leading when voter.IsForeign(_log.Voters!.Journal): RequestVote(voter, now); break;
                 case CandidateStage.Leading: Replicate(voter, now); break;
             }
@@ -193,29 +193,30 @@ internal abstract record CandidateEffect
     public sealed record Send(VoterAddress To, QuorumRequest Request) : CandidateEffect;
 
     /// <summary>The candidate is the leader and may append. The journal is the snapshot and these entries, all committed.</summary>
-    /// <param name="Entries">From the snapshot's end on.</param>
+    /// <param name="Entries">The entries after the snapshot.</param>
     public sealed record Won(Epoch Epoch, QuorumSnapshot? Snapshot, ImmutableArray<QuorumEntry> Entries) : CandidateEffect;
 
     /// <summary>All entries before <paramref name="End"/> are durable on a majority and never change.</summary>
     public sealed record Committed(Offset End) : CandidateEffect;
 
-    /// <summary>A voter has voted for another candidate in a higher epoch. Entries that are not committed yet may still be. The shell
-    /// may campaign again, after a pause that differs from other candidates' pauses.</summary>
+    /// <summary>A voter has voted for another candidate in a higher epoch. Uncommitted entries may still become committed. The shell may
+    /// campaign again, after a pause that differs from other candidates' pauses.</summary>
     public sealed record Lost(Epoch To, CandidateId Winner) : CandidateEffect;
 
-    /// <summary>The voter has the disk of another cluster. It does not count, and its disk stays as it is until an operator empties it.
-    /// Reported once in an epoch.</summary>
+    /// <summary>The voter has the disk of another cluster. It does not count, and its disk stays as it is until an operator empties it. The
+    /// leader reports each such voter once in an epoch.</summary>
     public sealed record ForeignVoter(BrokerId Voter) : CandidateEffect;
 
-    /// <summary>The voter has lost entries that it acknowledged. It counts again when it has them and its disk is recorded anew.</summary>
+    /// <summary>The voter has lost entries that it acknowledged. It counts again when it has these entries and its new disk id is
+    /// recorded.</summary>
     public sealed record RestoredVoter(BrokerId Voter) : CandidateEffect;
 
-    /// <summary>The voter has a journal that was recovered from this leader's journal, so this one must not go on. The candidate
-    /// is idle.</summary>
+    /// <summary>The voter has a journal that was recovered from this leader's journal, so this leader must stop. The candidate is
+    /// idle.</summary>
     public sealed record JournalReplaced(BrokerId Voter) : CandidateEffect;
 }
 
-/// <summary>See the table at <see cref="QuorumCandidate"/>.</summary>
+/// <summary>The stages of the table at <see cref="QuorumCandidate"/>.</summary>
 internal enum CandidateStage : byte
 {
     Idle,

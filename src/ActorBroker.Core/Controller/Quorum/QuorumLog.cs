@@ -17,7 +17,7 @@ internal sealed class QuorumLog
 
     public LogTail Tail => new(EpochBefore(End), End);
 
-    /// <summary>The newest in the log, committed or not; null in an empty log.</summary>
+    /// <summary>The newest voters in the log, committed or not, or null if the log is empty.</summary>
     public VoterSet? Voters { get; private set; }
 
     public QuorumEntry this[Offset offset] => _entries[checked((int)(offset - Start))];
@@ -42,11 +42,11 @@ internal sealed class QuorumLog
         Voters = VotersAt(end);
     }
 
-    /// <summary>This log has the same entries as the snapshot replaces.</summary>
+    /// <summary>True if this log has the same entries that the snapshot replaces.</summary>
     public bool Contains(QuorumSnapshot snapshot) =>
         snapshot.End >= Start && snapshot.End <= End && EpochBefore(snapshot.End) == snapshot.LastEpoch;
 
-    /// <summary>Replaces entries by a snapshot. Entries behind it stay only if they continue it.</summary>
+    /// <summary>Replaces entries by a snapshot. Later entries stay only if they continue the snapshot.</summary>
     public void Install(QuorumSnapshot snapshot)
     {
         Invariant.Holds(snapshot.End > Start);
@@ -63,7 +63,8 @@ internal sealed class QuorumLog
         return Snapshot?.Voters;
     }
 
-    /// <summary>Entries from that offset on, up to so many bytes; at least one if there is one.</summary>
+    /// <summary>Returns the entries from <paramref name="start"/> on, up to <paramref name="maxBytes"/>, but at least one if any
+    /// exists.</summary>
     public ImmutableArray<QuorumEntry> From(Offset start, int maxBytes)
     {
         var from = checked((int)(start - Start));

@@ -4,10 +4,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
-/// <summary>
-/// A voter of the metadata quorum: one broker's copy of the controller's journal, and its vote. No clock, disk or sending here: what a
-/// step asks for is queued and taken with <see cref="TryTakeEffect"/>.
-/// </summary>
+/// <summary>A voter of the metadata quorum: one broker's copy of the controller's journal, and its vote. This class has no clock or I/O:
+/// the shell takes the effects of each step with <see cref="TryTakeEffect"/>.</summary>
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>state of the disk</term><description>transitions</description></listheader>
@@ -34,7 +32,7 @@ internal sealed class QuorumVoter
     private readonly Queue<VoterEffect> _effects = new();
 
     /// <summary>A voter with an empty disk.</summary>
-    /// <param name="disk">Unique for ever, for example random.</param>
+    /// <param name="disk">An id that no other disk ever has, for example a random number.</param>
     public QuorumVoter(BrokerId self, UInt128 disk, QuorumLimits limits)
     {
         (_self, _limits, Meta) = (self, limits, VoterMeta.New(disk));
@@ -61,10 +59,10 @@ internal sealed class QuorumVoter
 
     public QuorumSnapshot? Snapshot => _log.Snapshot;
 
-    /// <summary>The newest ones in the log, committed or not; null in an empty log.</summary>
+    /// <summary>The newest voters in the log, committed or not, or null if the log is empty.</summary>
     public VoterSet? Voters => _log.Voters;
 
-    /// <summary>The entries behind the snapshot, committed or not.</summary>
+    /// <summary>The entries after the snapshot, committed or not.</summary>
     public ImmutableArray<QuorumEntry> Entries => _log.Between(_log.Start, _log.End);
 
     private VoterInfo Info => new(_self, Meta.Disk, Journal, Meta.IsConfirmed, _log.Start);
@@ -73,8 +71,8 @@ internal sealed class QuorumVoter
 
     public bool TryTakeEffect(out VoterEffect effect) => _effects.TryDequeue(out effect!);
 
-    /// <summary>The request comes from the leader of a recovered journal, and this disk has the journal from before the recovery. The shell
-    /// gives the request to a voter with an empty disk instead.</summary>
+    /// <summary>True if the request comes from the leader of a recovered journal, and this disk has the journal from before the recovery.
+    /// The shell then passes the request to a voter with an empty disk.</summary>
     public bool IsReplacedBy(QuorumRequest request) => JournalId.Replaces(request.Journal, Journal);
 
     public void Receive(QuorumRequest request)
@@ -90,7 +88,7 @@ internal sealed class QuorumVoter
             Answer(request, new QuorumAnswer.OfOtherJournal(Info, request.Epoch, request.Number));
             return;
         }
-        if (request is QuorumRequest.Fetch && request.Epoch != Meta.VotedEpoch) return; // A lost disk gave that vote.
+        if (request is QuorumRequest.Fetch && request.Epoch != Meta.VotedEpoch) return; // The vote came from a disk that is now lost.
         if (request.Epoch > Meta.VotedEpoch)
         {
             _snapshot.Clear(); // Another leader's snapshot may have other bytes.
@@ -121,7 +119,7 @@ internal sealed class QuorumVoter
 
     private void Append(QuorumRequest.Append append)
     {
-        // The run of a candidate is random, and it uses each request number once, so no other disk has this number.
+        // The run of a candidate is random, and a candidate uses each request number once, so no other disk has this id.
         if (append.RestoredDisk == Meta.Disk)
             Save(Meta with { Disk = new UInt128((ulong)append.From.Run, (ulong)append.Number), IsConfirmed = false });
         if (append.Start > _log.End)
@@ -144,7 +142,7 @@ internal sealed class QuorumVoter
 
     private void Write(Offset start, ImmutableArray<QuorumEntry> entries)
     {
-        // A late request may hold entries that the log has: those and all behind them stay.
+        // A late request may hold entries that the log already has. These entries and all later ones stay.
         var at = start;
         while (at < start + entries.Length
             && (at < _log.Start || (at < _log.End && _log[at].Epoch == entries[checked((int)(at - start))].Epoch))) at += 1;
@@ -223,31 +221,33 @@ internal sealed class QuorumVoter
 /// <see cref="Send"/> is sent; several steps may share one flush.</summary>
 internal abstract record VoterEffect
 {
-    /// <summary>Replace the stored state; all or nothing.</summary>
+    /// <summary>Asks the shell to replace the stored state atomically.</summary>
     public sealed record SaveMeta(VoterMeta Meta) : VoterEffect;
 
-    /// <summary>Replace the stored snapshot; all or nothing. The log keeps its entries for now.</summary>
+    /// <summary>Asks the shell to replace the stored snapshot atomically. The log keeps its entries for now.</summary>
     public sealed record SaveSnapshot(QuorumSnapshot Snapshot) : VoterEffect;
 
-    /// <summary>The snapshot has the entries before <paramref name="Start"/>: delete them. An empty log starts there.</summary>
+    /// <summary>Asks the shell to delete the entries before <paramref name="Start"/>, which the snapshot has. An empty log starts
+    /// there.</summary>
     public sealed record DropBefore(Offset Start) : VoterEffect;
 
-    /// <summary>Delete all entries. The log starts at <paramref name="Start"/>.</summary>
+    /// <summary>Asks the shell to delete all entries. The log then starts at <paramref name="Start"/>.</summary>
     public sealed record Reset(Offset Start) : VoterEffect;
 
     public sealed record Truncate(Offset End) : VoterEffect;
 
-    /// <summary>Append entries to the log, which ends at <paramref name="Start"/>. A crash may leave the first ones of them.</summary>
+    /// <summary>Asks the shell to append entries to the log, which ends at <paramref name="Start"/>. A crash may leave only the first
+    /// entries.</summary>
     public sealed record Write(Offset Start, ImmutableArray<QuorumEntry> Entries) : VoterEffect;
 
     public sealed record Send(CandidateId To, QuorumAnswer Answer) : VoterEffect;
 }
 
 /// <summary>What a voter stores beside its log.</summary>
-/// <param name="Disk">Drawn when the disk was empty, or was found to be restored from a backup.</param>
-/// <param name="VotedEpoch">The epoch of its last vote. Lower epochs are refused.</param>
-/// <param name="VotedFor">The candidate of that vote. Others are refused in that epoch.</param>
-/// <param name="IsConfirmed">A committed entry records this disk, and the log holds all entries before it; see
+/// <param name="Disk">The id of the disk. The voter chooses a new id when the disk is empty, or was restored from a backup.</param>
+/// <param name="VotedEpoch">The epoch of the last vote. The voter refuses lower epochs.</param>
+/// <param name="VotedFor">The candidate of the last vote. The voter refuses other candidates in that epoch.</param>
+/// <param name="IsConfirmed">True if a committed entry records this disk, and the log holds all entries before it; see
 /// <see cref="VoterSet"/>.</param>
 [MessageFamily, Message(Name)]
 internal sealed partial record VoterMeta(UInt128 Disk, Epoch VotedEpoch, CandidateId VotedFor, bool IsConfirmed)

@@ -5,25 +5,25 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>The committed voters as the metadata have them, for the brokers that do not store the journal.</summary>
-/// <param name="Voters">Empty: no controller has recorded them yet.</param>
-/// <param name="Awaited">Brokers that <c>controller.quorum.voters</c> named and the journal lacked when the voters were first recorded, as
-/// after a recovery. The controller adds each of them when it serves.</param>
+/// <param name="Voters">The voters, or empty if no controller has recorded them yet.</param>
+/// <param name="Awaited">The brokers that <c>controller.quorum.voters</c> named and the journal lacked when the voters were first recorded,
+/// as after a recovery. The controller adds each of these brokers when that broker serves.</param>
 /// <param name="At">The end of the journal when the voters were recorded.</param>
 [BrokerStructure]
 internal sealed partial record RecordedVoters(ImmutableArray<VoterAddress> Voters, ImmutableArray<BrokerId> Awaited, LogTail At)
 {
     public static readonly RecordedVoters None = new([], [], new LogTail(Epoch.None, Offset.Zero));
 
-    /// <summary>What the controller has to record.</summary>
+    /// <summary>Returns the value that the controller must record next.</summary>
     /// <param name="voters">The committed voters of the journal.</param>
-    /// <returns>Null: this record is still true.</returns>
+    /// <returns>Null if this record is still correct.</returns>
     public RecordedVoters? Next(ImmutableArray<VoterAddress> voters, ImmutableArray<BrokerId> configured, LogTail at) =>
         voters.SequenceEqual(Voters) ? null
             : new(voters, [.. (Voters.IsEmpty ? configured : Awaited).Except(voters.Select(v => v.Id))], at);
 
-    /// <summary>The voters as far as one broker knows them: those of its own log, committed or not, unless this record is newer; without
-    /// both, the configured ones.</summary>
-    /// <param name="own">The newest voters in the broker's log; null: it has no journal.</param>
+    /// <summary>Returns the voters that one broker knows: those of its own log, committed or not, unless this record is newer. If neither
+    /// has voters, the configured voters apply.</summary>
+    /// <param name="own">The newest voters in the broker's log, or null if the broker has no journal.</param>
     /// <param name="ownTail">The end of that log.</param>
     public ImmutableArray<VoterAddress> Known(VoterSet? own, LogTail ownTail, ImmutableArray<VoterAddress> configured) =>
         own is not null && !At.IsNewerThan(ownTail) ? own.Addresses([.. configured, .. Voters])

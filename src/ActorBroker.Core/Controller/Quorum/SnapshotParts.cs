@@ -4,14 +4,14 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>A part of a <see cref="QuorumSnapshot"/>, which may be too large for one message.</summary>
-/// <param name="Length">Of the whole state, in bytes.</param>
-/// <param name="Position">Of this part in the state.</param>
+/// <param name="Length">The size of the whole state, in bytes.</param>
+/// <param name="Position">The position of this part in the state.</param>
 internal sealed record SnapshotPart(
     Offset End, Epoch LastEpoch, VoterSet Voters, int Length, int Position, ReadOnlyMemory<byte> Bytes)
 {
     public bool IsLast => Position + Bytes.Length == Length;
 
-    /// <param name="position">Of the part; a position behind the end gives the first part.</param>
+    /// <param name="position">The position of the part. A position beyond the end selects the first part.</param>
     public static SnapshotPart Of(QuorumSnapshot snapshot, int position, int maxBytes)
     {
         var length = snapshot.State.Length;
@@ -35,12 +35,12 @@ internal sealed class SnapshotParts
     /// <summary>The position of the next part.</summary>
     public int Received { get; private set; }
 
-    /// <summary>Of the snapshot whose parts are here.</summary>
+    /// <summary>The end of the snapshot that is being assembled.</summary>
     public Offset End => _first?.End ?? Offset.None;
 
     public void Clear() => (_state, _first, Received) = ([], null, 0);
 
-    /// <summary>Adds the next part, and ignores others. The first part of a snapshot replaces the parts of another one.</summary>
+    /// <summary>Adds the next part, and ignores other parts. The first part of a snapshot replaces the parts of another snapshot.</summary>
     /// <returns>The snapshot, if this was its last part.</returns>
     public QuorumSnapshot? Add(SnapshotPart part)
     {

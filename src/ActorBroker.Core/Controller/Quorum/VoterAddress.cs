@@ -8,12 +8,12 @@ namespace ActorBroker.Core.Controller.Quorum;
 [BrokerStructure]
 internal sealed partial record VoterAddress(BrokerId Id, string Host, int Port)
 {
-    /// <summary>The voter has an address. A broker without a cluster has none.</summary>
+    /// <summary>True if the voter has an address. A broker without a cluster has none.</summary>
     public bool IsKnown => Port > 0;
 
     public static VoterAddress Unknown(BrokerId id) => new(id, "", 0);
 
-    /// <summary>Reads <c>ID@HOST:PORT</c>; a host may stand in brackets.</summary>
+    /// <summary>Reads <c>ID@HOST:PORT</c>. The host may be in brackets.</summary>
     public static bool TryParse(string text, out VoterAddress voter)
     {
         voter = Unknown(BrokerId.None);
@@ -22,7 +22,7 @@ internal sealed partial record VoterAddress(BrokerId Id, string Host, int Port)
             && TryParse(new BrokerId(id), text[(at + 1)..], out voter);
     }
 
-    /// <summary>Reads <c>HOST:PORT</c>; a host may stand in brackets.</summary>
+    /// <summary>Reads <c>HOST:PORT</c>. The host may be in brackets.</summary>
     public static bool TryParse(BrokerId id, string text, out VoterAddress voter)
     {
         voter = Unknown(BrokerId.None);

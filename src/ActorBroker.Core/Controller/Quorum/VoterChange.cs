@@ -16,11 +16,11 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
 
     public bool Adds { get; } = adds;
 
-    /// <summary>When the sender last repeated the change.</summary>
+    /// <summary>The time at which the sender last repeated the change.</summary>
     public TimeSpan RepeatedAt { get; set; } = began;
 
     /// <summary>Checks what depends only on the voters.</summary>
-    /// <param name="disk">Of the voter to remove; 0: any.</param>
+    /// <param name="disk">The id of the disk of the voter to remove, or 0 for any disk.</param>
     public static Verdict Check(VoterSet voters, BrokerId voter, bool adds, UInt128 disk)
     {
         var isVoter = voters.Disks.TryGetValue(voter, out var known);
@@ -33,9 +33,9 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
             : Verdict.Ok;
     }
 
-    /// <param name="progress">Of the voters, and of the broker to add.</param>
+    /// <param name="progress">The progress of the voters, and of the broker to add.</param>
     /// <param name="patience">How long a voter may take to answer.</param>
-    /// <returns>Without an error: the leader may append the new voters.</returns>
+    /// <returns>The outcome. If it has no error, the leader may append the new voters.</returns>
     public VoterOutcome Decide(
         VoterSet voters, IReadOnlyDictionary<BrokerId, VoterProgress> progress, Offset committed, TimeSpan patience, TimeSpan now)
     {
@@ -68,5 +68,6 @@ internal sealed class VoterChange(BrokerId voter, bool adds, long firstRequest, 
 }
 
 /// <summary>The result of one attempt to change the voters.</summary>
-/// <param name="IsPending">The verdict says what the change waits for. The sender repeats the change soon, or it ends.</param>
+/// <param name="IsPending">True if the change waits, and the verdict says for what. The sender must repeat the change soon, or the change
+/// ends.</param>
 internal readonly record struct VoterOutcome(Verdict Verdict, bool IsPending);

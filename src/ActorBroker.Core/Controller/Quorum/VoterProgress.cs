@@ -2,8 +2,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Controller.Quorum;
 
-/// <summary>The state of one voter, as a candidate sees it in its epoch. A voter gets one request at a time: entries that are
-/// appended meanwhile go with the next one.</summary>
+/// <summary>The state of one voter, as a candidate sees it in its epoch. A voter gets one request at a time, so entries that are appended
+/// meanwhile go with the next request.</summary>
 internal sealed class VoterProgress(VoterAddress address)
 {
     /// <summary>What the voter had acknowledged when the awaited request was sent: its snapshot, and all entries before those of the
@@ -14,15 +14,16 @@ internal sealed class VoterProgress(VoterAddress address)
 
     public VoterAddress Address { get; set; } = address;
 
-    /// <summary>The disk that answered; null: none yet in this epoch.</summary>
+    /// <summary>The id of the disk that answered, or null if none has answered in this epoch.</summary>
     public UInt128? Disk { get; private set; }
 
-    /// <summary>The journal on that disk; 0: none, or not known yet. See <see cref="VoterSet.Journal"/>.</summary>
+    /// <summary>The journal on that disk (see <see cref="VoterSet.Journal"/>), or 0 if the disk has none or has not answered.</summary>
     public UInt128 Journal { get; private set; }
 
     public bool IsConfirmed { get; private set; }
 
-    /// <summary>The disk has lost what it acknowledged in this epoch, so it was restored from a backup. It does not count.</summary>
+    /// <summary>True if the disk has lost what it acknowledged in this epoch, so it was restored from a backup. Such a disk does not
+    /// count.</summary>
     public bool HasForgotten { get; private set; }
 
     public Offset SnapshotEnd { get; private set; }
@@ -42,12 +43,12 @@ internal sealed class VoterProgress(VoterAddress address)
     /// <summary>The last vote in this epoch.</summary>
     public QuorumAnswer.Voted? Vote { get; set; }
 
-    /// <summary>Number of the request without an answer; 0: none.</summary>
+    /// <summary>The number of the unanswered request, or 0 if there is none.</summary>
     public long Awaited { get; set; }
 
     public TimeSpan SentAt { get; private set; }
 
-    /// <summary>The highest number of an answered request; 0: none.</summary>
+    /// <summary>The highest number of an answered request, or 0 if there is none.</summary>
     public long LastAnswered { get; private set; }
 
     public TimeSpan LastAnswerAt { get; private set; }
@@ -59,7 +60,7 @@ internal sealed class VoterProgress(VoterAddress address)
     }
 
     /// <summary>Notes the voter's state.</summary>
-    /// <returns><c>false</c>: the answer is late, or from another disk than the last one. That disk may be lost.</returns>
+    /// <returns>False if the answer is both late and from another disk than the last answer. That disk may be lost.</returns>
     public bool Answered(QuorumAnswer answer, TimeSpan now)
     {
         var voter = answer.Voter;
@@ -81,10 +82,11 @@ internal sealed class VoterProgress(VoterAddress address)
         return true;
     }
 
-    /// <summary>The voter has the disk of another cluster. A disk from before a recovery is not foreign: the voter replaces it.</summary>
+    /// <summary>True if the voter has the disk of another cluster. A disk from before a recovery is not foreign, because the voter replaces
+    /// it.</summary>
     public bool IsForeign(UInt128 journal) => Journal != UInt128.Zero && Journal != journal && !JournalId.Replaces(journal, Journal);
 
-    /// <summary>The acknowledgements of the disk that answered count towards a majority.</summary>
+    /// <summary>True if the acknowledgements of the disk that answered count towards a majority.</summary>
     public bool CountsIn(VoterSet voters) => Disk is { } disk && !HasForgotten && voters.Counts(Id, disk, IsConfirmed);
 
     public void MatchesTo(Offset end)

@@ -5,10 +5,10 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller.Quorum;
 
 /// <summary>The disk that a voter votes with.</summary>
-/// <param name="Disk">Drawn when the disk was empty.</param>
-/// <param name="IsFounding">The broker became a voter with this disk, so it has forgotten nothing. A disk that replaced a lost one
-/// may have, until it is confirmed.</param>
-/// <param name="Address">Null until the voters change for the first time: the configuration has the address. Brokers of
+/// <param name="Disk">The id that the voter chose when the disk was empty.</param>
+/// <param name="IsFounding">True if the broker became a voter with this disk, so it has lost no votes or entries. A disk that replaced a
+/// lost disk may lack some until it is confirmed.</param>
+/// <param name="Address">The address, or null until the voters first change; until then the configuration has the address. Brokers of
 /// <see cref="Metadata.MetadataVersion.V1"/> can't read a set with addresses.</param>
 internal readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAddress? Address = null)
 {
@@ -71,12 +71,12 @@ internal sealed class VoterSet(UInt128 journal, ImmutableSortedDictionary<Broker
 
     public bool Contains(BrokerId id, UInt128 disk) => Disks.TryGetValue(id, out var known) && known.Disk == disk;
 
-    /// <summary>The votes and acknowledgements of this disk count towards a majority.</summary>
-    /// <param name="isConfirmed">As the voter answered.</param>
+    /// <summary>True if the votes and acknowledgements of this disk count towards a majority.</summary>
+    /// <param name="isConfirmed">The value of this flag in the voter's answer.</param>
     public bool Counts(BrokerId id, UInt128 disk, bool isConfirmed) =>
         Disks.TryGetValue(id, out var known) && known.Disk == disk && (known.IsFounding || isConfirmed);
 
-    /// <summary>The voters that begin a journal. Its number is that of the first disk, which is in no other journal.</summary>
+    /// <summary>The voters that begin a journal. The journal gets the id of the first disk, which is in no other journal.</summary>
     public static VoterSet Founding(IEnumerable<KeyValuePair<BrokerId, UInt128>> voters)
     {
         var disks = voters.ToImmutableSortedDictionary(v => v.Key, v => new VoterDisk(v.Value, IsFounding: true));
@@ -84,7 +84,7 @@ internal sealed class VoterSet(UInt128 journal, ImmutableSortedDictionary<Broker
     }
 
     /// <summary>The voters with their addresses.</summary>
-    /// <param name="known">For the voters whose address this set lacks; the first address of a broker counts.</param>
+    /// <param name="known">The addresses for voters whose address this set lacks. The first address of a broker applies.</param>
     public ImmutableArray<VoterAddress> Addresses(ImmutableArray<VoterAddress> known) =>
         [.. Disks.Select(v => v.Value.Address ?? known.FirstOrDefault(k => k.Id == v.Key) ?? VoterAddress.Unknown(v.Key))];
 

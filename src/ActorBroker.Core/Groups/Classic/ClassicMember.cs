@@ -7,17 +7,17 @@ namespace ActorBroker.Core.Groups.Classic;
 /// <summary>One consumer of a group: what it sent when it joined, its assignment, and the request that it waits for.</summary>
 internal sealed class ClassicMember(string id, string? instanceId)
 {
-    /// <summary>Changes only when the process of a static member is restarted.</summary>
+    /// <summary>The member id. It changes only when the process of a static member restarts.</summary>
     public string Id { get; set; } = id;
 
-    /// <summary><c>group.instance.id</c>; null for a dynamic member.</summary>
+    /// <summary>The <c>group.instance.id</c>, or null for a dynamic member.</summary>
     public string? InstanceId { get; } = instanceId;
 
     public string ClientId { get; private set; } = "";
 
     public string ClientHost { get; private set; } = "";
 
-    /// <summary>The user whose rights limit the member's assignment; null: there are no ACLs.</summary>
+    /// <summary>The user whose rights limit the member's assignment, or null if there are no ACLs.</summary>
     public KafkaPrincipal? Principal { get; set; }
 
     public TimeSpan SessionTimeout { get; private set; }
@@ -28,19 +28,20 @@ internal sealed class ClassicMember(string id, string? instanceId)
 
     public ReadOnlyMemory<byte> Assignment { get; set; }
 
-    /// <summary>The member's epoch before the group changed to the classic protocol. It may use it until the next rebalance.</summary>
+    /// <summary>The member's epoch before the group changed to the classic protocol. The member may use this epoch until the next
+    /// rebalance.</summary>
     public int? FormerGeneration { get; set; }
 
-    /// <summary>Its JoinGroup request that waits for the next generation.</summary>
+    /// <summary>The member's JoinGroup request that waits for the next generation.</summary>
     public Ticket Joining { get; set; }
 
-    /// <summary>Its SyncGroup request that waits for the assignment.</summary>
+    /// <summary>The member's SyncGroup request that waits for the assignment.</summary>
     public Ticket Syncing { get; set; }
 
-    /// <summary>Its first join is not answered yet. Until then no heartbeat can show that the client still runs.</summary>
+    /// <summary>True until the member's first join is answered. Until then no heartbeat can show that the client still runs.</summary>
     public bool IsNew { get; set; }
 
-    /// <summary>It has joined this generation and has not synced yet.</summary>
+    /// <summary>True if the member has joined this generation and has not synced yet.</summary>
     public bool MustSync { get; set; }
 
     /// <summary>The name of the member in messages.</summary>
@@ -52,7 +53,7 @@ internal sealed class ClassicMember(string id, string? instanceId)
 
     public GroupTimer.Member Timer => new(Id);
 
-    /// <summary>Takes over all values of a join except the ids.</summary>
+    /// <summary>Copies all values of a join except the ids.</summary>
     public void Update(GroupInput.Join join, GroupContext context)
     {
         Update(join.ClientId, join.ClientHost, join.SessionTimeout, join.RebalanceTimeout, join.Protocols);
@@ -76,7 +77,7 @@ internal sealed class ClassicMember(string id, string? instanceId)
         return false;
     }
 
-    /// <summary>Are these its protocols, with the same metadata?</summary>
+    /// <summary>True if the member has exactly these protocols, with the same metadata.</summary>
     public bool HasProtocols(ImmutableArray<MemberProtocol> protocols)
     {
         if (protocols.Length != Protocols.Length) return false;
@@ -88,7 +89,7 @@ internal sealed class ClassicMember(string id, string? instanceId)
         return true;
     }
 
-    /// <summary>Its metadata for a protocol; empty if it does not support the protocol.</summary>
+    /// <summary>The member's metadata for a protocol, or empty if the member does not support the protocol.</summary>
     public ReadOnlyMemory<byte> MetadataFor(string? protocol)
     {
         foreach (var supported in Protocols)

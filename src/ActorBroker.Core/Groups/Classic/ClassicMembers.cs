@@ -12,7 +12,7 @@ internal sealed class ClassicMembers : IReadOnlyCollection<ClassicMember>
     private readonly OrderedDictionary<string, ClassicMember> _members = [];
     private readonly Dictionary<string, ClassicMember> _byInstance = [];
 
-    /// <summary>Ids of clients that must join again with their new id. They are not members yet.</summary>
+    /// <summary>The ids of clients that must join again with their new id. These clients are not members yet.</summary>
     public HashSet<string> Expected { get; } = [];
 
     public ClassicMember? Leader { get; private set; }
@@ -21,7 +21,7 @@ internal sealed class ClassicMembers : IReadOnlyCollection<ClassicMember>
 
     public bool IsEmpty => _members.Count == 0;
 
-    /// <summary>Members that have joined the next generation.</summary>
+    /// <summary>The number of members that have joined the next generation.</summary>
     public int JoinedCount => _members.Values.Count(member => !member.Joining.IsNone);
 
     public bool AllJoined => Expected.Count == 0 && JoinedCount == Count;
@@ -68,7 +68,7 @@ internal sealed class ClassicMembers : IReadOnlyCollection<ClassicMember>
     }
 
     /// <summary>Replaces a leader that has not joined the next generation.</summary>
-    /// <returns><c>false</c>: no member has joined.</returns>
+    /// <returns>False if no member has joined.</returns>
     public bool ElectJoinedLeader()
     {
         if (Leader is { Joining.IsNone: false }) return true;
@@ -77,7 +77,7 @@ internal sealed class ClassicMembers : IReadOnlyCollection<ClassicMember>
         return true;
     }
 
-    /// <summary>Do all members support one of these protocols?</summary>
+    /// <summary>True if at least one of these protocols is supported by all members.</summary>
     public bool ShareOneOf(ImmutableArray<MemberProtocol> protocols) =>
         protocols.Any(protocol => _members.Values.All(member => member.Supports(protocol.Name)));
 

@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Groups.Classic;
 /// no leader, and the coordinator starts a rebalance when subscribed topics change.</content>
 internal sealed partial class ClassicMembership
 {
-    /// <summary>Computes this generation's assignment. Null: the client that leads the group does.</summary>
+    /// <summary>The assignor of this generation, or null if the client that leads the group computes the assignment.</summary>
     private IAssignor? _assignor;
 
     /// <summary>The topics to which members subscribe, if the coordinator assigns them. Most changes of topics concern other groups, which
@@ -18,13 +18,13 @@ internal sealed partial class ClassicMembership
     /// <summary>Topics that have changed since the assignment that is being stored was computed.</summary>
     private ImmutableArray<string> _changedTopics = [];
 
-    /// <summary>ACLs have changed since the assignment that is being stored was computed.</summary>
+    /// <summary>True if ACLs have changed since the assignment that is being stored was computed.</summary>
     private bool _haveRightsChanged;
 
-    /// <summary>The id of the leader for clients. They all follow if it is empty.</summary>
+    /// <summary>The id of the leader for clients. If it is empty, all clients act as followers.</summary>
     private string LeaderId => _assignor is null ? _members.Leader!.Id : "";
 
-    /// <summary>Topics were created or deleted, or have more partitions.</summary>
+    /// <summary>Reacts to topics that were created or deleted, or have more partitions.</summary>
     private void TopicsChanged(ImmutableArray<string> topics)
     {
         ImmutableArray<string> subscribed = [.. topics.Where(_subscribed.Include)];
@@ -79,13 +79,15 @@ internal sealed partial class ClassicMembership
         _subscribed = assignor is null ? Groups.Subscriptions.None : Subscriptions();
     }
 
-    /// <summary>The coordinator can assign partitions to all members, also if <c>group.assignment</c> lets a client do it.</summary>
+    /// <summary>True if the coordinator can assign partitions to all members, even if <c>group.assignment</c> lets a client do
+    /// it.</summary>
     public bool CanMigrate => FindAssignor(_protocol!) is { } assignor && FindUnusable(assignor) is null && HasReadableAssignments();
 
     /// <summary>Finds a member whose subscription demands that a client computes the assignment.</summary>
     private ClassicMember? FindUnusable(IAssignor assignor)
     {
-        // Before version 1.9, @platformatic/kafka reads assignments only in a format of its own. Among other clients it can't work anyway.
+        // Before version 1.9, @platformatic/kafka reads assignments only in a format of its own. It can't work in a group with other
+        // clients anyway.
         if (_members.All(member => ConsumerProtocol.LacksFields(member.MetadataFor(_protocol)))) return _members.First();
         return _members.FirstOrDefault(member => !IsUsable(member, assignor));
     }
@@ -135,7 +137,7 @@ internal sealed partial class ClassicMembership
         }
     }
 
-    /// <summary>Do the members have all partitions of the topics to which they subscribe, and no others?</summary>
+    /// <summary>True if the members have all partitions of the topics to which they subscribe, and no others.</summary>
     private bool HasRightPartitions()
     {
         try

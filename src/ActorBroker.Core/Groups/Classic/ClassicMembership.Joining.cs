@@ -43,7 +43,7 @@ internal sealed partial class ClassicMembership
     {
         var maxSize = Context.Settings.MaxSize;
         if (join.MemberId.Length == 0 && join.InstanceId is { } instance && _members.TryGetInstance(instance, out _)) return true;
-        // During a rebalance only members that have joined count. If there are too many, those that join first stay.
+        // During a rebalance only members that have joined count. If there are too many members, those that join first stay.
         if (State is GroupState.PreparingRebalance)
         {
             return _members.JoinedCount < maxSize
@@ -52,8 +52,8 @@ internal sealed partial class ClassicMembership
         return _members.Contains(join.MemberId) || _members.Count < maxSize;
     }
 
-    /// <summary>The client must join again with the id (KIP-394). Otherwise a client that repeats a join without a response would leave
-    /// members behind that no process uses.</summary>
+    /// <summary>Sends a new id, with which the client must join again (KIP-394). Otherwise a client that repeats an unanswered join would
+    /// leave members behind that no process uses.</summary>
     private void ReplyWithNewId(GroupInput.Join join)
     {
         if (_members.Expected.Count >= Context.Settings.MaxSize)
@@ -73,7 +73,7 @@ internal sealed partial class ClassicMembership
         if (_members.IsEmpty) _protocolType = join.ProtocolType;
         _members.Add(member);
         if (_initialDelay is { } delay) _initialDelay = delay with { NewMemberAdded = true };
-        // Without the client's reason, which is mostly that it got its id.
+        // The history omits the client's reason, which mostly says only that the client got its id.
         Context.History.Because(member.Name, "joined");
         WaitForRebalance(member, join.ReplyTo);
         RebalanceWithMember();
@@ -96,7 +96,7 @@ internal sealed partial class ClassicMembership
         var isUnchanged = member.HasProtocols(join.Protocols);
         switch (State)
         {
-            // The member may not have got the response to its last join.
+            // The member may not have received the response to its last join.
             case GroupState.CompletingRebalance when isUnchanged:
             // The leader of a stable group joins again when it wants a new assignment, for example because a topic has more partitions.
             case GroupState.Stable when isUnchanged && !IsLeader(member):
@@ -115,7 +115,8 @@ internal sealed partial class ClassicMembership
         }
     }
 
-    /// <summary>The metadata of a sticky consumer also changes with its partitions.</summary>
+    /// <summary>True if the join changes the member's topics. Other metadata is not enough: that of a sticky consumer changes with its
+    /// partitions.</summary>
     private bool ChangesTopics(ClassicMember member, GroupInput.Join join)
     {
         if (member.HasProtocols(join.Protocols)) return false;
@@ -124,13 +125,13 @@ internal sealed partial class ClassicMembership
             || !ConsumerProtocol.TryReadTopics(join.Protocols[0].Metadata, next) || !last.SetEquals(next);
     }
 
-    /// <summary>A process without a member id joins with the instance id of a static member: the member's process was restarted. The old
-    /// process is fenced.</summary>
+    /// <summary>Handles a join with a static member's instance id and no member id, which means that the member's process has restarted.
+    /// The old process is fenced.</summary>
     private void ReplaceStaticMember(ClassicMember member, GroupInput.Join join)
     {
         AnswerWaiting(member, ErrorCode.FencedInstanceId);
         Context.Cancel(member.Timer);
-        var leaderId = LeaderId; // The id that clients know, even if it is the one that is replaced now.
+        var leaderId = LeaderId; // Clients know this id, even if it is the id that is replaced now.
         _members.Replace(member, join.NewMemberId);
         member.Update(join, Context);
 
@@ -146,11 +147,11 @@ internal sealed partial class ClassicMembership
         RenewSession(member);
         var response = join.SupportsSkippingAssignment
             ? JoinedAs(member) with { SkipAssignment = IsLeader(member) }
-            : JoinedAs(member) with { Leader = leaderId, Members = [] }; // If it saw itself as leader, it would send an assignment.
+            : JoinedAs(member) with { Leader = leaderId, Members = [] }; // A member that saw itself as the leader would send an assignment.
         var memberId = member.Id;
         Store(error =>
         {
-            // A still newer process may have replaced this one.
+            // A still newer process may have replaced this process.
             if (error is ErrorCode.None && !_members.Contains(memberId)) error = ErrorCode.FencedInstanceId;
             Context.Reply(join.ReplyTo, error is ErrorCode.None ? response : GroupReply.Joined.Failed(error, ""));
         });

@@ -7,15 +7,15 @@ namespace ActorBroker.Core.Groups.Classic;
 /// part when the log has it.</content>
 internal sealed partial class ClassicMembership
 {
-    /// <summary>Set while an empty group waits for more members than the first. Without this wait, n consumers that start together would
-    /// cause n rebalances.</summary>
+    /// <summary>The wait of an empty group for further members after the first, or null. Without this wait, n consumers that start together
+    /// would cause n rebalances.</summary>
     private InitialDelay? _initialDelay;
 
-    /// <summary>The log does not have this generation's assignment yet.</summary>
+    /// <summary>True while this generation's assignment is being appended to the log.</summary>
     private bool _isStoringAssignment;
 
     /// <param name="Running">The delay of the running timer.</param>
-    /// <param name="Left">By how much the wait may still be extended.</param>
+    /// <param name="Left">The time by which the wait may still be extended.</param>
     private readonly record struct InitialDelay(TimeSpan Running, TimeSpan Left, bool NewMemberAdded);
 
     private void Sync(GroupInput.Sync sync)
@@ -44,18 +44,19 @@ internal sealed partial class ClassicMembership
         member.Syncing = sync.ReplyTo;
         Context.Cancel(member.Timer);
         if (_isStoringAssignment) return;
-        if (_assignor is not null) StoreAssignment(ComputeAssignment(_assignor)); // Not earlier: a member must get the log's error.
+        // The coordinator stores it only now, so that a waiting member receives an error of the log.
+        if (_assignor is not null) StoreAssignment(ComputeAssignment(_assignor));
         else if (IsLeader(member)) StoreAssignment(sync.Assignments);
     }
 
-    /// <summary>A member has joined.</summary>
+    /// <summary>Starts or continues a rebalance after a member has joined.</summary>
     private void RebalanceWithMember()
     {
         if (State is GroupState.PreparingRebalance) CompleteJoinIfAllJoined();
         else PrepareRebalance();
     }
 
-    /// <summary>A member has left.</summary>
+    /// <summary>Starts or continues a rebalance after a member has left.</summary>
     private void RebalanceWithoutMember()
     {
         if (State is GroupState.PreparingRebalance) CompleteJoinIfAllJoined();
@@ -135,7 +136,7 @@ internal sealed partial class ClassicMembership
         Context.Arm(new GroupTimer.SyncPhase(), _members.MaxRebalanceTimeout);
     }
 
-    /// <summary>The assignment of this generation no longer holds, and its members must join the next one.</summary>
+    /// <summary>Discards the assignment of this generation. Its members must join the next generation.</summary>
     private void EndGeneration()
     {
         Context.Cancel(new GroupTimer.SyncPhase());
@@ -195,7 +196,7 @@ internal sealed partial class ClassicMembership
         Enter(GroupState.Stable);
         foreach (var member in _members)
         {
-            member.Assignment = byMember.GetValueOrDefault(member.Id); // Empty for a member that the leader left out.
+            member.Assignment = byMember.GetValueOrDefault(member.Id); // A member that the leader left out gets an empty assignment.
             if (member.Syncing.IsNone) continue;
             Context.Reply(member.Syncing, SyncedAs(member));
             member.Syncing = Ticket.None;
@@ -207,7 +208,7 @@ internal sealed partial class ClassicMembership
 
     private GroupReply.Synced SyncedAs(ClassicMember member) => new(ErrorCode.None, ProtocolType, _protocol, member.Assignment);
 
-    /// <summary>Removes members that have joined but did not sync: no other member could get their partitions.</summary>
+    /// <summary>Removes members that have joined but did not sync, because no other member could get their partitions.</summary>
     private void SyncPhaseEnded()
     {
         if (State is not (GroupState.CompletingRebalance or GroupState.Stable)) return;

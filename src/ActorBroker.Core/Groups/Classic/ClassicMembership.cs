@@ -5,10 +5,9 @@ using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups.Classic;
 
-/// <summary>
-/// The members of a group by Kafka's classic protocol: they join, the coordinator or one of them computes the assignment, and each gets its
-/// part. This file has what happens to single members, the others how they join, how the group rebalances, and how the coordinator assigns.
-/// </summary>
+/// <summary>The members of a group with Kafka's classic protocol. They join, the coordinator or one member computes the assignment, and
+/// each member gets its part. This file handles single members; the other files handle joins, rebalances, and assignment by the
+/// coordinator.</summary>
 /// <remarks>
 /// The generation only grows, and has at most one assignment. Each member that does not wait for an answer has a running timer. The
 /// transitions of <see cref="State"/> are at <see cref="Group"/>.
@@ -17,7 +16,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
 {
     private readonly ClassicMembers _members = new();
 
-    /// <summary>The protocol that the members chose; null before they did.</summary>
+    /// <summary>The protocol that the members chose, or null if they have not chosen yet.</summary>
     private string? _protocol;
 
     private string _protocolType = "";
@@ -31,14 +30,14 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
 
     public override bool ExpectsMembers => _members.Expected.Count > 0;
 
-    /// <summary>Delete the records of another protocol, until the log has them.</summary>
+    /// <summary>The tombstones for the records of another protocol, until the log has stored these tombstones.</summary>
     private ImmutableArray<OffsetsRecord> _tombstones = [];
 
     public override bool IsStored => _isStored || !_tombstones.IsEmpty;
 
     public IReadOnlyCollection<ClassicMember> Members => _members;
 
-    /// <summary>The protocol that the members chose; null before they did.</summary>
+    /// <summary>The protocol that the members chose, or null if they have not chosen yet.</summary>
     public string? Protocol => _protocol;
 
     public void Restore(GroupMetadata metadata)
@@ -59,7 +58,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
     }
 
     /// <summary>Takes over the members of a group that had the protocol of KIP-848, and lets them join again.</summary>
-    /// <param name="tombstones">Delete the records of that protocol.</param>
+    /// <param name="tombstones">The tombstones for the records of that protocol.</param>
     public void TakeOver(string? protocol, ImmutableArray<ClassicMember> members, ImmutableArray<OffsetsRecord> tombstones)
     {
         _tombstones = tombstones;
@@ -70,7 +69,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
             _members.Add(member);
             RenewSession(member);
         }
-        // Otherwise the next coordinator would expect an assignment from a client.
+        // Without an assignor, the next coordinator would expect an assignment from a client.
         if (protocol is not null) SetAssignor(FindAssignor(protocol));
         Enter(GroupState.Stable);
         Store(static _ => { });
@@ -114,7 +113,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
             case GroupInput.TimerFired(GroupTimer.JoinPhase): JoinPhaseEnded(); break;
             case GroupInput.TimerFired(GroupTimer.SyncPhase): SyncPhaseEnded(); break;
             case GroupInput.TimerFired(GroupTimer.Member(var memberId)): MemberTimedOut(memberId); break;
-            case GroupInput.TimerFired: break; // Of the consumer protocol, which the group had before.
+            case GroupInput.TimerFired: break; // This timer is from the consumer protocol, which the group had before.
             default: throw new ArgumentException($"No rule for {input}.", nameof(input));
         }
     }
@@ -130,7 +129,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
         Context.Reply(heartbeat.ReplyTo, new GroupReply.Answered(error));
     }
 
-    /// <summary>May the caller commit offsets? If it is a member, the commit renews its session.</summary>
+    /// <summary>Checks that the caller may commit offsets. If the caller is a member, the commit renews its session.</summary>
     public override ErrorCode CheckCommit(GroupInput.CommitOffsets commit)
     {
         // Administrators, and consumers that assign partitions themselves, may commit while the group has no members.
@@ -138,8 +137,8 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
         if (State is GroupState.Empty && Context.Generation == 0) return ErrorCode.IllegalGeneration;
         var error = Check(commit.MemberId, commit.InstanceId, commit.Generation);
         if (error is not ErrorCode.None) return error;
-        // While members join, they may still commit for the partitions that they had. Then the partitions may get other owners. A
-        // transactional producer could not try again, and the next owner waits for the end of its transaction.
+        // While members join, they may still commit for the partitions that they had. After that, the partitions may get other owners. A
+        // transactional commit is still accepted: its producer could not retry, and the next owner waits for the end of the transaction.
         if (State is GroupState.CompletingRebalance && commit.Transaction is null) return ErrorCode.RebalanceInProgress;
         RenewSession(_members[commit.MemberId]);
         return ErrorCode.None;
@@ -149,11 +148,11 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
     {
         var members = _members.Count;
         Context.Reply(leave.ReplyTo, new GroupReply.Left(ErrorCode.None, [.. leave.Leavers.Select(Leave)]));
-        if (_members.Count < members) RebalanceWithoutMember(); // Once for all leavers.
+        if (_members.Count < members) RebalanceWithoutMember(); // One rebalance covers all leavers.
         else if (State is GroupState.PreparingRebalance) CompleteJoinIfAllJoined();
     }
 
-    /// <summary>From now on the group refuses all requests.</summary>
+    /// <summary>Cancels the timers. From now on the group refuses all requests.</summary>
     public override void Die()
     {
         foreach (var memberId in _members.Expected) Context.Cancel(new GroupTimer.Member(memberId));
@@ -197,9 +196,9 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
         }
     }
 
-    /// <param name="error">Answers the request for whose response the member waits.</param>
+    /// <param name="error">The error for the request that the member waits for.</param>
     /// <param name="change">What the member did, for the group's history.</param>
-    /// <param name="reason">Why, as the client says.</param>
+    /// <param name="reason">The reason that the client gave.</param>
     private void Remove(ClassicMember member, ErrorCode error, string change, string? reason = null)
     {
         Context.History.Because(member.Name, change, reason);
@@ -208,7 +207,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
         _members.Remove(member);
     }
 
-    /// <summary>Is this the id of a member, and for a static member that of its last process?</summary>
+    /// <summary>Checks that the id is that of a member, and for a static member that of its latest process.</summary>
     private ErrorCode Check(string memberId, string? instanceId)
     {
         if (instanceId is null) return _members.Contains(memberId) ? ErrorCode.None : ErrorCode.UnknownMemberId;
@@ -225,7 +224,7 @@ internal sealed partial class ClassicMembership(GroupContext Context) : Membersh
             : ErrorCode.IllegalGeneration;
     }
 
-    /// <summary>A member that waits for an answer sends no heartbeats, so its session does not run.</summary>
+    /// <summary>Renews the session, unless the member waits for an answer: a waiting member sends no heartbeats.</summary>
     private void RenewSession(ClassicMember member)
     {
         if (!member.IsWaiting) Context.Arm(member.Timer, member.SessionTimeout);

@@ -24,7 +24,7 @@ internal sealed class ClassicRequests(GroupContext context, ConsumerMembers memb
         var error = Find(sync.MemberId, sync.InstanceId, sync.Generation, out var member);
         if (error is ErrorCode.None) members.RenewSession(member!);
         if (error is ErrorCode.None && !IsConsistent(sync, member!)) error = ErrorCode.InconsistentGroupProtocol;
-        // A member that must give up partitions has joined already. This response has the partitions that it keeps.
+        // A member that must give up partitions has already joined. This response has the partitions that the member keeps.
         if (error is ErrorCode.None && member!.Revoking.Count == 0 && members.Owners.CanAdvance(member))
             error = ErrorCode.RebalanceInProgress;
         if (error is not ErrorCode.None) context.Reply(sync.ReplyTo, GroupReply.Synced.Failed(error));
@@ -59,7 +59,7 @@ internal sealed class ClassicRequests(GroupContext context, ConsumerMembers memb
     /// <summary>The member's first protocol that the coordinator knows.</summary>
     public static MemberProtocol ProtocolOf(ConsumerMember member) => ProtocolOf(member.Metadata.Classic!.Protocols)!.Value;
 
-    /// <returns>Null: only clients know how to assign partitions.</returns>
+    /// <returns>Null if the coordinator knows none of the protocols, so only clients can assign the partitions.</returns>
     private static MemberProtocol? ProtocolOf(ImmutableArray<MemberProtocol> protocols)
     {
         foreach (var protocol in protocols)
@@ -67,7 +67,7 @@ internal sealed class ClassicRequests(GroupContext context, ConsumerMembers memb
         return null;
     }
 
-    /// <summary>A member that was told to join again must do so within its rebalance timeout, unless there is no more reason to.</summary>
+    /// <summary>Starts or cancels the rebalance timeout, within which a member that was asked to join again must do so.</summary>
     private void ExpectRejoin(ConsumerMember member, bool mustRejoin)
     {
         if (mustRejoin == member.MustRejoin) return;
@@ -89,7 +89,7 @@ internal sealed class ClassicRequests(GroupContext context, ConsumerMembers memb
             return known ? ErrorCode.FencedInstanceId : ErrorCode.UnknownMemberId;
         if (join.ProtocolType != ConsumerProtocol.Type || ProtocolOf(join.Protocols) is not { } protocol)
             return ErrorCode.InconsistentGroupProtocol;
-        // The record has all protocols, and the topics once more.
+        // The limit is halved, because the record has all protocols, and the topics once more.
         if (join.Protocols.Sum(protocol => (long)protocol.Metadata.Length) > ConsumerJournal.MaxSubscriptionBytes / 2)
             return GroupContext.TooLarge;
         try

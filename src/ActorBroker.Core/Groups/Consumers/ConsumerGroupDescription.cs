@@ -11,8 +11,8 @@ internal sealed record ConsumerGroupDescription(string Group, GroupState State, 
 
 /// <param name="Epoch">The epoch to which the member has caught up.</param>
 /// <param name="Assigned">The partitions that the member has.</param>
-/// <param name="Target">The partitions that it should have.</param>
-/// <param name="IsClassic">The member uses the classic protocol.</param>
+/// <param name="Target">The partitions that the member should have.</param>
+/// <param name="IsClassic">True if the member uses the classic protocol.</param>
 internal sealed record ConsumerDescription(
     string MemberId, string? InstanceId, string? RackId, int Epoch, string ClientId, string ClientHost,
     ImmutableArray<string> Topics, string? TopicRegex, ImmutableArray<TopicPartition> Assigned, ImmutableArray<TopicPartition> Target,

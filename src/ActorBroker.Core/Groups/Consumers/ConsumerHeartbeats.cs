@@ -33,7 +33,7 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
             : null;
     }
 
-    /// <summary>A client joins, or joins again because it was fenced. It has no partitions.</summary>
+    /// <summary>Admits a client that joins, or joins again because it was fenced. The client has no partitions.</summary>
     private GroupReply.Heartbeat? Admit(GroupInput.ConsumerHeartbeat request, out ConsumerMember? member)
     {
         var isMember = members.TryGet(request.MemberId, out member);
@@ -56,7 +56,8 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
     {
         var error = members.Find(request.MemberId, request.InstanceId, out member);
         if (error is not ErrorCode.None) return GroupReply.Heartbeat.Failed(error);
-        // The member may not have got the response with its last epoch. Then it can only have partitions that it still should have.
+        // The member may not have received the response with its last epoch. The coordinator accepts the previous epoch if the member owns
+        // only partitions that it should still have.
         var isKnown = request.MemberEpoch == member!.Epoch
             || (request.MemberEpoch == member.PreviousEpoch && request.Owned is { } owned
                 && owned.ToSet().All(member.Assigned.ContainsKey));
@@ -73,8 +74,8 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
         members.RenewSession(member);
         // A request with all fields comes from a member that joins, or that does not know whether its last request was answered.
         var wantsAll = request.MemberEpoch != member.Epoch || request is { RebalanceTimeout: not null, Topics: not null, Owned: not null };
-        // librdkafka may ignore an assignment that it gets while it applies the last one. It would then keep the partitions that another
-        // member waits for, so each response names those that it keeps, until it has given up the others.
+        // librdkafka may ignore an assignment that it receives while it applies the last one, and would then keep partitions that another
+        // member waits for. So each response repeats the assignment until the member has given up the other partitions.
         var mustRevoke = member.State is ConsumerMemberState.UnrevokedPartitions;
         members.Journal.Reply(
             request.ReplyTo,
@@ -83,8 +84,8 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
             error => GroupReply.Heartbeat.Failed(error));
     }
 
-    /// <summary>librdkafka takes the interval as the time limit of its next heartbeat, and may lose its partitions in a longer pause of the
-    /// broker. So the other members keep the long interval while partitions move.</summary>
+    /// <summary>Shortens the interval only for a member whose partitions move. librdkafka uses the interval as the time limit of its next
+    /// heartbeat, and may lose its partitions in a longer pause of the broker.</summary>
     private TimeSpan HeartbeatInterval(ConsumerMember member, bool hasNewSubscription)
     {
         var interval = context.Configs.HeartbeatInterval;
@@ -92,8 +93,8 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
         return (awaitsAssignment || members.Owners.IsBehind(member)) && interval > RebalancingInterval ? RebalancingInterval : interval;
     }
 
-    /// <summary>Fields that the request leaves out have not changed. Equal topics keep their array, so that records of the same
-    /// subscription are equal.</summary>
+    /// <summary>Merges a request into the last metadata; fields that the request omits have not changed. Equal topics keep their array, so
+    /// that records of the same subscription are equal.</summary>
     private ConsumerMemberMetadata MetadataOf(GroupInput.ConsumerHeartbeat request, ConsumerMemberMetadata last)
     {
         var regex = request.TopicRegex is { } changed ? changed.Length == 0 ? null : changed : last.TopicRegex;
@@ -128,7 +129,7 @@ internal sealed class ConsumerHeartbeats(GroupContext context, ConsumerMembers m
             failure => GroupReply.Heartbeat.Failed(failure));
     }
 
-    /// <summary>A static member keeps its partitions until its session ends, so that its process can be restarted without a
+    /// <summary>Marks a static member as away. It keeps its partitions until its session ends, so that its process can restart without a
     /// rebalance.</summary>
     private void GoAway(ConsumerMember member)
     {
