@@ -53,8 +53,7 @@ public sealed class Consumer<T> : IAsyncDisposable
     public Func<IReadOnlyCollection<TopicPartition>, Task>? OnAssigned { get => _consumer.OnAssigned; set => _consumer.OnAssigned = value; }
 
     /// <inheritdoc cref="RecordConsumer.OnRevoking"/>
-    internal Func<IReadOnlyCollection<TopicPartition>, Task>? OnRevoking { get => _consumer.OnRevoking; set =>
-        _consumer.OnRevoking = value; }
+    internal Func<IReadOnlyCollection<TopicPartition>, Task>? OnRevoking { set => _consumer.OnRevoking = value; }
 
     /// <summary>Called when partitions are about to go to another member. The application has finished their records; the callback may
     /// commit.</summary>

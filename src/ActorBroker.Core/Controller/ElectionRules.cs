@@ -35,8 +35,11 @@ internal static class ElectionRules
             var wanted = topic.Select(p => p.Partition).ToHashSet();
             if (!before.IsEmpty)
                 sweep.Topic(sweep.Image.Topic(topic.Key)!, p => wanted.Contains(p.Index) && IsNeeded(p, command.Type)
-                    ? PartitionEdit.Of(
-                        p) with { Preferred = command.Type == ElectionType.Preferred, Unclean = command.Type == ElectionType.Unclean }
+                    ? PartitionEdit.Of(p) with
+                    {
+                        Preferred = command.Type == ElectionType.Preferred,
+                        Unclean = command.Type == ElectionType.Unclean,
+                    }
                     : null);
             var after = sweep.Image.Topic(topic.Key)?.Partitions ?? [];
             foreach (var partition in topic)

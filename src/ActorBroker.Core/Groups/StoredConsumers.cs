@@ -33,8 +33,9 @@ internal sealed class StoredConsumers
         {
             case OffsetsRecord.ConsumerGroupStored stored: _epoch = stored.Epoch; break;
             case OffsetsRecord.TargetEpochStored stored: TargetEpoch = stored.Epoch; break;
-            case OffsetsRecord.ConsumerMemberStored stored: Set(
-                stored.MemberId, Find(stored.MemberId) with { Metadata = stored.Metadata }); break;
+            case OffsetsRecord.ConsumerMemberStored stored:
+                Set(stored.MemberId, Find(stored.MemberId) with { Metadata = stored.Metadata });
+                break;
             case OffsetsRecord.TargetStored stored: Set(stored.MemberId, Find(stored.MemberId) with { Target = stored.Partitions }); break;
             case OffsetsRecord.CurrentAssignmentStored stored:
                 Set(stored.MemberId, Find(stored.MemberId) with { Assignment = stored.Assignment });

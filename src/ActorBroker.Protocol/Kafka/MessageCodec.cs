@@ -52,7 +52,7 @@ internal abstract class MessageCodec<T>
 
     protected abstract void WriteFields(WireWriter wire, T message, short version);
 
-    protected WireException Unknown(string name) => new($"The {typeof(T).Name} {name} is newer than this broker.");
+    protected static WireException Unknown(string name) => new($"The {typeof(T).Name} {name} is newer than this broker.");
 
-    protected ArgumentException NotSent(T message) => new($"{message?.GetType()} is never sent.", nameof(message));
+    protected static ArgumentException NotSent(T message) => new($"{message?.GetType()} is never sent.", nameof(message));
 }

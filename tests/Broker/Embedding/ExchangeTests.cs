@@ -54,10 +54,13 @@ public sealed class ExchangeTests : IAsyncLifetime
         await ExchangeAsync("x", "fanout", "a,b");
         byte[] key = [0, 255, 200];
         var time = new DateTime(2026, 1, 2, 3, 4, 5, DateTimeKind.Utc);
-        var sent = new Message<byte[]?, string> { Key = key, Value = "hello", Timestamp = new(time), Headers = new()
+        var sent = new Message<byte[]?, string>
         {
-            { "h", [1, 2] }, { "none", null },
-        } };
+            Key = key,
+            Value = "hello",
+            Timestamp = new(time),
+            Headers = new() { { "h", [1, 2] }, { "none", null } },
+        };
         await _producer.ProduceAsync("x", sent);
         await _producer.ProduceAsync("x", new() { Key = key, Value = null! });
         foreach (var topic in (string[])["a", "b"])
@@ -294,11 +297,11 @@ public sealed class ExchangeTests : IAsyncLifetime
         await _admin.CreateTopicsAsync([new() { Name = name, NumPartitions = 1, Configs = configs }]);
     }
 
-    private Task ConfigureAsync(string topic, string key, string value,
-        AlterConfigOpType operation) => _admin.IncrementalAlterConfigsAsync(new()
-    {
-        [new() { Type = ResourceType.Topic, Name = topic }] = [new() { Name = key, Value = value, IncrementalOperation = operation }],
-    });
+    private Task ConfigureAsync(string topic, string key, string value, AlterConfigOpType operation) =>
+        _admin.IncrementalAlterConfigsAsync(new()
+        {
+            [new() { Type = ResourceType.Topic, Name = topic }] = [new() { Name = key, Value = value, IncrementalOperation = operation }],
+        });
 
     private async Task SendAsync(string exchange, string? key, string value, params (string Name, string Value)[] headers)
     {

@@ -20,10 +20,10 @@ internal sealed class RedisServer : IDisposable
         var port = Ports.Free();
         var process = Process.Start(
             new ProcessStartInfo("redis-server", ["--port", $"{port}", "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"])
-        {
-            RedirectStandardOutput = true,
-            WorkingDirectory = Path.GetTempPath(),
-        })!;
+            {
+                RedirectStandardOutput = true,
+                WorkingDirectory = Path.GetTempPath(),
+            })!;
         var server = new RedisServer(process, port);
         while (await process.StandardOutput.ReadLineAsync(cancellation) is { } line)
             if (line.Contains("Ready to accept connections", StringComparison.Ordinal)) return server;

@@ -17,8 +17,10 @@ internal static class Producing
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1.0 / rate));
         for (var number = 0; !ended.IsCompleted; number++)
         {
-            var record = new Record<string>(
-                topic, $"{name}-{number % (2 * partitions)}", $"{name}:{number}") { Partition = number % partitions };
+            var record = new Record<string>(topic, $"{name}-{number % (2 * partitions)}", $"{name}:{number}")
+            {
+                Partition = number % partitions,
+            };
             var sentAt = Events.Now;
             Events.Print(new { @event = "sent", key = record.Key?.Text, value = record.Value, at = sentAt });
             _ = ReportAsync(record, await producer.EnqueueAsync(record), sentAt);

@@ -77,8 +77,12 @@ internal static class ExchangesCommands
             var (hasKey, hasHeaders) = (key.Value is not null, headers.Length > 0);
             if (found.Type switch { ExchangeType.Headers => hasKey, ExchangeType.Fanout => hasHeaders, _ => hasHeaders || !hasKey })
                 throw new InvalidDataException($"{name} has the type {Exchange.TypeNames[(int)found.Type]}: "
-                    + (found.Type switch { ExchangeType.Headers => $"give {header.Name}", ExchangeType.Fanout => "it needs no "
-                    + "headers", _ => $"give {key.Name}" }));
+                    + (found.Type switch
+                    {
+                        ExchangeType.Headers => $"give {header.Name}",
+                        ExchangeType.Fanout => "it needs no headers",
+                        _ => $"give {key.Name}",
+                    }));
             var binding = new Binding(
                 target, key.Value ?? "",
                 [.. headers.Select(h => h.Split('=', 2)).Select(h => new HeaderCondition(h[0], h.ElementAtOrDefault(1)))],

@@ -99,8 +99,10 @@ internal static class TopCommand
         var shown = Math.Max(1, max);
         var table = new Table { Border = TableBorder.None, Expand = true };
         foreach (var (at, column) in columns.Index())
-            table.AddColumn(new TableColumn(
-                new Text(column, new Style(decoration: Decoration.Bold))) { Alignment = at == 0 ? Justify.Left : Justify.Right });
+            table.AddColumn(new TableColumn(new Text(column, new Style(decoration: Decoration.Bold)))
+            {
+                Alignment = at == 0 ? Justify.Left : Justify.Right,
+            });
         foreach (var row in all.Take(shown)) table.AddRow(row.Select(cell => new Text(cell) { Overflow = Overflow.Ellipsis }));
         return new Rows(all.Count <= shown ? [table] : [table, new Text($"and {all.Count - shown} more")]);
     }

@@ -36,9 +36,9 @@ internal sealed class ShareGroupHeartbeatHandler(
             ticket =>
                 new GroupInput.ShareHeartbeat(ticket, request.MemberId, request.MemberEpoch, request.RackId, clientId, context.Client.Host,
                 request.SubscribedTopicNames?.ToImmutableArray())
-            {
-                Principal = principal,
-            },
+                {
+                    Principal = principal,
+                },
             context.Closed).ConfigureAwait(false);
         if (request.MemberEpoch == 0) CheckDeadLetterTopic(request.GroupId);
         return reply is not GroupReply.Heartbeat heartbeat ? new() { ErrorCode = reply.Error } : new()

@@ -129,12 +129,14 @@ public sealed class TlsTests : IDisposable
         }
     }
 
-    private static Task<EmbeddedBroker> StartAsync(string protocol,
-        params (string Key, string? Value)[] configs) => EmbeddedBroker.StartAsync(new()
-    {
-        Configs = new Dictionary<string, string?>(
-            configs.Select(c => KeyValuePair.Create(c.Key, c.Value))) { ["listeners"] = $"{protocol}://127.0.0.1:0" },
-    });
+    private static Task<EmbeddedBroker> StartAsync(string protocol, params (string Key, string? Value)[] configs) =>
+        EmbeddedBroker.StartAsync(new()
+        {
+            Configs = new Dictionary<string, string?>(configs.Select(c => KeyValuePair.Create(c.Key, c.Value)))
+            {
+                ["listeners"] = $"{protocol}://127.0.0.1:0",
+            },
+        });
 
     private ClientConfig ConfigOf(EmbeddedBroker broker) => new()
     {

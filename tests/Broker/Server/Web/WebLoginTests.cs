@@ -210,18 +210,18 @@ public sealed class WebLoginTests : IDisposable
         Assert.DoesNotContain("secrets", page, StringComparison.Ordinal);
     }
 
-    private Task<EmbeddedBroker> StartAsync(string protocol,
-        params (string Key, string? Value)[] configs) => EmbeddedBroker.StartAsync(new()
-    {
-        Configs = new Dictionary<string, string?>(configs.Select(c => KeyValuePair.Create(c.Key, c.Value)))
+    private Task<EmbeddedBroker> StartAsync(string protocol, params (string Key, string? Value)[] configs) =>
+        EmbeddedBroker.StartAsync(new()
         {
-            ["listeners"] = "SASL_PLAINTEXT://127.0.0.1:0",
-            ["listener.security.protocol.map"] = $"HTTP:{protocol}",
-            ["ssl.keystore.location"] = _certificates.Issue("broker.pem"),
-            ["sasl.users.alice"] = "secret",
-            ["sasl.users.admin"] = "secret",
-        },
-    });
+            Configs = new Dictionary<string, string?>(configs.Select(c => KeyValuePair.Create(c.Key, c.Value)))
+            {
+                ["listeners"] = "SASL_PLAINTEXT://127.0.0.1:0",
+                ["listener.security.protocol.map"] = $"HTTP:{protocol}",
+                ["ssl.keystore.location"] = _certificates.Issue("broker.pem"),
+                ["sasl.users.alice"] = "secret",
+                ["sasl.users.admin"] = "secret",
+            },
+        });
 
     private async Task<HttpClient> ConnectAsync(WebServer server, X509Certificate2? certificate = null) => new(new SocketsHttpHandler
     {

@@ -14,7 +14,7 @@ public class ConsumerGroupCodecTests
 
     private static readonly TopicId TopicId = TopicId.Read(Convert.FromHexString(Topic));
 
-    public static TheoryData Records => new TheoryData<string, string, OffsetsRecord>
+    public static IEnumerable<object[]> Records => new TheoryData<string, string, OffsetsRecord>
     {
         { "0003" + "000167", "0000" + "00000007" + "00", new OffsetsRecord.ConsumerGroupStored("g", 7) },
         {

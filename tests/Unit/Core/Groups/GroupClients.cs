@@ -159,8 +159,10 @@ internal sealed class ConsumerClient(GroupBench bench, string? instance) : Group
                 Owned.Clear();
                 (Epoch, _next) = (0, null);
                 break;
-            case GroupReply.Heartbeat { Error: ErrorCode.UnreleasedInstanceId or ErrorCode.CoordinatorLoadInProgress
-                or ErrorCode.CoordinatorNotAvailable }:
+            case GroupReply.Heartbeat
+            {
+                Error: ErrorCode.UnreleasedInstanceId or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable,
+            }:
                 ResponseLost();
                 break;
             default:
@@ -231,7 +233,11 @@ internal sealed class ClassicClient(GroupBench bench, bool isCooperative) : Grou
                 Owned.Clear();
                 _mustJoin = true;
                 break;
-            case { Error: ErrorCode.None or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable }: break;
+            case
+            {
+                Error: ErrorCode.None or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable,
+            }:
+                break;
             default:
                 Assert.Fail($"Unexpected reply: {reply}");
                 break;

@@ -22,7 +22,7 @@ public class QuorumCodecTests
 
     private static readonly SnapshotPart Part = new(new Offset(40), new Epoch(3), Voters, 9, 7, new byte[] { 4, 5 });
 
-    public static TheoryData Requests => (TheoryData<QuorumRequest>)
+    public static IEnumerable<object[]> Requests => (TheoryData<QuorumRequest>)
     [
         new QuorumRequest.Vote(From, Current, 1), new QuorumRequest.Fetch(From, Current, 2, new Offset(9), 3),
         new QuorumRequest.Append(From, Current, 3, 7, new Offset(9), Epoch.None, Entries, new Offset(11)),
@@ -30,7 +30,7 @@ public class QuorumCodecTests
         new QuorumRequest.Install(From, Current, 4, Part),
     ];
 
-    public static TheoryData Answers => (TheoryData<QuorumAnswer>)
+    public static IEnumerable<object[]> Answers => (TheoryData<QuorumAnswer>)
     [
         new QuorumAnswer.Voted(Voter, Current, 1, new LogTail(new Epoch(4), new Offset(50)), Voters),
         new QuorumAnswer.Voted(Voter, Current, 1, new LogTail(Epoch.None, Offset.Zero), null),

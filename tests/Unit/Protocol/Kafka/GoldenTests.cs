@@ -9,7 +9,7 @@ namespace ActorBroker.Tests.Unit.Protocol.Kafka;
 /// </summary>
 public class GoldenTests
 {
-    public static TheoryData Keys => Codecs.Keys;
+    public static IEnumerable<object[]> Keys => Codecs.Keys;
 
     [Theory]
     [MemberData(nameof(Keys))]

@@ -8,7 +8,7 @@ public class RoundTripTests
 {
     private const int MessagesPerVersion = 30;
 
-    public static TheoryData Keys => Codecs.Keys;
+    public static IEnumerable<object[]> Keys => Codecs.Keys;
 
     [Theory]
     [MemberData(nameof(Keys))]

@@ -11,7 +11,7 @@ public sealed class HostileBatchTests
 {
     private const int Limit = 1 << 20;
 
-    public static TheoryData Codecs() =>
+    public static IEnumerable<object[]> Codecs() =>
         (TheoryData<CompressionCodec>)[.. Enum.GetValues<CompressionCodec>().Where(c => c != CompressionCodec.None)];
 
     [Theory]

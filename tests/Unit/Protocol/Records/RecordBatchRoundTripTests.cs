@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Unit.Protocol.Records;
 
 public sealed class RecordBatchRoundTripTests
 {
-    public static TheoryData Codecs() => (TheoryData<CompressionCodec>)[.. Enum.GetValues<CompressionCodec>()];
+    public static IEnumerable<object[]> Codecs() => (TheoryData<CompressionCodec>)[.. Enum.GetValues<CompressionCodec>()];
 
     [Theory]
     [MemberData(nameof(Codecs))]
@@ -27,7 +27,7 @@ public sealed class RecordBatchRoundTripTests
             for (var i = 0; i < written.Length; i++) written[i].AssertReadAs(read[i], new(1000 + i));
         }).Check(Runs.Of(100));
 
-    public static TheoryData CodecPairs()
+    public static IEnumerable<object[]> CodecPairs()
     {
         var pairs = new TheoryData<CompressionCodec, CompressionCodec>();
         foreach (var from in Enum.GetValues<CompressionCodec>())

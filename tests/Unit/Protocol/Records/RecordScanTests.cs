@@ -7,7 +7,7 @@ namespace ActorBroker.Tests.Unit.Protocol.Records;
 /// <summary>The broker reads each compressed batch before it stores it.</summary>
 public sealed class RecordScanTests
 {
-    public static readonly TheoryData Codecs =
+    public static readonly IEnumerable<object[]> Codecs =
         (TheoryData<CompressionCodec>)[CompressionCodec.Gzip, CompressionCodec.Snappy, CompressionCodec.Lz4, CompressionCodec.Zstd];
 
     [Theory]
