@@ -91,7 +91,7 @@ internal static class PortProbe
         {
             return e.SocketErrorCode == SocketError.ConnectionRefused;
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) // A timeout does not prove that the process has ended.
         {
             return false;
         }

@@ -72,7 +72,7 @@ internal sealed class PortListener : IAsyncDisposable
             {
                 Accept(await _socket.AcceptAsync(_stopping.Token).ConfigureAwait(false), serve);
             }
-            catch (Exception) when (_stopping.IsCancellationRequested)
+            catch (Exception) when (_stopping.IsCancellationRequested) // Disposal has closed the socket.
             {
                 return;
             }
