@@ -74,8 +74,7 @@ public sealed class EmbeddedBroker : IAsyncDisposable
         BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation = default) =>
         new(await BrokerHost.StartAsync(options, environment, cancellation).ConfigureAwait(false), environment);
 
-    /// <summary>Returns the broker that runs in a program's own actor system; see
-    /// <see cref="EmbeddedBrokerOptions.ActorSystem"/>.</summary>
+    /// <summary>Returns the broker in a program's own actor system; see <see cref="EmbeddedBrokerOptions.ActorSystem"/>.</summary>
     /// <exception cref="InvalidOperationException">No broker runs in that actor system.</exception>
     public static EmbeddedBroker Get(ActorSystem system) =>
         SharedSystemBroker.Get(system).Broker

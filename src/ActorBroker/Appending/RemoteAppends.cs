@@ -45,15 +45,13 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
     /// <summary>This broker's <see cref="LogAppender"/> asks to send a batch to the leader.</summary>
     public sealed record Forward(AppendRequest Request, TopicPartition Partition, BrokerId Leader);
 
-    /// <summary>The next bytes of a batch whose <see cref="AppendBatch"/> follows. The other broker answers with
-    /// <see cref="Received"/>.</summary>
+    /// <summary>The next bytes of a batch whose <see cref="AppendBatch"/> follows. The answer is <see cref="Received"/>.</summary>
     [Message("part")]
     public sealed record BatchPart(long Ticket, byte[] Bytes) : IGuardedAppendMessage;
 
     /// <summary>Asks another broker to append a batch. That broker answers with <see cref="BatchAppended"/>.</summary>
     /// <param name="Batch">The bytes after those of the last <see cref="BatchPart"/>.</param>
-    /// <param name="Origin">An older broker sends no origin. Its batches have passed the checks that it knows, so no rule refuses
-    /// them.</param>
+    /// <param name="Origin">An older broker sends no origin. Its batches have passed its own checks, so no rule refuses them.</param>
     /// <param name="TransactionalId">The first batch of this transaction adds the partition to it. Null means no transaction.</param>
     [Message("append")]
     public sealed record AppendBatch(

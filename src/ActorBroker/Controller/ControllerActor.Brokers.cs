@@ -23,8 +23,7 @@ internal sealed partial class ControllerActor
     /// <summary>The <see cref="Metadata.MetadataFollower"/> of each node, and the version that it had at its last heartbeat.</summary>
     private readonly Dictionary<string, (IActorRef Actor, long Version)> _followers = [];
 
-    /// <summary>The version at which each broker was last registered or fenced. A broker is unfenced when it has published that
-    /// version.</summary>
+    /// <summary>The version of each broker's last registration or fencing. A broker is unfenced when it has published it.</summary>
     private readonly Dictionary<BrokerId, long> _changedAt = [];
 
     /// <summary>For each broker id, the last process that was refused because another process has the id.</summary>
@@ -98,8 +97,7 @@ internal sealed partial class ControllerActor
             Log.Unfences(_log, heartbeat.Broker);
     }
 
-    /// <summary>Applies a change to the sessions. Then it fences brokers without a session, or resigns if the quorum is lost or
-    /// stalled.</summary>
+    /// <summary>Changes the sessions. Then fences brokers without a session, or resigns if the quorum is lost or stalled.</summary>
     private void ChangeSessions(Action<BrokerSessions> change)
     {
         if (_cluster is not var (sessions, _)) return;

@@ -269,8 +269,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     }
 }
 
-/// <summary>The last responses. A request that is retried because its response was lost gets the same response, and is not executed
-/// twice.</summary>
+/// <summary>The last responses. If a response was lost, the retried request gets it again and is not executed twice.</summary>
 internal sealed class RecentResponses(int max)
 {
     private readonly Dictionary<(UInt128 Incarnation, long Number), Response> _responses = [];

@@ -22,8 +22,7 @@ internal static partial class ControllerMessages
     [Message("response")]
     public sealed record Response(long Number, ControllerAnswer Answer, [Before(nameof(Answer))] long Version) : IControllerMessage;
 
-    /// <summary>The request has failed, because the controller stops or can't store the changes. They may be in the journal
-    /// nevertheless.</summary>
+    /// <summary>The request has failed: the controller stops or can't store the changes. They may still be in the journal.</summary>
     [Message("failed")]
     public sealed record Failed(long Number, string Reason) : IControllerMessage;
 
@@ -75,8 +74,7 @@ internal static partial class ControllerMessages
     public sealed record FindController(BrokerId Broker, ControllerSight Sight, string ClusterId = "") : IControllerMessage;
 
     /// <param name="Broker">The sender.</param>
-    /// <param name="Controller">The address of the controller's node, or null if there is no controller or it runs the previous
-    /// release.</param>
+    /// <param name="Controller">The controller's node, or null if there is no controller or it runs the previous release.</param>
     [Message("found-controller")]
     public sealed record FoundController(BrokerId Broker, ControllerSight Sight, string? Controller, string ClusterId = "")
         : IControllerMessage;
@@ -88,8 +86,7 @@ internal static partial class ControllerMessages
         /// <summary>The sender's broker, or none if the sender runs the previous release.</summary>
         [Tag(0, Always = true)] public BrokerId Broker { get; init; } = BrokerId.None;
 
-        /// <summary>The id of the cluster. It is empty if no broker has registered yet, or if the sender runs the previous
-        /// release.</summary>
+        /// <summary>The cluster's id. It is empty if no broker has registered yet, or the sender runs the previous release.</summary>
         [Tag(0)] public string ClusterId { get; init; } = "";
     }
 }

@@ -35,8 +35,7 @@ internal sealed partial class ControllerNode
     private readonly Search? _search;
     private BrokerId _controllerBroker = BrokerId.None;
 
-    /// <summary>The controller's node, or null if the controller runs the previous release, which sends no
-    /// <see cref="NodeOrders"/>.</summary>
+    /// <summary>The controller's node, or null for the previous release, which sends no <see cref="NodeOrders"/>.</summary>
     private Address? _ordersFrom;
     private (ClusterMember.Changed State, TimeSpan Since)? _member;
     private ControllerActor.Elected? _elected;
@@ -46,8 +45,7 @@ internal sealed partial class ControllerNode
 
     private sealed record Search(ControllerCluster Cluster, PreVote PreVote, IActorRef Member)
     {
-        /// <summary>The nodes that have recently asked for the controller. When this node wins an election, it notifies them at
-        /// once.</summary>
+        /// <summary>The nodes that recently asked for the controller. This node notifies them at once if it wins an election.</summary>
         public Dictionary<Address, TimeSpan> Seekers { get; } = [];
 
         public IReadOnlyCollection<BrokerId> Voters => [.. Cluster.Voters().Keys];

@@ -45,8 +45,7 @@ internal sealed class CoordinatorJournal : ReceiveActor
     }
 
     /// <summary>The only type of event that coordinators persist: a batch of Kafka's records, which the log stores atomically.</summary>
-    /// <param name="Transaction">The records take effect only if this transaction commits. Null means that they take effect at
-    /// once.</param>
+    /// <param name="Transaction">The records take effect only if this transaction commits. With null, they do so at once.</param>
     /// <param name="Then">The callback that the actor calls with the result.</param>
     public sealed record Batch(byte[] Bytes, OffsetTransaction? Transaction, Action<ErrorCode> Then);
 

@@ -16,8 +16,7 @@ namespace ActorBroker.Coordinators;
 internal delegate object? RecordDecoder(in RecordView record, in RecordBatchHeader batch, bool isCommitted);
 
 /// <param name="BufferBytes">The number of bytes that are read at a time.</param>
-/// <param name="ServesUncommitted">True if the recovery may end before the records are committed, when the ISR is too small to commit
-/// them.</param>
+/// <param name="ServesUncommitted">True if the recovery may end with uncommitted records, when the ISR is too small.</param>
 internal sealed record ReplayRules(RecordDecoder Decode, int BufferBytes, bool ServesUncommitted = false);
 
 /// <summary>Replays a coordinator's partition to its end, in parts of many events, because a message for each record would cost more
@@ -55,8 +54,7 @@ internal sealed class JournalReplay(ReplayMessages replay, JournalPartition part
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    /// <param name="unanswered">The number of appends of the previous coordinator that may still enter the log. The replay waits for
-    /// them.</param>
+    /// <param name="unanswered">Counts the previous coordinator's appends that may still enter the log. The replay awaits them.</param>
     public static Props Props(ReplayMessages replay, JournalPartition partition, StrongBox<int> unanswered) =>
         Akka.Actor.Props.Create(() => new JournalReplay(replay, partition, unanswered)).WithDispatcher(ReplicaDispatchers.Log);
 

@@ -38,8 +38,7 @@ internal sealed class LocalCoordinators(string topic)
         return queries;
     }
 
-    /// <summary>Forwards the query to the coordinator, unless another broker may have replaced it. Call this method only in an
-    /// actor.</summary>
+    /// <summary>Forwards the query to the coordinator, unless another broker may have replaced it. Call it only in an actor.</summary>
     public void Forward(FindConsumed find, MetadataCache metadata)
     {
         var knowsTopics = find.Topics.All(topic => metadata.Current.Topic(topic) is not null);

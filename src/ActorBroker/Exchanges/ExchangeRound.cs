@@ -23,8 +23,7 @@ internal sealed class ExchangeRound(
     /// <summary>After this many records, the actors must answer before they get more.</summary>
     private const int MaxForActors = 1000;
 
-    /// <summary>A change of the codec between two records needs a new batch, which takes about as long as writing this many
-    /// bytes.</summary>
+    /// <summary>A change of the codec needs a new batch, which takes about as long as writing this many bytes.</summary>
     private const int CodecChangeBytes = 64 << 10;
 
     private long _bytes;

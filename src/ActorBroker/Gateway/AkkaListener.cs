@@ -49,8 +49,7 @@ internal sealed class AkkaListener : IClientListener
             .And(new LoggingSetup(new ThrottledLogging(parts.Environment.Logging, parts.Time))).And(_transport));
     }
 
-    /// <summary>Is called if the listener can't serve peers any more. A broker that kept running without it would pass its health
-    /// checks.</summary>
+    /// <summary>Is called if the listener can't serve peers any more. Otherwise the broker would still pass its health checks.</summary>
     public required Action Failed { get; init; }
 
     public IPEndPoint Address => _port.Address;

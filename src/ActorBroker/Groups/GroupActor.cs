@@ -24,8 +24,7 @@ internal sealed class GroupActor(Group group, ImmutableArray<GroupEffect> start,
     /// <summary>Reports to the parent that the group's entry in <c>ListGroups</c> has changed.</summary>
     public sealed record Changed(GroupListing Listing);
 
-    /// <summary>Reports to the parent that the group was removed. The actor refuses requests until it is stopped, so no request is
-    /// lost.</summary>
+    /// <summary>Reports to the parent that the group was removed. The actor refuses requests until it stops, so none is lost.</summary>
     public sealed record Removed(string Group);
 
     /// <summary>Reports to the parent that the group has offsets in the open transaction of a producer.</summary>

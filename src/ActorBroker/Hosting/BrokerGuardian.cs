@@ -199,8 +199,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         };
     }
 
-    /// <summary>The voters are not stored if the journal's folder may be in a failed directory, because a new folder would hide that
-    /// loss.</summary>
+    /// <summary>No voters are stored if the journal's folder may be in a failed directory: a new folder would hide that loss.</summary>
     private static Props VotersFileOf(BrokerParts parts)
     {
         var (files, directories) = (parts.Environment.Files, parts.Directories);
@@ -228,8 +227,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Metadata, parts.Appender, BrokersOf(parts, SharesName),
         parts.Environment.Time, parts.LogOf<ShareCoordinators>());
 
-    /// <summary>Returns a function that finds the child of this name on any broker, or returns null if the broker's node is not
-    /// known.</summary>
+    /// <summary>Returns a lookup of the child with this name on any broker. It gives null if the broker's node is not known.</summary>
     private static Func<BrokerId, ICanTell?> BrokersOf(BrokerParts parts, string name)
     {
         var (system, self) = (Context.System, Context.Self);

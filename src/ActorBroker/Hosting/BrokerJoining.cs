@@ -32,8 +32,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
     /// <returns>The cluster's id.</returns>
     public async Task<string> RunAsync(string? foundId, string newId, Task stopped, Action<long> registered)
     {
-        // These checks precede the registration, because a broker of another cluster must not replace this cluster's broker with the same
-        // id.
+        // These checks precede the registration: a broker of another cluster must not replace this cluster's broker with the same id.
         var image = await UnlessStopped(parts.FirstImage.Task, stopped).ConfigureAwait(false);
         if (foundId is not null && image.ClusterId.Length > 0) CheckIs(foundId, image.ClusterId);
         if (BrokerConfigs.ClusterId.Of(_options.Settings) is { } wanted && (image.ClusterId.Length > 0 ? image.ClusterId : newId) is var id

@@ -28,8 +28,7 @@ internal static class ControllerStorage
 
     /// <summary>Checks that the metadata fit the configuration, and that they are not lost. Without this check, the broker would treat all
     /// its partitions as stray.</summary>
-    /// <remarks>A single broker that starts as the only voter of a cluster keeps its journal, which already is a journal with one
-    /// voter.</remarks>
+    /// <remarks>A single broker that starts as the only voter of a cluster keeps its journal, which already has one voter.</remarks>
     /// <exception cref="LogStorageException">The metadata are lost, or belong to another kind of broker.</exception>
     public static void Prepare(ILogFileSystem files, string folder, DataDirectories directories, BrokerOptions options)
     {

@@ -16,8 +16,7 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
 
     /// <summary>Checks the requests of an API before its handler gets them, and removes from the responses what the client may not see. The
     /// methods add checks, which run in the order of the calls.</summary>
-    /// <param name="none">The response if all parts of a request are refused. With null, the handler gets the request without
-    /// parts.</param>
+    /// <param name="none">The response if all parts of a request are refused. With null, the handler gets an empty request.</param>
     protected sealed class Rule(TResponse? none = null)
     {
         private readonly List<Func<TRequest, Access, Checked>> _checks = [];

@@ -6,8 +6,7 @@ namespace ActorBroker.Kafka;
 /// <summary>Helps handlers to remove the entries that a request repeats. Clients find the entries of a response by their names.</summary>
 internal static class RequestRepeats
 {
-    /// <summary>Most fetches have at most this many partitions. They are not searched for repeats, because so few repeats cost
-    /// little.</summary>
+    /// <summary>Most fetches have at most this many partitions. They are not searched, because so few repeats cost little.</summary>
     private const int FewPartitions = 16;
 
     public static FetchRequest Without(FetchRequest request) => !MayRepeat(request) ? request : request with

@@ -21,8 +21,7 @@ internal sealed record ClusterMemberParts(
 /// when it keeps another node from joining or leaving. Until then it can return as it is, however long it was away.</remarks>
 internal sealed class ClusterMember : ReceiveActor, IWithTimers
 {
-    /// <summary>This actor retries joins itself, because Akka's own retry uses the time of day, and stops when the clock is set
-    /// back.</summary>
+    /// <summary>This actor retries joins itself, because Akka's retry uses the time of day, and stops if the clock is set back.</summary>
     private static readonly TimeSpan JoinInterval = TimeSpan.FromMilliseconds(200);
 
     /// <summary>A node sends this many requests to one member before it tries the next. Requests to several members at once could be

@@ -22,8 +22,7 @@ internal sealed record FollowerParts(
 
     public ImmutableArray<BrokerId> Voters { get; init; } = [];
 
-    /// <summary>Is called when the registration of this process was removed, which is possible while the process is paused or cut
-    /// off.</summary>
+    /// <summary>Is called when this process was unregistered, which is possible while it is paused or cut off.</summary>
     public Action Unregistered { get; init; } = static () => { };
 
     /// <summary>Is called when the lease has ended.</summary>

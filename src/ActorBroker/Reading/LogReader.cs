@@ -23,8 +23,7 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
 
     private Request? _request;
 
-    /// <summary>The offset at which the last read found no valid batch. The next read from there searches for the end of the
-    /// damage.</summary>
+    /// <summary>The offset at which the last read found no valid batch. The next read there searches for the end of the damage.</summary>
     private Offset _damagedAt = Offset.None;
     private bool _waits;
 
@@ -181,8 +180,7 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
         }
     }
 
-    /// <summary>The owner receives this request as a message: first with its answer, and again when the awaited records have
-    /// arrived.</summary>
+    /// <summary>The owner receives this request as a message: first with its answer, and again when the awaited records arrive.</summary>
     internal sealed class Request(IActorRef owner) : ReadRequest
     {
         private const int Open = 0, HasAnswer = 1, Cancelled = 2;

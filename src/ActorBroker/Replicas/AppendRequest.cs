@@ -42,8 +42,7 @@ internal abstract class AppendRequest(AppendOrigin origin)
     /// coordinator first.</summary>
     public string? TransactionalId { get; set; }
 
-    /// <summary>True if the first batch of a transaction adds the partition to it (KIP-890). Otherwise the client has added it
-    /// before.</summary>
+    /// <summary>True if the first batch of a transaction adds the partition to it (KIP-890). Otherwise the client has added it.</summary>
     public bool AddsPartition { get; set; }
 
     /// <summary>The conditions that the leader checks in a topic with a key index, or null or empty for none. <see cref="LogAppender"/>

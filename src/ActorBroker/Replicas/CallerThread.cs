@@ -35,8 +35,7 @@ internal static class CallerThread
     /// <summary>True if another connection waits until this thread returns.</summary>
     public static bool IsBorrowed => t_continues;
 
-    /// <summary>Lends the thread until the scope is disposed. The scope must end on the same thread, so it must contain no
-    /// <c>await</c>.</summary>
+    /// <summary>Lends the thread until the scope is disposed. The scope must end on the same thread, so it has no <c>await</c>.</summary>
     public static Loan Lend()
     {
         if (t_mode != Mode.NotLent) return new Loan(outermost: false);

@@ -254,8 +254,7 @@ internal sealed class FollowerAppends(
             else Processed(fetched, succeeded: false);
         });
 
-    /// <summary>Reports the committed records that an unclean leader lacks. That leader can't know of them, but this follower
-    /// does.</summary>
+    /// <summary>Reports committed records that an unclean leader lacks. Only a follower can know of them.</summary>
     private void ReportLoss(Offset from, Offset to, Offset highWatermark)
     {
         Log.LosesRecords(environment.Log, replica.Partition, from, to, highWatermark, follower.Leader, follower.LeaderEpoch);

@@ -148,8 +148,7 @@ internal sealed class LeaderAppends
     /// <summary>Answers an append that <see cref="LeaderState"/> delayed.</summary>
     public void Answer(Ticket append, ErrorCode error) => Answer(_uncommitted.Take(append), error);
 
-    /// <summary>Refuses the appends that wait for a flush, a coordinator or a key, when the leader epoch ends or the log has
-    /// failed.</summary>
+    /// <summary>Refuses the appends that wait for a flush, a coordinator or a key, when the leader epoch ends or the log fails.</summary>
     public void RefuseUnflushed(ErrorCode error, string? message = null)
     {
         while (_unflushed.TryDequeue(out var append)) append.Request.Refused(error, message);

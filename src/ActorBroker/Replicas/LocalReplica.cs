@@ -32,8 +32,7 @@ internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IAct
         set => _isOffline = value;
     }
 
-    /// <summary>True if the replica does not answer. Not the replica's actor, but <see cref="LocalReplicas.SetStuck"/> writes this
-    /// property.</summary>
+    /// <summary>True if the replica does not answer. Only <see cref="LocalReplicas.SetStuck"/> writes this property.</summary>
     public bool IsStuck
     {
         get => _isStuck;

@@ -491,8 +491,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             + "Delete the partition's folder while this broker is stopped, and the broker copies the log again."));
     }
 
-    /// <summary>Takes the replica offline after its log has failed. Requests get an error, and the controller elects another
-    /// leader.</summary>
+    /// <summary>Takes the replica offline after a log failure. Requests get an error, and the controller elects another leader.</summary>
     /// <param name="isDirectory">True if the whole data directory has failed, which was logged once for all its replicas.</param>
     private void GoOffline(Exception why, bool isDirectory)
     {
@@ -522,8 +521,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _environment.Offline.Tell(new OfflineReplicas.Changed(_replica!.Id, isOffline, isOnlyFull), Self);
     }
 
-    /// <summary>Runs the state's effects. This must happen before the next message, which may remove a request that an effect
-    /// names.</summary>
+    /// <summary>Runs the state's effects before the next message, which may remove a request that an effect names.</summary>
     private void RunEffects()
     {
         if (_state is not { } state) return;

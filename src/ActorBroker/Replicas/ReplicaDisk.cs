@@ -249,8 +249,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
 
     /// <summary>Releases the log after the actor has ended: now, or when the work that has the log ends.</summary>
     /// <param name="hasFailed">True if the actor failed, so that the log may be damaged.</param>
-    /// <param name="released">Runs after the release, on any thread. Until then the work may write from the buffers of staged
-    /// requests.</param>
+    /// <param name="released">Runs after the release, on any thread. Until then the work may write from staged requests' buffers.</param>
     public void Abandon(bool hasFailed, Action released)
     {
         _released = released;

@@ -15,8 +15,7 @@ namespace ActorBroker.Scheduling;
 /// is when records without a header are due.</remarks>
 internal sealed class WaitingAppend(AppendRequest producer) : AppendRequest(AppendOrigin.Delayed)
 {
-    /// <summary>Limits the size of a batch, and of an uncompressed record, because the scheduler keeps the next records in
-    /// memory.</summary>
+    /// <summary>Limits a batch, and an uncompressed record, because the scheduler keeps the next records in memory.</summary>
     private const int MaxBytes = 1_048_588;
 
     /// <summary>An uncompressed batch never has this many records. With more, one small batch could exceed <c>scheduled.records.max</c>

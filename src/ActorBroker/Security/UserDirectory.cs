@@ -16,8 +16,7 @@ internal sealed class UserDirectory(IReadOnlyDictionary<string, string> password
 {
     private static readonly ImmutableArray<byte> SecretOfProcess = [.. RandomNumberGenerator.GetBytes(32)];
 
-    /// <summary>The last correct password of each user, as a hash by a secret of this process, and the credential that it
-    /// matched.</summary>
+    /// <summary>Each user's last correct password, as a hash by a secret of this process, and the credential that it matched.</summary>
     private readonly ConcurrentDictionary<string, (ScramCredential Credential, byte[] Hash)> _verified = new(StringComparer.Ordinal);
     private readonly byte[] _key = RandomNumberGenerator.GetBytes(32);
     private readonly Lock _gate = new();

@@ -32,8 +32,7 @@ internal sealed class AcknowledgeRecords(ShareKey key, string member, Acknowledg
 }
 
 /// <summary>The member requests records. The request is answered at once, even if there are none.</summary>
-/// <param name="maxRecords">The most records to acquire. The last batch may exceed this number, as far as <see cref="Size"/>
-/// allows.</param>
+/// <param name="maxRecords">The number of records. The last batch may exceed it, as far as <see cref="Size"/> allows.</param>
 /// <param name="maxBytes">The most bytes to return. The first batch may exceed this size.</param>
 internal sealed class AcquireRecords(ShareKey key, string member, int maxRecords, int maxBytes, WorkPool? pool = null)
     : ShareRequest(key, member)

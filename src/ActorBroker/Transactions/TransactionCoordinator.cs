@@ -107,8 +107,7 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
             : new TransactionInput.Verify(ticket, verify.Producer, [verify.Partition]));
     }
 
-    /// <summary>Retries markers at once for partitions with a new leader, because the next regular attempt may be 20 seconds
-    /// away.</summary>
+    /// <summary>Retries markers at once at a new leader, because the next regular attempt may be 20 seconds away.</summary>
     private void RetryAtNewLeaders(MetadataChanged change)
     {
         foreach (var (id, _) in _producers.Where(

@@ -29,8 +29,7 @@ internal sealed class ProduceHandler(LocalReplicas replicas, LogAppender appende
     /// <summary>The first version that allows zstd (KIP-110).</summary>
     private const short FirstVersionWithZstd = 7;
 
-    /// <summary>From this version on, the first batch adds the partition to the transaction (KIP-890). Older clients send
-    /// AddPartitionsToTxn.</summary>
+    /// <summary>From this version on, the first batch adds the partition to the transaction, not AddPartitionsToTxn (KIP-890).</summary>
     private const short FirstVersionThatAddsPartition = 12;
 
     private const short FirstVersionWithTopicIds = 13;

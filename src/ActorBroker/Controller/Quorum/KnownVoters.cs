@@ -14,8 +14,7 @@ internal sealed class KnownVoters(BrokerId self, ImmutableArray<VoterAddress> co
 
     private sealed record OwnLog(VoterSet? Voters, LogTail Tail);
 
-    /// <summary>The voters with their addresses. A new broker that has only <c>controller.quorum.bootstrap.servers</c> knows
-    /// none.</summary>
+    /// <summary>The voters' addresses. A new broker with only <c>controller.quorum.bootstrap.servers</c> knows none.</summary>
     public ImmutableArray<VoterAddress> Current => [.. Stored.Select(Locate)];
 
     private ImmutableArray<VoterAddress> Stored

@@ -6,8 +6,7 @@ using static ActorBroker.Gateway.Remoting.AkkaFrames;
 
 namespace ActorBroker.Gateway.Remoting;
 
-/// <summary>The result of checking a frame of the peer. Both frames are null if the peer's frame only shows that the peer is
-/// alive.</summary>
+/// <summary>The result of checking a peer's frame. Both frames are null if that frame only shows that the peer is alive.</summary>
 /// <param name="ToAkka">A frame for the gateway's actor system.</param>
 /// <param name="Cost">The <see cref="Encoded.Cost"/> of the message in <paramref name="ToAkka"/>.</param>
 /// <param name="Ends">True if the peer ends the connection.</param>
@@ -21,12 +20,10 @@ internal readonly record struct Admission(byte[]? ToAkka = null, int Cost = 0, b
 /// <para>The peer sees one actor, <c>/user/gateway</c>, at whatever address it has dialled. No such actor exists in the system, so this
 /// type answers Identify and Watch for it.</para>
 /// </remarks>
-/// <param name="uid">The peer treats each connection as a new process, so it neither resends system messages nor keeps a
-/// quarantine.</param>
+/// <param name="uid">The peer treats each connection as a new process, so it resends no system messages and keeps no quarantine.</param>
 internal sealed partial class AkkaAllowList(PeerPaths paths, ulong uid)
 {
-    /// <summary>Together these limits leave room for the rest of an envelope within
-    /// <see cref="Messages.Wire.Frames.EnvelopeBytes"/>.</summary>
+    /// <summary>These limits leave room for the rest of an envelope within <see cref="Messages.Wire.Frames.EnvelopeBytes"/>.</summary>
     private const int MaxPathBytes = 1500, MaxAddressBytes = 400;
 
     private const int MaxManifestBytes = 32, MaxIdentifyBytes = 1024, MaxSelectedNames = 8;

@@ -182,8 +182,7 @@ internal sealed class PeerConnection : AssociationHandle, IPeerLink, IDisposable
         else ShowAlive();
     }
 
-    /// <summary>Waits for room. The peer's heartbeats wait behind its requests, so the peer counts as alive unless it also stops
-    /// reading.</summary>
+    /// <summary>Waits for room. The peer's heartbeats wait behind its requests, so it counts as alive unless it stops reading.</summary>
     private async Task RoomAsync()
     {
         while (!HasRoom)

@@ -13,8 +13,7 @@ namespace ActorBroker.Gateway.Requests;
 /// <param name="owner">The name under which <paramref name="outcomes"/> has the peer's requests.</param>
 internal sealed class PeerProducer(KafkaClient client, ProduceOutcomes outcomes, string owner) : IAsyncDisposable
 {
-    /// <summary>A frame has room for ten times as many headers, whose objects would need far more memory than a connection may
-    /// have.</summary>
+    /// <summary>A frame has room for ten times as many headers, whose objects would far exceed a connection's memory.</summary>
     private const int MaxHeaders = 50_000;
 
     private const int Lanes = 64;

@@ -10,8 +10,7 @@ internal sealed class DeliveryWindow<T>(int credit)
     /// <summary>The last delivery may exceed this limit.</summary>
     public const int MaxBytes = 1 << 20;
 
-    /// <summary>Limits the distance from the oldest unconfirmed delivery, because a consumer remembers each offset after that
-    /// delivery.</summary>
+    /// <summary>Limits the distance from the oldest unconfirmed delivery, because a consumer remembers each later offset.</summary>
     public const int MaxSpan = 100_000;
 
     private readonly Dictionary<long, (T Item, int SizeBytes)> _unconfirmed = [];

@@ -15,8 +15,7 @@ internal sealed class ShareSource(KafkaClient client, SubscribeRequest request) 
 {
     private readonly ShareReader _reader = new(client, PeerClients.Consuming with { GroupId = request.Group }, [request.Topic]);
 
-    /// <summary>The answers for the next acknowledgement. They wait here, because the running acknowledgement may still change its
-    /// records.</summary>
+    /// <summary>The answers that wait for the next acknowledgement, because the running one may still change its records.</summary>
     private readonly ConcurrentQueue<(AcquiredRange Range, AcknowledgeType Answer)> _answers = [];
 
     /// <summary>The records that other leaders have returned while the subscriber had a batch.</summary>

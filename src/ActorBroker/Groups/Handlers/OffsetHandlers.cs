@@ -112,8 +112,7 @@ internal sealed class OffsetFetchHandler(GroupGateway groups) : ApiHandler<Offse
 
     protected override OffsetFetchRequest WithoutRepeats(OffsetFetchRequest request) => request with
     {
-        // An entry for all topics does not replace an entry that names partitions, because only the latter reports missing offsets and
-        // topics.
+        // An entry for all topics does not replace an entry with partitions, because only the latter reports missing offsets and topics.
         Groups = RequestRepeats.Merged(request.Groups, g => (g.GroupId, g.Topics is null), g => g.Topics, (group, topics) => group with
         {
             Topics = topics is null ? null : RequestRepeats.Once(

@@ -37,8 +37,7 @@ internal sealed record BrokerOptions(
     /// of reference.conf.</summary>
     /// <param name="file">The path of a HOCON file or of a Kafka server.properties, or null for no file.</param>
     /// <param name="keys">Individual keys, as given by <c>--set</c>. The value null restores the default.</param>
-    /// <param name="variables">Environment variables. Only the variables of Kafka's images count, such as
-    /// <c>KAFKA_NUM_PARTITIONS</c>.</param>
+    /// <param name="variables">Environment variables. Only those of Kafka's images count, such as <c>KAFKA_NUM_PARTITIONS</c>.</param>
     /// <exception cref="BrokerConfigException">The configuration is invalid.</exception>
     public static BrokerOptions Load(
         string? file = null, IEnumerable<KeyValuePair<string, string?>>? keys = null, IReadOnlyDictionary<string,

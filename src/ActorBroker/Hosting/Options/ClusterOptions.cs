@@ -15,8 +15,7 @@ namespace ActorBroker.Hosting.Options;
 /// <param name="SessionTimeout">How long a broker or the controller may be silent, and how long a broker serves without a reply from the
 /// controller or from half of the brokers. It is <c>broker.session.timeout.ms</c>, and at least three heartbeat intervals.</param>
 /// <param name="ControllerRetry">The interval after which an unanswered request to the controller is retried.</param>
-/// <param name="ShutdownRetries">The retries of a controlled shutdown, or null if a stopping broker does not first move its
-/// leaderships.</param>
+/// <param name="ShutdownRetries">The retries of a controlled shutdown, or null if a stopping broker does not move its leaders.</param>
 internal sealed record ClusterOptions(
     bool IsClustered, ImmutableArray<VoterAddress> Voters, TimeSpan HeartbeatInterval, TimeSpan SessionTimeout,
     TimeSpan ControllerRetry, TimeSpan QuorumRequestTimeout, TimeSpan QuorumElectionTimeout, QuorumLimits QuorumLimits,

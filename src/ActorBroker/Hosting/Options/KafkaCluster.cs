@@ -23,8 +23,7 @@ internal sealed partial class KafkaCluster(BrokerSettings settings, List<string>
     private readonly string[] _roles = ConfigRule.Elements(settings[RolesKey] ?? "");
     private readonly (ListenerOptions? Listener, string Name, string Protocol) _controller = ListenerOptions.OfController(settings);
 
-    /// <summary>The problems of the listeners are ignored here, and reported when <see cref="BrokerOptions"/> reads the
-    /// listeners.</summary>
+    /// <summary>The listeners' problems are ignored here, and reported when <see cref="BrokerOptions"/> reads them.</summary>
     private readonly ListenerOptions[] _listeners = [.. ListenerOptions.From(settings, static (_, _) => { })];
 
     private BrokerSettings _settings = settings;

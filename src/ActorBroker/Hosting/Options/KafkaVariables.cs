@@ -17,8 +17,7 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
     /// <summary>Where the images of Apache and Confluent have key stores, and files with their passwords.</summary>
     private const string Secrets = "/etc/kafka/secrets";
 
-    /// <summary>Settings of clients. A shell may have them, and a broker must not mistake them for a security feature that it
-    /// lacks.</summary>
+    /// <summary>Settings of clients. A shell may have them, and a broker must not mistake them for a missing security feature.</summary>
     private static readonly string[] OfClients =
         ["security.protocol", "sasl.mechanism", "sasl.mechanisms", "sasl.username", "sasl.password"];
 
@@ -29,8 +28,7 @@ internal sealed partial class KafkaVariables(IReadOnlyDictionary<string, string>
     private readonly List<GivenValue> _values = [];
 
     /// <summary>Returns the keys of the variables. A later value overrides an earlier value with the same key.</summary>
-    /// <param name="hasListeners">True if the user's file names the listeners, so that they are not derived from the advertised
-    /// listeners.</param>
+    /// <param name="hasListeners">True if the user's file names the listeners, which are then not derived from the advertised ones.</param>
     public List<GivenValue> Read(bool hasListeners)
     {
         ReadSecrets();

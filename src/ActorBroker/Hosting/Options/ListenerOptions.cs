@@ -7,8 +7,7 @@ namespace ActorBroker.Hosting.Options;
 /// <summary>One entry of <c>listeners</c>.</summary>
 /// <param name="Host">The host name or address. An empty host means all interfaces.</param>
 /// <param name="Port">The port, or 0 for any free port.</param>
-/// <param name="Advertised">The listener's entry in <c>advertised.listeners</c>, or null. With an empty host, only the port is
-/// given.</param>
+/// <param name="Advertised">Its entry in <c>advertised.listeners</c>, or null. With an empty host, only the port is given.</param>
 internal sealed record ListenerOptions(string Name, string Host, int Port, (string Host, int Port)? Advertised)
 {
     private const string HttpName = "HTTP";
@@ -74,8 +73,7 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
         return [.. listeners.OrderBy(l => l.IsAkka)]; // Brokers use the first listener.
     }
 
-    /// <summary>Returns the first of <c>controller.listener.names</c>. A broker that is not a controller has only its name and
-    /// protocol.</summary>
+    /// <summary>Returns the first of <c>controller.listener.names</c>. A broker-only node has only its name and protocol.</summary>
     internal static (ListenerOptions? Listener, string Name, string Protocol) OfController(BrokerSettings settings)
     {
         var name = BrokerConfigs.ControllerListenerNames.Of(settings).FirstOrDefault(ClusterTls.Name);

@@ -30,8 +30,7 @@ internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSett
     internal int ThreadsPerDirectory =>
         Math.Max(MinDiskThreads / Directories.Length, BrokerConfigs.NumRecoveryThreadsPerDataDir.Of(Settings));
 
-    /// <summary>The number of threads for all data directories and for partitions that have no directory yet, plus one thread for
-    /// actors.</summary>
+    /// <summary>The number of threads for all data directories and for partitions without a directory, plus one for actors.</summary>
     internal int DiskThreads => ((Directories.Length > 1 ? Directories.Length + 1 : 1) * ThreadsPerDirectory) + 1;
 
     internal static LogOptions From(BrokerSettings settings, Action<string, string> problem)
@@ -49,6 +48,5 @@ internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSett
 /// <summary>The options of log compaction.</summary>
 /// <param name="Backoff">The time between two searches for logs to compact.</param>
 /// <param name="KeyBytes">The memory for the keys of one log, in bytes.</param>
-/// <param name="BytesPerSecond">The limit for reading and writing in all data directories. <see cref="long.MaxValue"/> means no
-/// limit.</param>
+/// <param name="BytesPerSecond">The I/O limit for all data directories together. <see cref="long.MaxValue"/> means no limit.</param>
 internal sealed record CleanerOptions(TimeSpan Backoff, long KeyBytes, long BytesPerSecond);

@@ -31,8 +31,7 @@ internal static class OpenPorts
         return warnings;
     }
 
-    /// <summary>True if the configuration allows the port to be open. The brokers' port also has the name of Kafka's controller
-    /// listener.</summary>
+    /// <summary>True if the port is allowed to be open. The brokers' port also has the name of Kafka's controller listener.</summary>
     public static bool IsMeant(BrokerSettings settings, string port) => ConfigRule.Elements(settings[Key] ?? "").Any(name =>
         name.Equals(port, StringComparison.OrdinalIgnoreCase)
         || (port == ClusterTls.Name && name.Equals(ListenerOptions.OfController(settings).Name, StringComparison.OrdinalIgnoreCase)));

@@ -24,8 +24,7 @@ internal abstract class ClientSocket : IDisposable
     /// <inheritdoc cref="ReceiveAsync" path="/exception"/>
     public abstract ValueTask SendAllAsync(ReadOnlyMemory<byte> bytes);
 
-    /// <summary>Returns whether <see cref="SendAsync"/> is possible for this range, and faster than reading the range into a
-    /// buffer.</summary>
+    /// <summary>Returns whether <see cref="SendAsync"/> is possible for this range, and faster than a copy to a buffer.</summary>
     public virtual bool SendsFrom(LogRange range) => false;
 
     /// <summary>Sends a range directly from its file, if <see cref="SendsFrom"/> allows it.</summary>

@@ -20,8 +20,7 @@ internal sealed class AlterReplicaLogDirsHandler(DataDirectories directories, Me
         var (image, seen) = (metadata.Current, new HashSet<TopicPartition>());
         return new(AlterReplicaLogDirsResponse.To(request, (partition, path) =>
         {
-            // Kafka gives the same error, and its tool then retries. Only partitions of the cluster are remembered, which limits the
-            // memory.
+            // Kafka gives the same error, and its tool then retries. Only the cluster's partitions are remembered, which limits memory.
             if (image.Partition(partition) is null) return ErrorCode.ReplicaNotAvailable;
             if (!seen.Add(partition)) return ErrorCode.InvalidRequest;
             var error = directories.RequestMove(partition, path);

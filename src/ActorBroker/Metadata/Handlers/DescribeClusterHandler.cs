@@ -29,8 +29,7 @@ internal sealed class DescribeClusterHandler(MetadataCache metadata, BrokerOptio
         return new(new DescribeClusterResponse
         {
             ClusterId = image.ClusterId,
-            // An operator must see that there is no controller. The Metadata API names a broker instead, because clients need a controller
-            // id.
+            // An operator must see that there is no controller. The Metadata API names a broker instead, because clients need an id.
             ControllerId = metadata.Controller.IsNone ? BrokerId.None : BrokerAddresses.Controller(metadata, options.Id),
             Brokers = [.. (request.IncludeFencedBrokers ? image.DataBrokers : image.ServingBrokers).Select(b =>
             {

@@ -12,8 +12,7 @@ internal sealed class ClientQuotas(MetadataCache metadata, TimeProvider time)
     /// <summary>A client may catch up on unused rate for this long, as with Kafka's ten windows of a second.</summary>
     internal static readonly TimeSpan Burst = TimeSpan.FromSeconds(10);
 
-    /// <summary>Above this number, the quotas that have no effect at the moment are removed, because a new quota would be the
-    /// same.</summary>
+    /// <summary>Above this number, quotas without a current effect are removed, because a new quota would be the same.</summary>
     private const int MaxIdle = 10_000;
 
     private readonly ConcurrentDictionary<(string Key, QuotaEntity Sharing), RateQuota> _quotas = new();

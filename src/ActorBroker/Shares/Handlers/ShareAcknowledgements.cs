@@ -8,8 +8,7 @@ using ActorBroker.Threads;
 
 namespace ActorBroker.Shares.Handlers;
 
-/// <summary>Sends the acknowledgements of a request to their partitions, and finds the leaders for clients that use a wrong
-/// leader.</summary>
+/// <summary>Sends a request's acknowledgements to their partitions, and finds the leaders for clients that use a wrong leader.</summary>
 internal sealed class ShareAcknowledgements(LocalShares shares, MetadataCache metadata, BrokerSettings settings, WorkPool? pool = null)
 {
     /// <summary>Waits until the acknowledgements are stored, or until the client closes its connection. It has no timeout, because after an

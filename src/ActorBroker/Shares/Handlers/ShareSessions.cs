@@ -83,8 +83,7 @@ internal sealed class ShareSession(string group, string member, string tenant)
     }
 }
 
-/// <summary>The share sessions of this broker (KIP-932). When a session ends, or its connection closes, other members get its
-/// records.</summary>
+/// <summary>The share sessions of this broker (KIP-932). When a session or its connection ends, other members get its records.</summary>
 /// <param name="maxSessions">The value of <c>group.share.max.share.sessions</c>.</param>
 internal sealed class ShareSessions(LocalShares shares, MetadataCache metadata, int maxSessions)
 {
