@@ -72,12 +72,12 @@ internal sealed class Group
 
     public int MemberCount => _membership.MemberCount;
 
-    /// <summary>0 until the first rebalance.</summary>
+    /// <summary>The generation or epoch, which is 0 until the first rebalance.</summary>
     public int Generation => _context.Generation;
 
     public IReadOnlyDictionary<TopicPartition, CommittedOffset> Committed => _offsets.Committed;
 
-    /// <summary>The group exists only because a request named it: it has no members and no records in the log.</summary>
+    /// <summary>True if the group exists only because a request named it: it has no members and no records in the log.</summary>
     public bool IsUnknown => State is GroupState.Empty && !_membership.IsStored && _offsets.WereNeverUsed && History.IsEmpty;
 
     /// <summary>Restores a group from its records. Each member has one session timeout to send a request.</summary>
@@ -97,13 +97,13 @@ internal sealed class Group
     /// <inheritdoc cref="GroupOffsets.IsStable"/>
     public bool IsStable(TopicPartition partition) => _offsets.IsStable(partition);
 
-    /// <summary>The committed offsets of a topic. They are zero where another coordinator may know an earlier one.</summary>
+    /// <summary>The committed offsets of a topic. An offset is zero where another coordinator may know an earlier offset.</summary>
     public IEnumerable<(int Partition, Offset Offset)> CommittedIn(string topic) => _offsets.Committed
         .Where(each => each.Key.Topic == topic)
         .Select(each => (each.Key.Partition, _offsets.Unstable.Contains(each.Key) ? Offset.Zero : each.Value.Offset));
 
-    /// <summary>May the caller read offsets as a member? Members by KIP-848 say in which epoch they are.</summary>
-    /// <param name="memberId">Null, or an epoch below 0, if the caller is no such member.</param>
+    /// <summary>Checks that the caller may read offsets as a member. KIP-848 members send their epoch.</summary>
+    /// <param name="memberId">The member id. It is null, or the epoch is below 0, if the caller is not a KIP-848 member.</param>
     public ErrorCode CheckFetch(string? memberId, int epoch) =>
         memberId is not null && epoch >= 0 && _membership is ConsumerMembership consumers
             ? consumers.CheckFetch(memberId, epoch)
@@ -111,10 +111,10 @@ internal sealed class Group
 
     public GroupDescription Describe() => _membership.Describe();
 
-    /// <summary>Null for a group of the classic protocol.</summary>
+    /// <summary>Describes a KIP-848 group. Returns null for a classic group or a share group.</summary>
     public ConsumerGroupDescription? DescribeConsumers() => (_membership as ConsumerMembership)?.DescribeConsumers();
 
-    /// <summary>Null if this is no share group.</summary>
+    /// <summary>Describes a share group. Returns null for any other group.</summary>
     public ConsumerGroupDescription? DescribeShares() => (_membership as ShareMembership)?.DescribeMembers();
 
     /// <summary>The last rebalances with their reasons, oldest first.</summary>
@@ -178,7 +178,7 @@ internal sealed class Group
         _membership.Step(join);
     }
 
-    /// <summary>A member by KIP-848. If the group has the classic protocol, it changes to the new one.</summary>
+    /// <summary>Handles the heartbeat of a KIP-848 member. If the group has the classic protocol, it changes to the new protocol.</summary>
     private void Heartbeat(GroupInput.ConsumerHeartbeat heartbeat)
     {
         if (_membership is ClassicMembership classic)
@@ -195,7 +195,7 @@ internal sealed class Group
         else _membership.Step(heartbeat);
     }
 
-    /// <summary>A member of a share group. Only a new group becomes one.</summary>
+    /// <summary>Handles the heartbeat of a share group's member. Only a new group can become a share group.</summary>
     private void Heartbeat(GroupInput.ShareHeartbeat heartbeat)
     {
         if (_membership is not ShareMembership && IsUnknown && !_membership.ExpectsMembers && !_context.IsAppending)
@@ -230,7 +230,7 @@ internal sealed class Group
 
     private void ExpireOffsets()
     {
-        if (State is GroupState.Dead || _membership is ShareMembership) return; // Their offsets do not expire.
+        if (State is GroupState.Dead || _membership is ShareMembership) return; // The offsets of share groups do not expire.
         var expired = _offsets.Expired(_membership);
         var isLast = State is GroupState.Empty && _membership.IsIdle && !_membership.ExpectsMembers && !_context.IsAppending
             && expired.Length == Committed.Count && _offsets.Pending.IsEmpty;
@@ -267,8 +267,8 @@ internal sealed class Group
         }
     }
 
-    /// <summary>Removes a group without members and records. It is left by a new member that did not return with its id, or by a request
-    /// with a wrong group id.</summary>
+    /// <summary>Removes a group without members and records. Such a group remains after a new member did not return with its id, or after a
+    /// request with a wrong group id.</summary>
     private void RemoveIfUnused()
     {
         if (!IsUnknown || _context.IsAppending || _membership.HasMembers || _membership.ExpectsMembers) return;
@@ -289,7 +289,7 @@ internal enum GroupState
     /// <summary>All members have joined, and the group waits for the assignment.</summary>
     CompletingRebalance,
 
-    /// <summary>Each member can get its assignment. By KIP-848: each has its partitions.</summary>
+    /// <summary>Each member can get its assignment. With KIP-848, each member has its partitions.</summary>
     Stable,
 
     /// <summary>The next assignment is due (KIP-848 only).</summary>
@@ -303,14 +303,15 @@ internal enum GroupState
 }
 
 /// <summary>A group as <c>DescribeGroups</c> shows it.</summary>
-/// <param name="Protocol">The chosen protocol; empty unless the group is stable.</param>
+/// <param name="Protocol">The chosen protocol. It is empty unless the group is stable.</param>
 internal sealed record GroupDescription(string Group, GroupState State, string ProtocolType, string Protocol,
     ImmutableArray<MemberDescription> Members);
 
-/// <param name="Metadata">Empty unless the group is stable, as is <paramref name="Assignment"/>.</param>
+/// <param name="Metadata">The member's subscription. In a classic group that is not stable it is empty, as is
+/// <paramref name="Assignment"/>.</param>
 internal sealed record MemberDescription(string MemberId, string? InstanceId, string ClientId, string ClientHost,
     ReadOnlyMemory<byte> Metadata, ReadOnlyMemory<byte> Assignment);
 
 /// <summary>A group as <c>ListGroups</c> shows it.</summary>
-/// <param name="Type">"classic" or "consumer" (KIP-848).</param>
+/// <param name="Type">"classic", "consumer" (KIP-848) or "share" (KIP-932).</param>
 internal sealed record GroupListing(string Group, string Type, string ProtocolType, GroupState State);

@@ -34,19 +34,20 @@ internal sealed class GroupContext(string groupId, GroupSettings settings)
 
     public MetadataImage Metadata { get; set; } = MetadataImage.Empty;
 
-    /// <summary>The number of the last rebalance; 0 before the first one.</summary>
+    /// <summary>The number of the last rebalance, or 0 before the first rebalance.</summary>
     public int Generation { get; set; }
 
     public GroupHistory History { get; } = new();
 
     public bool IsAppending => _appends.Count > 0;
 
-    /// <summary>Returns the principal that a member must keep for <see cref="Describable"/>; null if there are no ACLs.</summary>
+    /// <summary>Returns the principal that a member must keep for <see cref="Describable"/>, or null if there are no ACLs.</summary>
     public KafkaPrincipal? ForAcls(KafkaPrincipal principal) => Settings.Consumers.Acls is null ? null : principal;
 
     /// <summary>Leaves out the topics that a member may not describe. An assignment would reveal them, and the member could not read
     /// them.</summary>
-    /// <param name="principal">Null: the member was stored without a principal. It keeps its topics until it joins again.</param>
+    /// <param name="principal">The member's user, or null if the member was stored without a user. It then keeps its topics until it joins
+    /// again.</param>
     /// <returns>Each topic once, however often the subscription names it.</returns>
     public HashSet<string> Describable(IEnumerable<string> topics, KafkaPrincipal? principal, string clientHost)
     {
@@ -88,9 +89,9 @@ internal sealed class GroupContext(string groupId, GroupSettings settings)
 
     public void ReportUnusableSubscription(string clientId) => _effects.Add(new GroupEffect.ReportUnusableSubscription(clientId));
 
-    /// <param name="then">Called once, when the log has the records or has refused them.</param>
+    /// <param name="then">The callback that runs once, when the log has the records or has refused them.</param>
     /// <param name="tooLarge">The error if the records are too large for one batch.</param>
-    /// <param name="transaction">The records count only if this transaction is committed; null: at once.</param>
+    /// <param name="transaction">The transaction whose commit makes the records count, or null if they count at once.</param>
     public void Append(
         ImmutableArray<OffsetsRecord> records, Action<ErrorCode> then, ErrorCode tooLarge = TooLarge, OffsetTransaction? transaction = null)
     {

@@ -10,8 +10,9 @@ internal abstract record GroupEffect
 
     public sealed record Reply(Ticket To, GroupReply Message) : GroupEffect;
 
-    /// <summary>Append the records as one batch, after those of earlier ids. Then send <see cref="GroupInput.Appended"/>.</summary>
-    /// <param name="Transaction">Append the records as a part of this transaction; null: of none.</param>
+    /// <summary>Asks the actor to append the records as one batch, after those of earlier ids, and then to send
+    /// <see cref="GroupInput.Appended"/>.</summary>
+    /// <param name="Transaction">The transaction to which the records belong, or null.</param>
     public sealed record Append(long Id, ImmutableArray<OffsetsRecord> Records, OffsetTransaction? Transaction = null) : GroupEffect;
 
     /// <summary>The group needs <see cref="GroupInput.TransactionEnded"/> of this producer. This effect comes before the reply to the
@@ -22,7 +23,8 @@ internal abstract record GroupEffect
 
     public sealed record CancelTimer(GroupTimer Timer) : GroupEffect;
 
-    /// <summary>Log that a client assigns the partitions, because the coordinator can't use this client's subscription.</summary>
+    /// <summary>Asks the actor to log that a client assigns the partitions, because the coordinator can't use this client's
+    /// subscription.</summary>
     public sealed record ReportUnusableSubscription(string ClientId) : GroupEffect;
 
     /// <summary>The group has no members and no records any more. The next request for it starts a new group.</summary>
@@ -49,6 +51,6 @@ internal abstract record GroupTimer
     /// <summary>The next assignment is due.</summary>
     public sealed record Assignment : GroupTimer;
 
-    /// <summary>The log has refused records, which are appended again.</summary>
+    /// <summary>Ends the pause before the group appends records again that the log has refused.</summary>
     public sealed record Retry : GroupTimer;
 }

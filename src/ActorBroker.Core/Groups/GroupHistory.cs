@@ -15,10 +15,10 @@ internal sealed partial record Rebalance(
 /// <summary>Remembers why a group rebalanced.</summary>
 internal sealed class GroupHistory
 {
-    /// <summary>Rebalances that are kept.</summary>
+    /// <summary>The number of rebalances that the history keeps.</summary>
     public const int Length = 50;
 
-    /// <summary>A reason of a rebalance, after <c>the assignment</c>.</summary>
+    /// <summary>A reason for a rebalance. In the history it follows the words <c>the assignment</c>.</summary>
     public const string OldAssignment = "was outdated when the coordinator changed";
 
     public const string OtherRights = "no longer matched the members' rights";
@@ -32,15 +32,15 @@ internal sealed class GroupHistory
     /// <summary>The last rebalances, oldest first.</summary>
     public ImmutableArray<Rebalance> Rebalances { get; private set; } = [];
 
-    /// <summary>The log does not have the last rebalance yet.</summary>
+    /// <summary>True if the log does not have the last rebalance yet.</summary>
     public bool HasChanged { get; set; }
 
     public void Restore(ImmutableArray<Rebalance> rebalances) => Rebalances = rebalances;
 
-    /// <summary>A reason for the next rebalance.</summary>
+    /// <summary>Adds a reason for the next rebalance.</summary>
     /// <param name="name">The member or topic that has changed.</param>
-    /// <param name="change">What it did.</param>
-    /// <param name="reason">Why, as the client says (KIP-800); null or empty if it does not.</param>
+    /// <param name="change">What happened to the member or topic.</param>
+    /// <param name="reason">The reason that the client gave (KIP-800), or null or empty if it gave none.</param>
     public void Because(string name, string change, string? reason = null)
     {
         if (_reasons.Count < MaxReasons)
@@ -58,7 +58,7 @@ internal sealed class GroupHistory
         _left = 0;
     }
 
-    /// <summary>Clients choose these texts, and may send long ones.</summary>
+    /// <summary>Shortens a text, because clients choose these texts and may send long ones.</summary>
     private static string Shorten(string text) =>
         (text.Length <= MaxNameLength ? text : text[..MaxNameLength] + "…").ReplaceLineEndings(" ");
 }

@@ -4,12 +4,12 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups;
 
-/// <summary>The offsets that a group has committed. Its caller checks who may change them.</summary>
+/// <summary>The offsets that a group has committed. The caller checks which clients may change them.</summary>
 internal sealed class GroupOffsets(GroupContext context)
 {
     private readonly Dictionary<TopicPartition, CommittedOffset> _committed = [];
 
-    /// <summary>Commits that are being appended, for each partition.</summary>
+    /// <summary>The number of commits that are being appended, for each partition.</summary>
     private readonly Dictionary<TopicPartition, int> _appending = [];
 
     private bool _hadOffsets;
@@ -22,12 +22,12 @@ internal sealed class GroupOffsets(GroupContext context)
     /// <summary>Offsets of open transactions.</summary>
     public PendingOffsets Pending { get; } = new();
 
-    /// <summary>The group has never had an offset. A group whose last offset was deleted stays until it is deleted or expires, as in
-    /// Kafka.</summary>
+    /// <summary>True if the group has never had an offset. A group whose last offset was deleted stays until it is deleted or expires, as
+    /// in Kafka.</summary>
     public bool WereNeverUsed => !_hadOffsets && _committed.Count == 0 && _appending.Count == 0 && Pending.IsEmpty;
 
-    /// <summary>Is the partition's committed offset safe from a change of the coordinator, from a commit that is being appended, and from
-    /// the end of a transaction?</summary>
+    /// <summary>True if a change of the coordinator, a commit that is being appended, or the end of a transaction can't change the
+    /// partition's committed offset.</summary>
     public bool IsStable(TopicPartition partition) =>
         !Unstable.Contains(partition) && !_appending.ContainsKey(partition) && !Pending.Has(partition);
 
@@ -38,7 +38,7 @@ internal sealed class GroupOffsets(GroupContext context)
         Pending.Restore(stored.Pending);
     }
 
-    /// <summary>The producer's transaction has ended, and its marker is in the log.</summary>
+    /// <summary>Applies or drops the producer's pending offsets, when the marker of its transaction is in the log.</summary>
     public void EndTransaction(long producerId, bool commits)
     {
         foreach (var (partition, offset) in Pending.Take(producerId))
@@ -94,12 +94,13 @@ internal sealed class GroupOffsets(GroupContext context)
         if (!partitions.IsEmpty) Delete(partitions, static _ => { });
     }
 
-    /// <summary>Records that delete all offsets.</summary>
+    /// <summary>Returns the tombstones for all offsets.</summary>
     public ImmutableArray<OffsetsRecord> Tombstones() => Tombstones(Partitions);
 
-    /// <summary>Partitions whose offsets have expired: the group has had no members for <c>offsets.retention.minutes</c>, nor have they
-    /// been committed since.</summary>
-    /// <remarks>By KIP-211, a group with members would lose the offsets of topics to which it no longer subscribes.</remarks>
+    /// <summary>Returns the partitions whose offsets have expired: for <c>offsets.retention.minutes</c>, the group has had no members and
+    /// no commit for them.</summary>
+    /// <remarks>A group with members keeps all offsets. With KIP-211, it would lose those of topics to which it no longer
+    /// subscribes.</remarks>
     public ImmutableArray<TopicPartition> Expired(Membership membership)
     {
         if (membership.HasMembers) return [];
@@ -114,7 +115,7 @@ internal sealed class GroupOffsets(GroupContext context)
         }
     }
 
-    /// <summary>Partitions of which the log may have an offset.</summary>
+    /// <summary>The partitions for which the log may have an offset.</summary>
     private IEnumerable<TopicPartition> Partitions => _committed.Keys.Union(_appending.Keys).Union(Pending.Partitions);
 
     private bool Has(TopicPartition partition) =>

@@ -5,13 +5,13 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Groups;
 
 /// <summary>The replies of a <see cref="Group"/>.</summary>
-/// <param name="Error">Of the whole request. With an error, lists of results are empty.</param>
+/// <param name="Error">The error of the whole request. After an error, the lists of results are empty.</param>
 internal abstract record GroupReply(ErrorCode Error)
 {
-    /// <param name="Leader">Empty: the coordinator assigns the partitions.</param>
+    /// <param name="Leader">The leader's id, or empty if the coordinator assigns the partitions.</param>
     /// <param name="MemberId">The caller's id, which may be new.</param>
-    /// <param name="SkipAssignment">The caller is the leader, but all members keep their assignments.</param>
-    /// <param name="Members">Empty except for the leader.</param>
+    /// <param name="SkipAssignment">True if the caller is the leader, but all members keep their assignments.</param>
+    /// <param name="Members">All members if the caller is the leader, and otherwise empty.</param>
     public sealed record Joined(ErrorCode Error, int Generation, string? ProtocolType, string? Protocol, string Leader,
         string MemberId, bool SkipAssignment, ImmutableArray<JoinedMember> Members) : GroupReply(Error)
     {
@@ -29,8 +29,8 @@ internal abstract record GroupReply(ErrorCode Error)
 
     /// <summary>Answers a heartbeat of KIP-848 or of a share group.</summary>
     /// <param name="Message">Why the request failed.</param>
-    /// <param name="MemberEpoch">-1 or -2 for a member that has left.</param>
-    /// <param name="Assignment">The partitions that the member may have; null: they have not changed.</param>
+    /// <param name="MemberEpoch">The member's epoch, or -1 or -2 for a member that has left.</param>
+    /// <param name="Assignment">The partitions that the member may have, or null if they have not changed.</param>
     public sealed record Heartbeat(ErrorCode Error, string? Message, string? MemberId, int MemberEpoch, TimeSpan HeartbeatInterval,
         ImmutableArray<TopicPartitions>? Assignment) : GroupReply(Error)
     {

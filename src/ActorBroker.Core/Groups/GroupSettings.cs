@@ -7,8 +7,8 @@ namespace ActorBroker.Core.Groups;
 
 /// <summary>Keeps the broker's configs of all groups in fields. <see cref="From"/> shows their keys.</summary>
 /// <param name="NewMemberJoinTimeout">How long the first join of a member may wait. Kafka has no key for it.</param>
-/// <param name="Defaults">For groups without configs of their own.</param>
-/// <param name="Broker">Has the defaults of share groups.</param>
+/// <param name="Defaults">The configs of groups that have none of their own.</param>
+/// <param name="Broker">The broker's settings, which have the defaults of share groups.</param>
 internal sealed record GroupSettings(
     TimeSpan MinSessionTimeout, TimeSpan MaxSessionTimeout, int MaxSize, TimeSpan InitialRebalanceDelay, TimeSpan NewMemberJoinTimeout,
     GroupConfigValues Defaults, int MaxOffsetMetadataBytes, TimeSpan OffsetsRetention, ConsumerGroupSettings Consumers, int ShareMaxSize,

@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups;
 
-/// <summary>The members of a group: who they are, and who reads which partition. There is one kind for each of Kafka's group
+/// <summary>The members of a group, and the partitions that each member reads. There is one subclass for each of Kafka's group
 /// protocols.</summary>
 internal abstract class Membership(GroupContext context)
 {
@@ -13,31 +13,31 @@ internal abstract class Membership(GroupContext context)
 
     public GroupState State { get; private set; } = GroupState.Empty;
 
-    /// <summary>Null for a group that was restored from an old record.</summary>
+    /// <summary>The time of the last change of the state, or null for a group that was restored from an old record.</summary>
     public DateTimeOffset? StateChangedAt { get; private set; }
 
     public abstract string Type { get; }
 
-    /// <summary>Empty until the first member has joined.</summary>
+    /// <summary>The protocol type, which is empty until the first member has joined.</summary>
     public abstract string ProtocolType { get; }
 
-    /// <summary>The members are consumers, whose subscriptions the broker can read.</summary>
+    /// <summary>True if the members are consumers, whose subscriptions the broker can read.</summary>
     public bool IsOfConsumers => ProtocolType == ConsumerProtocol.Type;
 
     public abstract int MemberCount { get; }
 
     public bool HasMembers => MemberCount > 0;
 
-    /// <summary>New members got an id and have not returned with it yet.</summary>
+    /// <summary>True if new members have received an id and have not returned with it yet.</summary>
     public abstract bool ExpectsMembers { get; }
 
-    /// <summary>The log has records of the members, or will have some.</summary>
+    /// <summary>True if the log has records of the members, or will have some.</summary>
     public abstract bool IsStored { get; }
 
-    /// <summary>The log has all changes of the members that need not wait for a request.</summary>
+    /// <summary>True if the log has all changes of the members that need not wait for a request.</summary>
     public virtual bool IsIdle => true;
 
-    /// <summary>Records that delete all records of the members.</summary>
+    /// <summary>Returns the tombstones for all records of the members.</summary>
     public abstract ImmutableArray<OffsetsRecord> Tombstones();
 
     public abstract GroupDescription Describe();
@@ -48,13 +48,13 @@ internal abstract class Membership(GroupContext context)
     /// <summary>Applies a request of a member, a change of topics, or the end of a timer. A dead group gets no requests.</summary>
     public abstract void Step(GroupInput input);
 
-    /// <summary>May the caller commit offsets?</summary>
+    /// <summary>Checks that the caller may commit offsets.</summary>
     public abstract ErrorCode CheckCommit(GroupInput.CommitOffsets commit);
 
-    /// <summary>From now on the group refuses all requests.</summary>
+    /// <summary>Marks the group as dead. From now on it refuses all requests.</summary>
     public virtual void Die() => Enter(GroupState.Dead);
 
-    /// <summary>The log has refused to delete the group.</summary>
+    /// <summary>Makes a dead group empty again, after the log has refused its deletion.</summary>
     public void Revive(DateTimeOffset? emptySince) => Enter(GroupState.Empty, emptySince);
 
     protected void Enter(GroupState state) => Enter(state, Context.Now);

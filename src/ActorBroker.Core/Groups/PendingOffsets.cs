@@ -26,14 +26,14 @@ internal sealed class PendingOffsets
         offsets[partition] = offset;
     }
 
-    /// <summary>Removes the pending offsets that are older than a committed one. A later one still replaces it, if its transaction is
-    /// committed.</summary>
+    /// <summary>Removes the pending offsets that are older than a committed offset. A later pending offset still replaces that offset if
+    /// its transaction commits.</summary>
     public void Replace(TopicPartition partition, CommittedOffset committed)
     {
         Remove(partition, committed.CommittedAt);
     }
 
-    /// <summary>The partition's offset was deleted, also for open transactions.</summary>
+    /// <summary>Removes a partition's offset from all open transactions, because it was deleted.</summary>
     public void Remove(TopicPartition partition) => Remove(partition, DateTimeOffset.MaxValue);
 
     private void Remove(TopicPartition partition, DateTimeOffset upTo)
@@ -56,6 +56,6 @@ internal sealed class PendingOffsets
 }
 
 /// <summary>The transaction with which offsets are committed.</summary>
-/// <param name="AddsPartition">The transaction gets the group's partition of <c>__consumer_offsets</c> by this commit (KIP-890). Otherwise
-/// it must have it already.</param>
+/// <param name="AddsPartition">True if this commit adds the group's partition of <c>__consumer_offsets</c> to the transaction (KIP-890).
+/// Otherwise the transaction must already have that partition.</param>
 internal sealed record OffsetTransaction(string TransactionalId, ProducerIdentity Producer, bool AddsPartition);

@@ -3,12 +3,12 @@ using ActorBroker.Core.Groups.Records;
 
 namespace ActorBroker.Core.Groups;
 
-/// <summary>What the records of one group say about its members by KIP-848.</summary>
+/// <summary>The members of one KIP-848 group, as its records describe them.</summary>
 internal sealed class StoredConsumers
 {
     private readonly Dictionary<string, Member> _members = [];
 
-    /// <summary>The group's epoch; null after the tombstone of its record.</summary>
+    /// <summary>The group's epoch, or null after the tombstone of its record.</summary>
     private int? _epoch;
 
     public int Epoch => _epoch ?? 0;
@@ -20,8 +20,8 @@ internal sealed class StoredConsumers
 
     internal bool IsEmpty => _epoch is null && _members.Count == 0;
 
-    /// <param name="Metadata">Null if the log has only other records of the member.</param>
-    /// <param name="Target">The partitions that the member should have; null before its first assignment.</param>
+    /// <param name="Metadata">The member's metadata, or null if the log has only other records of the member.</param>
+    /// <param name="Target">The partitions that the member should have, or null before its first assignment.</param>
     public sealed record Member(ConsumerMemberMetadata? Metadata, ImmutableArray<TopicPartitions>? Target, CurrentAssignment? Assignment)
     {
         internal static readonly Member None = new(null, null, null);

@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups;
 
-/// <summary>The groups of a partition of <c>__consumer_offsets</c>, by its records from the start.</summary>
+/// <summary>The groups of a partition of <c>__consumer_offsets</c>, rebuilt from all its records.</summary>
 internal sealed class StoredGroups
 {
     private readonly Dictionary<string, StoredGroup> _groups = [];
@@ -48,7 +48,7 @@ internal sealed class StoredGroups
         return group;
     }
 
-    /// <summary>The high watermark has passed all applied records.</summary>
+    /// <summary>Notes that the high watermark has passed all applied records.</summary>
     public void MarkCommitted()
     {
         foreach (var group in _groups.Values) group.MarkCommitted();
@@ -63,7 +63,7 @@ internal sealed class StoredGroup(string group)
 
     public string Group { get; } = group;
 
-    /// <summary>Null for a group that has only offsets, because it never had members.</summary>
+    /// <summary>The record of the classic protocol, or null if the group has none, for example because it has only offsets.</summary>
     public GroupMetadata? Metadata { get; private set; }
 
     public IReadOnlyDictionary<TopicPartition, CommittedOffset> Offsets => _offsets;
@@ -74,23 +74,23 @@ internal sealed class StoredGroup(string group)
     /// <summary>Offsets of open transactions.</summary>
     public PendingOffsets Pending { get; } = new();
 
-    /// <summary>The members by KIP-848; null if the group uses the classic protocol.</summary>
+    /// <summary>The KIP-848 members, or null if the group does not use that protocol.</summary>
     public StoredConsumers? Consumers { get; private set; }
 
-    /// <summary>The epoch of a share group; null if it is none.</summary>
+    /// <summary>The epoch of a share group, or null for any other group.</summary>
     public int? ShareEpoch { get; private set; }
 
     /// <summary>The last rebalances, oldest first.</summary>
     public ImmutableArray<Rebalance> History { get; private set; } = [];
 
-    /// <summary>The record of <see cref="Metadata"/> is above the high watermark.</summary>
+    /// <summary>True if the last record of the group's membership is above the high watermark.</summary>
     public bool IsMetadataUnstable { get; private set; }
 
     internal bool IsEmpty =>
         Metadata is null && Consumers is null && ShareEpoch is null && _offsets.Count == 0 && History.IsEmpty && Pending.IsEmpty;
 
     /// <summary>Applies the next record, in the order of the log.</summary>
-    /// <param name="isCommitted">The record is below the high watermark.</param>
+    /// <param name="isCommitted">True if the record is below the high watermark.</param>
     public void Apply(OffsetsRecord record, bool isCommitted = true)
     {
         switch (record)

@@ -20,10 +20,10 @@ namespace ActorBroker.Core.Membership;
 /// <param name="here">The address of the controller's node.</param>
 internal sealed class NodeRules(BrokerSessions sessions, string here)
 {
-    /// <summary>For so many session timeouts a node waits until a cluster admits it.</summary>
+    /// <summary>A node waits this many session timeouts for a cluster to admit it.</summary>
     public const int PatienceTimeouts = 4;
 
-    /// <summary>So many session timeouts pass between two brokers that rejoin, in which the first one catches up.</summary>
+    /// <summary>This many session timeouts pass between two brokers that rejoin, so that the first broker can catch up.</summary>
     public const int PauseTimeouts = 12;
 
     private Dictionary<long, TimeSpan> _waitingSince = [];
@@ -59,7 +59,7 @@ internal sealed class NodeRules(BrokerSessions sessions, string here)
         if (_founder?.Node == session.Node) return isOutside ? NodeStep.Found : NodeStep.Rejoin;
         if (youngest is null || _founder is not null) return NodeStep.Stay;
         if (isOutside) return NodeStep.Join;
-        // A node learns the members of its cluster one after the other.
+        // A new member receives the list of its cluster's members only gradually.
         var knowsMembers = AgeOf(session) > sessions.Timeout && AgeOf(youngest) > sessions.Timeout;
         return knowsMembers && !IsWith(session, youngest) ? NodeStep.Rejoin : NodeStep.Stay;
     }
@@ -70,7 +70,7 @@ internal sealed class NodeRules(BrokerSessions sessions, string here)
         if (IsWith(session, youngest) || _waitingSince.Count > 0 || AgeOf(youngest) < pause || sessions.Now - _movedAt < pause)
             return false;
         if (session.Node != here && sessions.All.Any(s => s.Node == here && IsUp(s) && !IsWith(s, youngest))) return false;
-        // While a replica is missing, a partition may need this broker to take writes.
+        // While a replica is missing, a partition may need this broker to accept writes.
         if (image.Topics.Values.Any(topic => topic.Partitions.Any(p => p.Isr.Length < p.Replicas.Length))) return false;
         _movedAt = sessions.Now;
         return true;

@@ -16,10 +16,9 @@ internal enum ControllerSight : byte
     Follows,
 }
 
-/// <summary>
-/// Decides when a voter becomes a candidate: only when a majority of the voters says that it has no controller (pre-vote, KIP-996). So a
-/// broker that is cut off from a working controller, or has just started, does not depose it. Time is time since some start.
-/// </summary>
+/// <summary>Decides when a voter becomes a candidate: only when a majority of the voters reports that it has no controller (pre-vote,
+/// KIP-996). So a broker that is cut off from a working controller, or has just started, does not depose it. All times are since one fixed
+/// start.</summary>
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>among the voters without a controller</term><description>this voter campaigns</description></listheader>
@@ -30,11 +29,11 @@ internal enum ControllerSight : byte
 /// timeouts</description></item> </list>
 /// These waits only avoid split votes. The voters' epochs keep the journal safe whoever campaigns.
 /// </remarks>
-/// <param name="timeout">For how long the word of another broker counts.</param>
-/// <param name="electionTimeout"><c>controller.quorum.election.timeout.ms</c>.</param>
+/// <param name="timeout">The time for which a report of another broker counts.</param>
+/// <param name="electionTimeout">The value of <c>controller.quorum.election.timeout.ms</c>.</param>
 internal sealed class PreVote(BrokerId self, TimeSpan timeout, TimeSpan electionTimeout)
 {
-    /// <summary>For so many election timeouts a candidate has no rival.</summary>
+    /// <summary>Other voters do not campaign against a candidate for this many election timeouts.</summary>
     public const int CandidateTimeouts = 8;
 
     private readonly Dictionary<BrokerId, (ControllerSight Sight, TimeSpan At)> _heard = [];
@@ -42,7 +41,7 @@ internal sealed class PreVote(BrokerId self, TimeSpan timeout, TimeSpan election
     private TimeSpan _controllerAt;
     private TimeSpan? _majoritySince;
 
-    /// <summary>A controller has answered this broker, so all that other brokers have said before is outdated.</summary>
+    /// <summary>Notes an answer of a controller, which makes all earlier reports of other brokers outdated.</summary>
     public void ControllerAnswered(TimeSpan now)
     {
         (_controllerAt, _majoritySince) = (now, null);
@@ -50,28 +49,29 @@ internal sealed class PreVote(BrokerId self, TimeSpan timeout, TimeSpan election
         _gone.Clear();
     }
 
-    /// <summary>The controller's last answer is too old.</summary>
+    /// <summary>True if the controller's last answer is too old.</summary>
     public bool IsControllerSilent(TimeSpan now) => now - _controllerAt > timeout;
 
-    /// <summary>Another broker has asked for the controller, or answered this one.</summary>
+    /// <summary>Notes the report of another broker that has asked for the controller, or has answered this broker.</summary>
     public void Heard(BrokerId broker, ControllerSight sight, TimeSpan now)
     {
         _heard[broker] = (sight, now);
         _gone.Remove(broker);
     }
 
-    /// <summary>The broker's process has ended, or its controller has fallen silent.</summary>
+    /// <summary>Notes that the broker's process has ended, or that the controller on it no longer answers.</summary>
     public void Gone(BrokerId broker)
     {
         _heard.Remove(broker);
         _gone.Add(broker);
     }
 
-    /// <summary>This broker is a voter, and a majority of the voters has no controller.</summary>
+    /// <summary>True if this broker is a voter, and a majority of the voters has no controller.</summary>
     public bool HasMajority(IReadOnlyCollection<BrokerId> voters, TimeSpan now) =>
         voters.Contains(self) && voters.Count(voter => voter == self || Lacks(voter, now)) > voters.Count / 2;
 
-    /// <summary>To be called periodically while there is no controller, and after each <see cref="Heard"/>.</summary>
+    /// <summary>True if this broker may campaign now. The shell asks periodically while there is no controller, and after each
+    /// <see cref="Heard"/>.</summary>
     public bool MayCampaign(IReadOnlyCollection<BrokerId> voters, TimeSpan now)
     {
         _majoritySince = HasMajority(voters, now) ? _majoritySince ?? now : null;

@@ -3,10 +3,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Metadata;
 
-/// <summary>
-/// For how long a broker may serve the partitions that it leads. A broker that was cut off or paused for longer than other brokers take
-/// to detect that may have been replaced as leader, and must not go on as if nothing had happened.
-/// </summary>
+/// <summary>The time for which a broker may serve the partitions that it leads. If a broker was cut off or paused for longer than other
+/// brokers need to detect that, another leader may have replaced it, so it must stop serving.</summary>
 /// <remarks>
 /// <list type="table">
 /// <listheader><term>state</term><description>transitions</description></listheader>
@@ -21,14 +19,15 @@ namespace ActorBroker.Core.Metadata;
 /// since it may have waited while this process was paused. A controller on this node is paused together with it, so its answers count
 /// only together with answers of other brokers, none of which may have a newer image. Time is time since some start.
 /// </remarks>
-/// <param name="limit">For how long an answer counts.</param>
-/// <param name="voters">Without half of them there is no other controller. Those of an image replace them; empty: not known.</param>
+/// <param name="limit">The time for which an answer counts.</param>
+/// <param name="voters">The voters, or empty if they are unknown. The voters of an image replace them. Without half of the voters, no other
+/// controller can be elected.</param>
 internal sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voters)
 {
     private readonly Dictionary<BrokerId, (TimeSpan Asked, long Version)> _answers = [];
     private readonly List<TimeSpan> _asked = [];
     private HashSet<BrokerId> _others = [];
-    private HashSet<BrokerId> _otherLeaders = []; // Without the nodes that are only controllers.
+    private HashSet<BrokerId> _otherLeaders = []; // This set omits the nodes that are only controllers.
     private (TimeSpan Asked, long Version, bool IsHere) _controller = (TimeSpan.MinValue, long.MaxValue, false);
     private ImmutableArray<BrokerId> _voters = voters;
     private TimeSpan _confirmedUntil = TimeSpan.MinValue;
@@ -36,20 +35,21 @@ internal sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voter
     private long _published = -1;
     private long _received = -1;
 
-    /// <summary><see cref="TimeSpan.MaxValue"/>: there is no other broker that could replace this one.</summary>
+    /// <summary>The end of the lease. It is <see cref="TimeSpan.MaxValue"/> if there is no other broker that could replace this
+    /// broker.</summary>
     public TimeSpan HeldUntil { get; private set; } = TimeSpan.MinValue;
 
-    /// <summary>Until then the controller can't have replaced this broker, because it has answered within half of the limit. The lease
-    /// lasts longer, and answers of other brokers renew it although the controller may be about to fence this one.</summary>
+    /// <summary>The time until which the controller can't have replaced this broker: half of the limit after its last answer. The lease
+    /// lasts longer, and answers of other brokers renew it although the controller may be about to fence this broker.</summary>
     public TimeSpan ConfirmedUntil => HeldUntil == TimeSpan.MaxValue ? HeldUntil : _confirmedUntil;
 
     public bool IsHeld(TimeSpan now) => now <= HeldUntil;
 
-    /// <summary>Ping the other brokers: the controller's answers are not enough, or it is silent.</summary>
+    /// <summary>True if this broker must ping the other brokers, because the controller's answers are not enough or are missing.</summary>
     public bool NeedsOthers(TimeSpan now) =>
         _others.Count > 0 && (_controller.IsHere || !IsFresh(_controller.Asked, now, limit / 4));
 
-    /// <summary>This broker has published an image: its replicas have carried out the changes.</summary>
+    /// <summary>Notes that this broker has published an image, so its replicas have applied the changes.</summary>
     public void Published(MetadataImage image, BrokerId self, TimeSpan now)
     {
         _published = image.Version;
@@ -58,18 +58,18 @@ internal sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voter
         _otherLeaders = [.. image.DataBrokers.Select(broker => broker.Id).Where(id => id != self)];
         if (!image.Voters.Voters.IsEmpty) _voters = [.. image.Voters.Voters.Select(voter => voter.Id)];
         _isVoter = _voters.Contains(self);
-        if (!image.Brokers.ContainsKey(self)) return; // Not registered yet, so it leads nothing.
+        if (!image.Brokers.ContainsKey(self)) return; // A broker that is not registered yet leads nothing.
         if (image.Brokers.Count == 1) HeldUntil = TimeSpan.MaxValue;
         else if (HeldUntil == TimeSpan.MaxValue) HeldUntil = now + limit;
         Renew(now);
     }
 
-    /// <summary>This broker has received all changes up to that version.</summary>
+    /// <summary>Notes that this broker has received all changes up to that version.</summary>
     public void Received(long version) => _received = Math.Max(_received, version);
 
     /// <param name="asked">The time of the request.</param>
-    /// <param name="version">Of the controller's image.</param>
-    /// <param name="isHere">The controller runs on this node.</param>
+    /// <param name="version">The version of the controller's image.</param>
+    /// <param name="isHere">True if the controller runs on this node.</param>
     public void ControllerAnswered(TimeSpan asked, long version, bool isHere, TimeSpan now)
     {
         if (asked >= _controller.Asked) _controller = (asked, version, isHere);
@@ -77,14 +77,15 @@ internal sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voter
     }
 
     /// <param name="asked">The time of the request.</param>
-    /// <param name="version">Of the other broker's image.</param>
+    /// <param name="version">The version of the other broker's image.</param>
     public void BrokerAnswered(BrokerId broker, TimeSpan asked, long version, TimeSpan now)
     {
         if (!_answers.TryGetValue(broker, out var last) || asked >= last.Asked) _answers[broker] = (asked, version);
         Renew(now);
     }
 
-    /// <summary>To be called periodically: where no answers are needed, the lease is renewed as long as the process runs.</summary>
+    /// <summary>Renews the lease. The shell calls this periodically, so a lease that needs no answers lasts as long as the process
+    /// runs.</summary>
     public void Renew(TimeSpan now)
     {
         var byOthers = OthersAsked(now);
@@ -101,7 +102,7 @@ internal sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voter
         if (asked != TimeSpan.MinValue && HeldUntil != TimeSpan.MaxValue && asked + limit > HeldUntil) HeldUntil = asked + limit;
     }
 
-    /// <summary>The last time at which enough other brokers were asked that have answered.</summary>
+    /// <summary>The latest time such that enough other brokers have answered a request from that time or later.</summary>
     private TimeSpan OthersAsked(TimeSpan now)
     {
         var asked = Asked(_otherLeaders.Contains, _otherLeaders.Count);
@@ -120,7 +121,7 @@ internal sealed class BrokerLease(TimeSpan limit, ImmutableArray<BrokerId> voter
         }
     }
 
-    /// <summary>Rounded up.</summary>
+    /// <summary>Returns half of the count, rounded up.</summary>
     private static int Half(int count) => (count + 1) / 2;
 
     private bool AnotherBrokerIsNewer(TimeSpan now)

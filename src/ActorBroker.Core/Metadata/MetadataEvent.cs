@@ -29,7 +29,7 @@ internal abstract partial record MetadataEvent
     [Message("broker-registered")]
     public sealed record BrokerRegistered([Inline] BrokerImage Broker) : MetadataEvent;
 
-    /// <param name="Epoch">Of the registration that changed.</param>
+    /// <param name="Epoch">The broker epoch of the registration that changed.</param>
     [Message("broker-changed")]
     public sealed record BrokerChanged(
         BrokerId Broker, long Epoch, [Bit(0)] bool IsFenced, [Bit(1)] bool IsStopping, [Bit(2)] bool IsDraining) : MetadataEvent;
@@ -48,14 +48,13 @@ internal abstract partial record MetadataEvent
     [Message("partitions-added")]
     public sealed record PartitionsAdded(TopicId Topic, ImmutableArray<PartitionImage> Partitions) : MetadataEvent;
 
-    /// <summary>New leaders, epochs or in-sync sets.</summary>
+    /// <summary>Partitions have new leaders, epochs or in-sync sets.</summary>
     [Message("partitions-changed")]
     public sealed record PartitionsChanged(TopicId Topic, ImmutableArray<PartitionImage> Partitions) : MetadataEvent;
 
-    /// <summary>
-    /// A replica leads that may lack committed records. The event only records that; <see cref="PartitionsChanged"/> makes the change.
-    /// Which records are lost is known when replicas with more records follow the leader (<see cref="RecordsLost"/>).
-    /// </summary>
+    /// <summary>A replica that may lack committed records has become the leader. The event only records that;
+    /// <see cref="PartitionsChanged"/> makes the change. The lost records become known when replicas with more records follow the leader
+    /// (<see cref="RecordsLost"/>).</summary>
     /// <param name="InSync">The replicas that had all records: the ISR, or else the eligible leader replicas, or else the last
     /// leader.</param>
     [Message("unclean-election")]
@@ -73,13 +72,13 @@ internal abstract partial record MetadataEvent
     [Message("topic-deleted")]
     public sealed record TopicDeleted(TopicId Topic) : MetadataEvent;
 
-    /// <param name="Changes">Value by key; <c>null</c> restores the default.</param>
+    /// <param name="Changes">The new value of each key. Null restores the default.</param>
     [Message("config-changed")]
     public sealed record ConfigChanged(
         ConfigResource Resource, ImmutableSortedDictionary<string, string?> Changes) : MetadataEvent;
 
     /// <summary>A user has another password for a mechanism.</summary>
-    /// <param name="Credential">Null: the user can't log in by this mechanism any more.</param>
+    /// <param name="Credential">The credential, or null if the user can no longer log in with this mechanism.</param>
     [Message("credential-changed")]
     public sealed record CredentialChanged(string User, ScramMechanism Mechanism, ScramCredential? Credential) : MetadataEvent
     {
@@ -123,10 +122,10 @@ internal sealed record MetadataDelta(long From, ImmutableArray<MetadataEvent> Ev
 /// never split, and a new topic stays together with its configs.</summary>
 internal static class MetadataEvents
 {
-    /// <summary>Events and partitions of one message; some 100 bytes each.</summary>
+    /// <summary>The most events and partitions in one message. Each needs about 100 bytes.</summary>
     private const int MaxWeight = 5000;
 
-    /// <summary>At least one part, which may be empty.</summary>
+    /// <summary>Returns at least one part, which may be empty.</summary>
     public static ImmutableArray<ImmutableArray<MetadataEvent>> Split(ImmutableArray<MetadataEvent> events)
     {
         var parts = ImmutableArray.CreateBuilder<ImmutableArray<MetadataEvent>>();

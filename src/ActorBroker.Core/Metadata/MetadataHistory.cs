@@ -7,7 +7,7 @@ internal sealed class MetadataHistory(int maxEvents)
 {
     private readonly Queue<MetadataEvent> _events = new();
 
-    /// <summary>Version of the image after the last event.</summary>
+    /// <summary>The version of the image after the last event.</summary>
     public long End { get; private set; }
 
     public long Start => End - _events.Count;
@@ -26,7 +26,7 @@ internal sealed class MetadataHistory(int maxEvents)
         if (_events.Count > maxEvents) _events.Dequeue();
     }
 
-    /// <returns>The events after that version; null: the history does not have them all.</returns>
+    /// <returns>The events after that version, or null if the history does not have them all.</returns>
     public MetadataDelta? Since(long version) =>
         version < Start || version > End ? null : new MetadataDelta(version, [.. _events.Skip((int)(version - Start))]);
 }

@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Metadata;
 
-/// <summary>The state of the cluster at one version. Immutable: a request uses one image from start to end.</summary>
+/// <summary>The state of the cluster at one version. An image is immutable, and a request uses one image from start to end.</summary>
 /// <remarks>Invariants: topics by name and by id are the same topics; a partition's index is its position; the version is the
 /// number of events applied.</remarks>
 internal sealed record MetadataImage
@@ -18,10 +18,10 @@ internal sealed record MetadataImage
     {
     }
 
-    /// <summary>Number of events that made this image.</summary>
+    /// <summary>The number of events that made this image.</summary>
     public long Version { get; private init; }
 
-    /// <summary>Empty until the cluster was created.</summary>
+    /// <summary>The id of the cluster, or empty until the cluster is created.</summary>
     public string ClusterId { get; private init; } = "";
 
     /// <summary>The level that all brokers support.</summary>
@@ -38,11 +38,11 @@ internal sealed record MetadataImage
     public ImmutableDictionary<TopicId, TopicImage> TopicsById { get; private init; } =
         ImmutableDictionary<TopicId, TopicImage>.Empty;
 
-    /// <summary>Configs set at run time, by what they belong to.</summary>
+    /// <summary>The configs that were set at run time, by their resource.</summary>
     public ImmutableDictionary<ConfigResource, ImmutableSortedDictionary<string, string>> Configs { get; private init; } =
         ImmutableDictionary<ConfigResource, ImmutableSortedDictionary<string, string>>.Empty;
 
-    /// <summary>Number of groups with configs of their own, and of clients with quotas.</summary>
+    /// <summary>The number of groups with configs of their own, plus the number of clients with quotas.</summary>
     public int ConfiguredGroups { get; private init; }
 
     public AclSet Acls { get; private init; } = AclSet.Empty;
@@ -53,7 +53,7 @@ internal sealed record MetadataImage
             Comparer<(string User, ScramMechanism Mechanism)>.Create(
             static (a, b) => string.CompareOrdinal(a.User, b.User) is not 0 and var order ? order : a.Mechanism.CompareTo(b.Mechanism)));
 
-    /// <summary>All brokers can read the events and messages of that level.</summary>
+    /// <summary>True if all brokers can read the events and messages of that level.</summary>
     public bool Allows(MetadataVersion level) => level <= MetadataVersion;
 
     public TopicImage? Topic(string name) => Topics.GetValueOrDefault(name);
@@ -65,7 +65,7 @@ internal sealed record MetadataImage
             ? topic.Partitions[partition.Partition]
             : null;
 
-    /// <summary>The broker is registered, not fenced, and not about to stop.</summary>
+    /// <summary>True if the broker is registered, not fenced, and not about to stop.</summary>
     public bool IsActive(BrokerId id) => Brokers.TryGetValue(id, out var broker) && broker.IsActive;
 
     /// <summary>The brokers without the nodes that are only controllers.</summary>
@@ -74,17 +74,17 @@ internal sealed record MetadataImage
     /// <summary>The brokers that serve clients.</summary>
     public IEnumerable<BrokerImage> ServingBrokers => DataBrokers.Where(b => !b.IsFenced);
 
-    /// <summary>The broker is registered and not fenced.</summary>
+    /// <summary>True if the broker is registered and not fenced.</summary>
     public bool IsServing(BrokerId id) => Brokers.TryGetValue(id, out var broker) && !broker.IsFenced;
 
-    /// <summary>Configs set at run time for that resource; empty when none are.</summary>
+    /// <summary>The configs that were set at run time for that resource. The result is empty if there are none.</summary>
     public ImmutableSortedDictionary<string, string> ConfigsOf(ConfigResource resource) =>
         Configs.GetValueOrDefault(resource, ImmutableSortedDictionary<string, string>.Empty);
 
     public bool HasReplicas(BrokerId broker) => Topics.Values.Any(topic => topic.Partitions.Any(p => p.Replicas.Contains(broker)));
 
-    /// <summary>Clients of the other image find all brokers and leaders: the serving brokers, the topics, their partitions and the leaders
-    /// are the same.</summary>
+    /// <summary>True if both images have the same serving brokers, topics, partitions and leaders. Clients with the other image then find
+    /// all brokers and leaders.</summary>
     public bool LeadsClientsLike(MetadataImage other)
     {
         if (ReferenceEquals(Topics, other.Topics) && ReferenceEquals(Brokers, other.Brokers)) return true;
@@ -153,7 +153,7 @@ internal sealed record MetadataImage
         },
         MetadataEvent.AclCreated e => this with { Acls = Acls.Add(e.Acl) },
         MetadataEvent.AclDeleted e => this with { Acls = Acls.Remove(e.Acl) },
-        MetadataEvent.UncleanElection or MetadataEvent.RecordsLost => this, // Records of the past.
+        MetadataEvent.UncleanElection or MetadataEvent.RecordsLost => this, // These events only record what has happened.
         MetadataEvent.ProducerIdsAllocated => this, // Only the controller counts producer ids.
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event that this version does not know."),
     };
@@ -216,10 +216,10 @@ internal sealed record MetadataImage
 }
 
 /// <summary>What a config belongs to.</summary>
-/// <param name="Name">Topic name, group id, or broker id in decimal; empty for the defaults of all brokers.</param>
+/// <param name="Name">A topic name, a group id, or a broker id in decimal. It is empty for the defaults of all brokers.</param>
 internal readonly record struct ConfigResource(ConfigResourceType Type, string Name)
 {
-    /// <summary>Dynamic defaults of every broker.</summary>
+    /// <summary>The dynamic defaults of all brokers.</summary>
     public static readonly ConfigResource AllBrokers = new(ConfigResourceType.Broker, "");
 
     /// <inheritdoc cref="StableHash"/>
@@ -227,7 +227,7 @@ internal readonly record struct ConfigResource(ConfigResourceType Type, string N
 
     public static ConfigResource Topic(string name) => new(ConfigResourceType.Topic, name);
 
-    /// <summary>A group can have configs before it has members, and keeps them after it.</summary>
+    /// <summary>A group can have configs before it has members, and keeps them after its members have left.</summary>
     public static ConfigResource Group(string id) => new(ConfigResourceType.Group, id);
 
     public static ConfigResource Broker(BrokerId id) => new(ConfigResourceType.Broker, id.ToString());

@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Metadata;
 
 /// <summary>One of the messages that make up a <see cref="ClusterSnapshot"/>.</summary>
-/// <param name="Version">Of the whole snapshot.</param>
+/// <param name="Version">The version of the whole snapshot.</param>
 [Message("snapshot")]
 internal sealed record MetadataSnapshotPart(long Version, int Index, int Count, ImmutableArray<MetadataEvent> Events) : IControllerMessage;
 
@@ -23,7 +23,7 @@ internal sealed class MetadataLoader
     public MetadataImage Image { get; private set; } = MetadataImage.Empty;
 
     /// <summary>Applies the events that are new.</summary>
-    /// <returns><c>false</c>: earlier changes are missing and must be requested.</returns>
+    /// <returns>False if earlier changes are missing and must be requested.</returns>
     public bool TryLoad(MetadataDelta delta)
     {
         if (delta.From > Image.Version) return false;
@@ -33,8 +33,8 @@ internal sealed class MetadataLoader
         return true;
     }
 
-    /// <summary>Adds a part of a snapshot. The last part replaces the image, unless that is newer.</summary>
-    /// <returns><c>false</c>: an earlier part is missing, and the snapshot must be requested again.</returns>
+    /// <summary>Adds a part of a snapshot. The last part replaces the image, unless the image is newer.</summary>
+    /// <returns>False if an earlier part is missing, so the snapshot must be requested again.</returns>
     public bool TryLoad(MetadataSnapshotPart part)
     {
         if (part.Index == 0)

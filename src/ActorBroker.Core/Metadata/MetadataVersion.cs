@@ -5,26 +5,27 @@ namespace ActorBroker.Core.Metadata;
 /// level.</summary>
 internal enum MetadataVersion : short
 {
-    /// <summary>Not known. No cluster has this level.</summary>
+    /// <summary>The level is unknown. No cluster has this level.</summary>
     None = 0,
 
-    /// <summary>The releases that had no such version.</summary>
+    /// <summary>The level of the releases that had no such version.</summary>
     V1 = 1,
 
-    /// <summary>Voters that change, balancing, and brokers that join again in their process.</summary>
+    /// <summary>This level adds changes of the voters, balancing, and brokers that rejoin without a restart of their process.</summary>
     V2 = 2,
 
-    /// <summary>Topics with a key index. An older leader would ignore conditions, and an older replica would compact events away.</summary>
+    /// <summary>This level adds topics with a key index. An older leader would ignore conditions, and an older replica would compact events
+    /// away.</summary>
     V3 = 3,
 }
 
 /// <summary>The levels at which a broker's program can run.</summary>
 internal readonly record struct MetadataVersions(MetadataVersion Min, MetadataVersion Max)
 {
-    /// <summary>Of this program.</summary>
+    /// <summary>The levels that this release supports.</summary>
     public static readonly MetadataVersions Supported = new(MetadataVersion.V1, MetadataVersion.V3);
 
-    /// <summary>Of a broker that reports none.</summary>
+    /// <summary>The levels of a broker that reports none.</summary>
     public static readonly MetadataVersions Unreported = new(MetadataVersion.V1, MetadataVersion.V1);
 
     public bool Contains(MetadataVersion level) => Min <= level && level <= Max;

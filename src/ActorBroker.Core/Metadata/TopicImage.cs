@@ -8,7 +8,7 @@ namespace ActorBroker.Core.Metadata;
 /// <summary>One topic and its partitions, in order of their index.</summary>
 internal sealed record TopicImage(string Name, TopicId Id, ImmutableArray<PartitionImage> Partitions)
 {
-    /// <summary>Written by the brokers themselves: clients may read it, not change it.</summary>
+    /// <summary>True if the brokers themselves write the topic. Clients may read it, but not change it.</summary>
     public bool IsInternal => IsInternalName(Name);
 
     public const string ConsumerOffsets = "__consumer_offsets";
@@ -25,18 +25,17 @@ internal sealed record TopicImage(string Name, TopicId Id, ImmutableArray<Partit
 /// <summary>The replicas of one partition.</summary>
 /// <param name="Replicas">All assigned replicas (AR), the preferred leader first. During a reassignment, the old ones are
 /// among them.</param>
-/// <param name="Isr">Replicas in sync. Empty when the last one has left, which is then in <see cref="Elr"/>.</param>
-/// <param name="Leader"><see cref="BrokerId.None"/> when no replica may lead.</param>
-/// <param name="PartitionEpoch">Grows with each change of this record.</param>
+/// <param name="Isr">The in-sync replicas. The list is empty after the last replica has left it; that replica is then in
+/// <see cref="Elr"/>.</param>
+/// <param name="Leader">The leader, or <see cref="BrokerId.None"/> if no replica may lead.</param>
+/// <param name="PartitionEpoch">A number that grows with each change of this record.</param>
 [BrokerStructure]
 internal sealed partial record PartitionImage(
     int Index, ImmutableArray<BrokerId> Replicas, ImmutableArray<BrokerId> Isr, BrokerId Leader, Epoch LeaderEpoch,
     int PartitionEpoch)
 {
-    /// <summary>
-    /// Eligible leader replicas (KIP-966): not in sync, but they have all committed records, since the leader has committed none after
-    /// they left the ISR: it is smaller than <c>min.insync.replicas</c>. Empty while it is not.
-    /// </summary>
+    /// <summary>The eligible leader replicas (KIP-966). They are not in sync, but have all committed records, because the ISR has been
+    /// smaller than <c>min.insync.replicas</c> since they left it. The list is empty while the ISR is large enough.</summary>
     public ImmutableArray<BrokerId> Elr { get; init; } = [];
 
     /// <summary>Replicas that a reassignment adds.</summary>
@@ -45,18 +44,19 @@ internal sealed partial record PartitionImage(
     /// <summary>Replicas that a reassignment removes when all of <see cref="Adding"/> are in the ISR.</summary>
     public ImmutableArray<BrokerId> Removing { get; init; } = [];
 
-    /// <summary>The last leader of a partition that has none now; else none.</summary>
+    /// <summary>The last leader of a partition that has no leader now, and otherwise none.</summary>
     public BrokerId LastLeader { get; init; } = BrokerId.None;
 
     /// <summary>Replicas whose storage has failed or is full, until their broker reports otherwise or registers again. They are not in
     /// sync and can't lead.</summary>
     public ImmutableArray<BrokerId> Offline { get; init; } = [];
 
-    /// <summary>The leader epoch of the last unclean election: records of earlier epochs that its leader does not have are lost. None:
-    /// there was no such election.</summary>
+    /// <summary>The leader epoch of the last unclean election, or none if there was no such election. Records of earlier epochs that the
+    /// elected leader does not have are lost.</summary>
     public Epoch UncleanEpoch { get; init; } = Epoch.None;
 
-    /// <summary>The partition refuses records with acks=all: it has no leader, or fewer than <c>min.insync.replicas</c>.</summary>
+    /// <summary>True if the partition refuses records with acks=all: it has no leader, or fewer in-sync replicas than
+    /// <c>min.insync.replicas</c>.</summary>
     public bool IsUnwritable => Leader.IsNone || !Elr.IsEmpty;
 
     public bool IsMoving => !Adding.IsEmpty || !Removing.IsEmpty;
@@ -64,11 +64,11 @@ internal sealed partial record PartitionImage(
     /// <summary>The replicas when the current reassignment is done.</summary>
     public ImmutableArray<BrokerId> Target => Replicas.RemoveRange(Removing);
 
-    /// <summary>No other replica is in sync, and this one leads or could be elected.</summary>
+    /// <summary>True if no other replica is in sync, and this replica leads or could be elected.</summary>
     public bool DependsOn(BrokerId replica) =>
         Isr.IsEmpty ? Elr.Contains(replica) || (Elr.IsEmpty && LastLeader == replica) : Isr is [var only] && only == replica;
 
-    /// <summary>A new partition: all replicas are in sync, as it has no records; the first replica leads.</summary>
+    /// <summary>Creates a partition. All replicas are in sync, because it has no records, and the first replica leads.</summary>
     public static PartitionImage New(int index, ImmutableArray<BrokerId> replicas) => New(index, replicas, replicas);
 
     /// <param name="isr">Replicas whose brokers run, in the order of <paramref name="replicas"/>.</param>
@@ -77,6 +77,6 @@ internal sealed partial record PartitionImage(
 }
 
 /// <summary>A replica that a leader proposes for the ISR.</summary>
-/// <param name="BrokerEpoch">The broker's registration when the replica last fetched (KIP-903): a broker that has started again since may
-/// have lost records. -1: not known, and not checked.</param>
+/// <param name="BrokerEpoch">The broker's epoch when the replica last fetched (KIP-903), because a broker that has restarted since may have
+/// lost records. The controller does not check the value -1, which means unknown.</param>
 internal readonly record struct InSyncReplica(BrokerId Broker, long BrokerEpoch);

@@ -30,8 +30,8 @@ internal sealed record CharClass(IReadOnlyList<CharClass.Part> Parts, bool IsNeg
 
     public static bool IsWord(int c) => c is (>= '0' and <= '9') or (>= 'A' and <= 'Z') or (>= 'a' and <= 'z') or '_';
 
-    /// <summary>Returns the set of <c>\d</c>, <c>\s</c> or <c>\w</c>, or its negation for the capital letter. Null: there is no such
-    /// set.</summary>
+    /// <summary>Returns the set of <c>\d</c>, <c>\s</c> or <c>\w</c>, its negation for the capital letter, or null for any other
+    /// letter.</summary>
     public static Part? OfPerl(char letter) => letter switch
     {
         'd' or 'D' => new Part(Posix("digit")!, letter == 'D'),

@@ -1,6 +1,6 @@
 namespace ActorBroker.Core.Patterns;
 
-/// <summary>A regular expression of a client, in the syntax that Kafka reads (RE2/J). It must match a whole text. Not
+/// <summary>A regular expression of a client, in the syntax that Kafka reads (RE2/J). It must match a whole text. This class is not
 /// thread-safe.</summary>
 /// <remarks>
 /// .NET's Regex gives some of these expressions another meaning, and it has no limit for its memory. This type builds Thompson's automaton
@@ -16,7 +16,7 @@ internal sealed class Pattern
     private const int MaxSteps = 50_000_000;
 
     /// <summary>Beyond these steps, each character of a text allows steps in proportion to the length of the expression. Only counted
-    /// repetitions can need more, by which a few bytes would cost as much as a long expression.</summary>
+    /// repetitions can need more; with them, a few bytes would cost as much as a long expression.</summary>
     private const int FreeSteps = 500_000, StepsPerSign = 8;
 
     private readonly int _stepsPerPosition;

@@ -7,14 +7,15 @@ internal abstract record PatternNode
 {
     public sealed record Character(CharClass Class) : PatternNode;
 
-    /// <param name="Holds">Gets the code points before and after a position; -1 is the start or the end of the text.</param>
+    /// <param name="Holds">The test, which gets the code points before and after a position. -1 is the start or the end of the
+    /// text.</param>
     public sealed record Assertion(Func<int, int, bool> Holds) : PatternNode;
 
     public sealed record Sequence(List<PatternNode> Items) : PatternNode;
 
     public sealed record Choice(List<PatternNode> Options) : PatternNode;
 
-    /// <param name="Max">Null: there is no limit.</param>
+    /// <param name="Max">The most repetitions, or null if there is no limit.</param>
     public sealed record Repetition(PatternNode Item, int Min, int? Max) : PatternNode;
 }
 
@@ -65,7 +66,7 @@ internal sealed class PatternParser(string text)
         return new(items);
     }
 
-    /// <returns>Null: no repetition follows. A brace that starts none is an ordinary character.</returns>
+    /// <returns>Null if no repetition follows. A brace that starts no repetition is an ordinary character.</returns>
     private (int Min, int? Max)? Repeats()
     {
         if (Take("*")) return (0, null);
@@ -86,7 +87,7 @@ internal sealed class PatternParser(string text)
         return value;
     }
 
-    /// <returns>Null: the parentheses only set flags.</returns>
+    /// <returns>Null if the parentheses only set flags.</returns>
     private PatternNode.Choice? Group(int depth)
     {
         var outer = _flags;

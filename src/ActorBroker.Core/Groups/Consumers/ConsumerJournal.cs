@@ -4,10 +4,10 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
-/// <summary>Writes a group of consumers to the log, and answers its members when the log has what the answers tell.</summary>
-/// <remarks>It appends one batch at a time. What changes meanwhile is in the next one, so many members that join at the same time need few
-/// appends. Records are made from the group's state when they are written; after a failure they are therefore simply written
-/// again.</remarks>
+/// <summary>Writes a group of consumers to the log, and answers its members only when the log has the state that the answers
+/// report.</summary>
+/// <remarks>The journal appends one batch at a time. Changes that occur meanwhile go into the next batch, so many members that join at once
+/// need few appends. It makes the records from the group's current state, so after a failure it simply writes them again.</remarks>
 internal sealed class ConsumerJournal(GroupContext context, IReadOnlyDictionary<string, ConsumerMember> members)
 {
     /// <summary>A larger subscription could not be written to the log, which would block the whole group.</summary>
@@ -26,23 +26,23 @@ internal sealed class ConsumerJournal(GroupContext context, IReadOnlyDictionary<
     /// <summary>The most records in one batch. It is reduced when the log refuses a batch as too large.</summary>
     private int _maxRecords = int.MaxValue;
 
-    /// <summary>The log has records of the group, or will have some.</summary>
+    /// <summary>True if the log has records of the group, or will have some.</summary>
     public bool IsStored { get; set; }
 
-    /// <summary>The log has all changes, and no caller waits for an answer.</summary>
+    /// <summary>True if the log has all changes, and no caller waits for an answer.</summary>
     public bool IsIdle => !_isAppending && HasAll && _replies.Count == 0;
 
     private bool HasAll => _changed.Count == 0 && _first.IsEmpty;
 
     public void Changed(ConsumerRecordKind kind, string? memberId = null) => _changed.Add((kind, memberId));
 
-    /// <summary>All records of the member have changed.</summary>
+    /// <summary>Marks all records of the member as changed.</summary>
     public void Changed(string memberId)
     {
         foreach (var kind in MemberRecords) Changed(kind, memberId);
     }
 
-    /// <summary>Records that delete all records of the group.</summary>
+    /// <summary>Returns the tombstones for all records of the group.</summary>
     public ImmutableArray<OffsetsRecord> Tombstones() =>
     [
         .. members.Keys.SelectMany(_ => MemberRecords, (id, kind) => new OffsetsRecord.ConsumerRecordDeleted(context.GroupId, kind, id)),
@@ -50,14 +50,14 @@ internal sealed class ConsumerJournal(GroupContext context, IReadOnlyDictionary<
         new OffsetsRecord.ConsumerRecordDeleted(context.GroupId, ConsumerRecordKind.Group, null),
     ];
 
-    /// <summary>A record that comes before those of this group, in the same batch.</summary>
+    /// <summary>Adds a record that comes before the records of this group, in the same batch.</summary>
     public void Prepend(OffsetsRecord record) => _first = _first.Add(record);
 
     /// <summary>Sends the reply when the log has all changes so far.</summary>
-    /// <param name="failed">The reply if the log refuses them.</param>
+    /// <param name="failed">Makes the reply for the case that the log refuses the changes.</param>
     public void Reply(Ticket to, GroupReply reply, Func<ErrorCode, GroupReply> failed) => _replies.Add((to, reply, failed));
 
-    /// <summary>Called after each input.</summary>
+    /// <summary>Appends the changes, or answers the callers if there are none. The group calls this method after each input.</summary>
     public void Flush()
     {
         if (_isAppending) return;

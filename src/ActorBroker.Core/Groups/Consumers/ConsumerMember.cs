@@ -12,40 +12,40 @@ internal sealed class ConsumerMember(string id, string? instanceId)
     /// <summary>The epoch of a static member whose process has left and may return (KIP-848).</summary>
     public const int AwayEpoch = -2;
 
-    /// <summary>Changes only when the process of a static member is restarted.</summary>
+    /// <summary>The member id. It changes only when the process of a static member restarts.</summary>
     public string Id { get; set; } = id;
 
-    /// <summary><c>group.instance.id</c>; null for a dynamic member.</summary>
+    /// <summary>The <c>group.instance.id</c>, or null for a dynamic member.</summary>
     public string? InstanceId { get; } = instanceId;
 
     public ConsumerMemberMetadata Metadata { get; set; } = new(instanceId, null, "", "", [], null, TimeSpan.Zero, null, null);
 
-    /// <summary>It has just joined, and <see cref="Metadata"/> does not have its subscription yet.</summary>
+    /// <summary>True if the member has just joined, and <see cref="Metadata"/> does not have its subscription yet.</summary>
     public bool IsNew { get; set; }
 
     /// <summary>The group's epoch to which the member has caught up.</summary>
     public int Epoch { get; set; }
 
-    /// <summary>The epoch before, which the member sends if it did not get the response with the last one.</summary>
+    /// <summary>The previous epoch, which the member sends if it did not receive the response with its current epoch.</summary>
     public int PreviousEpoch { get; set; }
 
     public ConsumerMemberState State { get; set; }
 
-    /// <summary>The partitions that it should have.</summary>
+    /// <summary>The partitions that the member should have.</summary>
     public HashSet<TopicIdPartition> Target { get; set; } = [];
 
-    /// <summary>The partitions that it has, each with the epoch since when.</summary>
+    /// <summary>The partitions that the member has, each with the epoch in which the member got it.</summary>
     public Dictionary<TopicIdPartition, int> Assigned { get; } = [];
 
-    /// <summary>Partitions that it must give up, and may still consume.</summary>
+    /// <summary>The partitions that the member must give up, and may still consume.</summary>
     public HashSet<TopicIdPartition> Revoking { get; } = [];
 
-    /// <summary>It was told to join again (classic protocol only), and has not done so yet.</summary>
+    /// <summary>True if the coordinator has asked this classic member to join again, and the member has not done so yet.</summary>
     public bool MustRejoin { get; set; }
 
     public bool IsAway => Epoch == AwayEpoch;
 
-    /// <summary>It uses the classic protocol: JoinGroup, SyncGroup and Heartbeat.</summary>
+    /// <summary>True if the member uses the classic protocol: JoinGroup, SyncGroup and Heartbeat.</summary>
     public bool IsClassic => Metadata.Classic is not null;
 
     public GroupTimer.Member SessionTimer => new(Id);
@@ -58,6 +58,6 @@ internal sealed class ConsumerMember(string id, string? instanceId)
     public CurrentAssignment ToAssignment() =>
         new(Epoch, PreviousEpoch, State, Assigned.ToTopics(), Revoking.ToTopics());
 
-    /// <summary>Its partitions in the encoding of classic clients.</summary>
+    /// <summary>The member's partitions in the encoding of classic clients.</summary>
     public byte[] AssignmentBytes(MetadataImage metadata) => ConsumerProtocol.WriteAssignment([.. Assigned.Keys.WithNames(metadata)]);
 }

@@ -24,7 +24,7 @@ internal sealed class ConsumerMembers : IReadOnlyCollection<ConsumerMember>
 
     public PartitionOwners Owners { get; }
 
-    /// <summary>Members or topics have changed since the last assignment.</summary>
+    /// <summary>True if members or topics have changed since the last assignment.</summary>
     public bool IsAssignmentDue { get; set; }
 
     public int Count => _members.Count;
@@ -34,7 +34,7 @@ internal sealed class ConsumerMembers : IReadOnlyCollection<ConsumerMember>
     public bool TryGetInstance(string instanceId, [NotNullWhen(true)] out ConsumerMember? member) =>
         _byInstance.TryGetValue(instanceId, out member);
 
-    /// <summary>Is this the id of a member, and for a static member that of its last process?</summary>
+    /// <summary>Finds a member by its id. For a static member, the id must be that of its latest process.</summary>
     public ErrorCode Find(string memberId, string? instanceId, out ConsumerMember? member)
     {
         if (instanceId is null) return TryGet(memberId, out member) ? ErrorCode.None : ErrorCode.UnknownMemberId;
@@ -57,7 +57,7 @@ internal sealed class ConsumerMembers : IReadOnlyCollection<ConsumerMember>
         return member;
     }
 
-    /// <param name="reason">Why the client has sent it.</param>
+    /// <param name="reason">The reason that the client gave.</param>
     public void Update(ConsumerMember member, ConsumerMemberMetadata metadata, string? reason = null)
     {
         var (last, isNew) = (member.Metadata, member.IsNew);
@@ -72,7 +72,7 @@ internal sealed class ConsumerMembers : IReadOnlyCollection<ConsumerMember>
     }
 
     /// <param name="change">What the member did, for the group's history.</param>
-    /// <param name="reason">Why, as the client says.</param>
+    /// <param name="reason">The reason that the client gave.</param>
     public void Remove(ConsumerMember member, string change, string? reason = null)
     {
         CancelTimers(member);
@@ -84,7 +84,7 @@ internal sealed class ConsumerMembers : IReadOnlyCollection<ConsumerMember>
         IsAssignmentDue = true;
     }
 
-    /// <summary>The process of a static member was restarted. The new one has an id of its own, and no partitions yet.</summary>
+    /// <summary>Gives a static member the id of its restarted process, which has no partitions yet.</summary>
     public void Replace(ConsumerMember member, string newId)
     {
         CancelTimers(member);
@@ -96,7 +96,7 @@ internal sealed class ConsumerMembers : IReadOnlyCollection<ConsumerMember>
         Restart(member);
     }
 
-    /// <summary>The member joins again, and has no partitions.</summary>
+    /// <summary>Resets a member that joins again and has no partitions.</summary>
     public void Restart(ConsumerMember member)
     {
         Owners.ReleaseAll(member);

@@ -9,11 +9,9 @@ namespace ActorBroker.Core.Groups.Consumers;
 /// The members of a group by KIP-848: the coordinator assigns the partitions, and each member reaches its part step by step, while the
 /// others go on. Members with the classic protocol can be in the same group.
 /// </summary>
-/// <remarks>
-/// The generation is the group's epoch: each assignment has a higher one (<see cref="TargetAssigner"/>). A partition has one owner
+/// <remarks>The generation is the group's epoch, which grows with each assignment (<see cref="TargetAssigner"/>). A partition has one owner
 /// (<see cref="PartitionOwners"/>). A member receives only what the log has (<see cref="ConsumerJournal"/>). Each member has a running
-/// session timer.
-/// </remarks>
+/// session timer.</remarks>
 internal sealed class ConsumerMembership : Membership
 {
     private readonly TargetAssigner _assigner;
@@ -51,7 +49,7 @@ internal sealed class ConsumerMembership : Membership
         members.Journal.IsStored = true;
         foreach (var (id, found) in stored.Members)
         {
-            if (found.Metadata is not { } metadata) continue; // Its other records have no use without this one.
+            if (found.Metadata is not { } metadata) continue; // The member's other records are useless without its metadata.
             var current = found.Assignment ?? new(0, 0, ConsumerMemberState.Stable, [], []);
             var member = new ConsumerMember(id, metadata.InstanceId)
             {
@@ -96,7 +94,7 @@ internal sealed class ConsumerMembership : Membership
 
     public override ImmutableArray<OffsetsRecord> Tombstones() => Members.Journal.Tombstones();
 
-    /// <summary>Like a classic group, in the clients' encoding, because many tools know only that one.</summary>
+    /// <summary>Describes the group like a classic group, in the clients' encoding, because many tools know only that encoding.</summary>
     public override GroupDescription Describe() => new(Context.GroupId, State, ProtocolType, _assigner.ChooseAssignor(),
     [
         .. Members.Select(
@@ -114,11 +112,11 @@ internal sealed class ConsumerMembership : Membership
             [.. member.Assigned.Keys.WithNames(Context.Metadata)], [.. member.Target.WithNames(Context.Metadata)], member.IsClassic)),
     ]);
 
-    /// <summary>Topics are named by their current names.</summary>
+    /// <summary>The topics to which the members subscribe, by their current names.</summary>
     public override Subscriptions Subscriptions() => new(Members.SelectMany(_assigner.TopicsOf).ToHashSet());
 
-    /// <summary>A member may commit for partitions that it has had since the epoch of the commit, and for those that it is about to give
-    /// up.</summary>
+    /// <summary>Accepts a commit in the member's epoch, and in an earlier epoch for partitions that the member has had since that
+    /// epoch.</summary>
     public override ErrorCode CheckCommit(GroupInput.CommitOffsets commit)
     {
         // Administrators, and consumers that assign partitions themselves, may commit while the group has no members.

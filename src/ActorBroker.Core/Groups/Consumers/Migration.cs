@@ -5,8 +5,8 @@ using ActorBroker.Protocol.Assignors;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
-/// <summary>Changes the protocol of a group while its members go on (KIP-848). The first member with the new protocol changes the group,
-/// and when the last one has left, the group is a classic one again.</summary>
+/// <summary>Changes the protocol of a group while its members keep consuming (KIP-848). The first member with the new protocol changes the
+/// group. When the last such member has left, the group is a classic group again.</summary>
 internal sealed class Migration(GroupContext context)
 {
     /// <returns>Why the client can't join the classic group, or null if it can.</returns>
@@ -36,16 +36,17 @@ internal sealed class Migration(GroupContext context)
         // A cooperative member may still have partitions that its last assignment does not have any more.
         foreach (var (member, partitions) in owned) members.Owners.Restore(member, [], partitions);
         foreach (var record in classic.IsStored ? classic.Tombstones() : []) members.Journal.Prepend(record);
-        classic.Die(); // Cancels the timers of its rebalances. Those of the members run on.
+        classic.Die(); // This cancels the timers of the classic rebalances. The members' timers keep running.
         return consumers;
     }
 
-    /// <summary>There are members, all use the classic protocol, and support the same assignor.</summary>
+    /// <summary>True if the policy allows it, and the group is idle and has only classic members, which support a common
+    /// assignor.</summary>
     public bool CanDowngrade(ConsumerMembership consumers) =>
         context.Settings.Consumers.CanDowngrade && consumers is { IsIdle: true, HasMembers: true }
         && consumers.Members.All(member => member.IsClassic) && CommonProtocol(consumers.Members) is not null;
 
-    /// <summary>One batch deletes the consumers' records and has the record of the classic group.</summary>
+    /// <summary>Makes a classic group. One batch deletes the consumers' records and stores the record of the classic group.</summary>
     public ClassicMembership Downgrade(ConsumerMembership consumers)
     {
         var members = consumers.Members;
@@ -57,7 +58,7 @@ internal sealed class Migration(GroupContext context)
         return classic;
     }
 
-    /// <returns>The new member, and what it had when it joined the last generation.</returns>
+    /// <returns>The new member, and the partitions that it owned when it joined the last generation.</returns>
     private (ConsumerMember Member, HashSet<TopicIdPartition> Owned) Add(ClassicMember classic, string protocol, ConsumerMembers members)
     {
         var subscription = ConsumerProtocol.ReadSubscription(

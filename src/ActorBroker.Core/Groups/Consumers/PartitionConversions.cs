@@ -21,8 +21,8 @@ internal static class PartitionConversions
     public static HashSet<TopicIdPartition> ToSet(this ImmutableArray<TopicPartitions> topics) =>
         [.. topics.SelectMany(topic => topic.Partitions, (topic, partition) => new TopicIdPartition(topic.Topic, partition))];
 
-    /// <summary>Each partition with the epoch since when a member has it.</summary>
-    /// <param name="unknown">The epoch if a record does not say.</param>
+    /// <summary>Returns each partition with the epoch in which the member got it.</summary>
+    /// <param name="unknown">The epoch to use if the record has none.</param>
     public static IEnumerable<(TopicIdPartition Partition, int Since)> WithEpochs(
         this ImmutableArray<TopicPartitions> topics, int unknown) =>
         topics.SelectMany(topic => topic.Partitions.Select((partition, i) => (
@@ -32,7 +32,7 @@ internal static class PartitionConversions
         [.. partitions.GroupBy(each => each.Topic, each => each.Partition)
             .Select(topic => new TopicPartitions(topic.Key, [.. topic.Order()]))];
 
-    /// <param name="assigned">Each with the epoch since when the member has it.</param>
+    /// <param name="assigned">The partitions, each with the epoch in which the member got it.</param>
     public static ImmutableArray<TopicPartitions> ToTopics(this Dictionary<TopicIdPartition, int> assigned) =>
     [
         .. assigned.GroupBy(each => each.Key.Topic).Select(topic =>

@@ -3,8 +3,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Groups.Consumers;
 
-/// <summary>Which member has each partition, and how partitions move to the members that should have them. A partition has one owner until
-/// that member has given it up, so no two members consume it at the same time.</summary>
+/// <summary>Tracks which member has each partition, and moves partitions to the members that should have them. A partition has one owner
+/// until that member has given it up, so no two members consume it at the same time.</summary>
 internal sealed class PartitionOwners(GroupContext context, ConsumerJournal journal)
 {
     private readonly Dictionary<TopicIdPartition, ConsumerMember> _owners = [];
@@ -14,11 +14,11 @@ internal sealed class PartitionOwners(GroupContext context, ConsumerJournal jour
 
     public bool AreChanging => _behind.Count > 0;
 
-    /// <summary>The member still has partitions to give up, or waits for partitions of other members.</summary>
+    /// <summary>True if the member still has partitions to give up, or waits for partitions of other members.</summary>
     public bool IsBehind(ConsumerMember member) => _behind.Contains(member);
 
     /// <summary>Restores what the member has. A partition that another member has already is left out.</summary>
-    /// <param name="assigned">Each with the epoch since when.</param>
+    /// <param name="assigned">The partitions, each with the epoch in which the member got it.</param>
     public void Restore(
         ConsumerMember member, IEnumerable<(TopicIdPartition Partition, int Since)> assigned, IEnumerable<TopicIdPartition> revoking)
     {
@@ -43,7 +43,7 @@ internal sealed class PartitionOwners(GroupContext context, ConsumerJournal jour
         Track(member);
     }
 
-    /// <summary>The member has left, or joins again without partitions.</summary>
+    /// <summary>Frees all partitions of a member that has left, or joins again without partitions.</summary>
     public void ReleaseAll(ConsumerMember member)
     {
         Release(member.Assigned.Keys);
@@ -53,7 +53,7 @@ internal sealed class PartitionOwners(GroupContext context, ConsumerJournal jour
         _behind.Remove(member);
     }
 
-    /// <summary>The member's process has ended, so the partitions that it should no longer have are free.</summary>
+    /// <summary>Frees the partitions that a member should no longer have, because its process has ended.</summary>
     public void ReleaseRest(ConsumerMember member)
     {
         var rest = member.Assigned.Keys.Where(partition => !member.Target.Contains(partition)).ToList();
@@ -68,8 +68,8 @@ internal sealed class PartitionOwners(GroupContext context, ConsumerJournal jour
 
     /// <summary>Brings a member closer to its target: first it gives up partitions, then it enters the group's epoch and gets the
     /// partitions that no other member has (KIP-848).</summary>
-    /// <param name="owned">The partitions that the member still has; null if it does not say.</param>
-    /// <returns><c>false</c>: the member waits for other members, or has all.</returns>
+    /// <param name="owned">The partitions that the member still has, or null if its request omits them.</param>
+    /// <returns>False if the member waits for other members, or has all its partitions.</returns>
     public bool Advance(ConsumerMember member, HashSet<TopicIdPartition>? owned)
     {
         var hasAdvanced = TryAdvance(member, owned);
@@ -84,7 +84,7 @@ internal sealed class PartitionOwners(GroupContext context, ConsumerJournal jour
         return hasAdvanced;
     }
 
-    /// <summary>Is there anything that the member would give up or get now?</summary>
+    /// <summary>True if the member would give up or get a partition now.</summary>
     public bool CanAdvance(ConsumerMember member) => _behind.Contains(member)
         && (member.Revoking.Count > 0
             || member.Assigned.Keys.Any(partition => !member.Target.Contains(partition))

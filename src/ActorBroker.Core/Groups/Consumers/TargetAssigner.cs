@@ -17,7 +17,7 @@ internal sealed class TargetAssigner(GroupContext context, ConsumerMembers membe
 
     public TopicPatterns Patterns { get; } = new();
 
-    /// <returns><c>false</c>: the change does not concern the group.</returns>
+    /// <returns>False if the change does not concern the group.</returns>
     public bool TopicsChanged(ImmutableArray<string> topics)
     {
         ImmutableArray<string> subscribed =
@@ -27,7 +27,7 @@ internal sealed class TargetAssigner(GroupContext context, ConsumerMembers membe
         return members.IsAssignmentDue = true;
     }
 
-    /// <param name="why">For the group's history.</param>
+    /// <param name="why">The reason for the group's history.</param>
     public void CheckAssignment(string why)
     {
         if (members.Count == 0 || (!members.IsAssignmentDue && HasRightPartitions())) return;
@@ -50,7 +50,7 @@ internal sealed class TargetAssigner(GroupContext context, ConsumerMembers membe
         else Assign();
     }
 
-    /// <summary>The assignor that most members want; the first configured one if none has a wish.</summary>
+    /// <summary>Returns the assignor that most members prefer, or the first configured assignor if no member has a preference.</summary>
     public string ChooseAssignor()
     {
         var available = context.Settings.Consumers.Assignors;
@@ -94,7 +94,7 @@ internal sealed class TargetAssigner(GroupContext context, ConsumerMembers membe
         Rack = member.Metadata.RackId,
     };
 
-    /// <summary>Do the members have all partitions of the topics to which they subscribe, and no others?</summary>
+    /// <summary>True if the members have all partitions of the topics to which they subscribe, and no others.</summary>
     private bool HasRightPartitions()
     {
         var subscriptions = members.Select(member => (member.Target, Topics: TopicsOf(member).ToHashSet())).ToList();

@@ -33,7 +33,7 @@ internal sealed class TopicPatterns
     /// <summary>The names of the topics that match.</summary>
     public IReadOnlySet<string> Match(string expression, MetadataImage image)
     {
-        // A record of another broker may have an expression that this one can't read.
+        // A record from another broker may have an expression that this broker can't read.
         if (!TryAdd(expression, image, out _)) return new HashSet<string>();
         var last = _matches[expression];
         if (ReferenceEquals(last.Image, image)) return last.Topics;
@@ -45,17 +45,17 @@ internal sealed class TopicPatterns
         }
         catch (PatternException)
         {
-            // The new names need too much time. The members keep the other topics.
+            // Matching the new names takes too long, so the members keep only their other topics.
         }
         _matches[expression] = new(image, topics);
         return topics;
     }
 
-    /// <summary>Does any expression match the name?</summary>
+    /// <summary>True if any expression matches the name.</summary>
     public bool IsMatch(string topic, MetadataImage image) =>
         _matches.Keys.ToList().Any(expression => Match(expression, image).Contains(topic));
 
-    /// <summary>Forgets all other expressions.</summary>
+    /// <summary>Removes the expressions that are not in <paramref name="used"/>.</summary>
     public void Keep(IReadOnlySet<string> used)
     {
         foreach (var expression in _matches.Keys.Where(each => !used.Contains(each)).ToList()) _matches.Remove(expression);

@@ -7,7 +7,7 @@ namespace ActorBroker.Core.Groups.Records;
 
 /// <summary>Reads and writes the parts of the records of consumer groups (KIP-848) that no declaration describes. All have version 0 and
 /// are flexible.</summary>
-/// <remarks>Fields that newer versions of Kafka add are tagged, and skipped.</remarks>
+/// <remarks>Newer versions of Kafka add only tagged fields, which the reader skips.</remarks>
 internal static class ConsumerGroupCodec
 {
     /// <summary>Reads the value of <see cref="OffsetsRecord.ConsumerGroupStored"/> and of

@@ -8,19 +8,19 @@ namespace ActorBroker.Core.Groups.Records;
 /// <summary>The records of a group of the consumer protocol (KIP-848). The numbers are the types of their keys.</summary>
 internal enum ConsumerRecordKind : short
 {
-    /// <summary><see cref="OffsetsRecord.ConsumerGroupStored"/>.</summary>
+    /// <summary>The kind of <see cref="OffsetsRecord.ConsumerGroupStored"/>.</summary>
     Group = 3,
 
-    /// <summary><see cref="OffsetsRecord.ConsumerMemberStored"/>.</summary>
+    /// <summary>The kind of <see cref="OffsetsRecord.ConsumerMemberStored"/>.</summary>
     Member = 5,
 
-    /// <summary><see cref="OffsetsRecord.TargetEpochStored"/>.</summary>
+    /// <summary>The kind of <see cref="OffsetsRecord.TargetEpochStored"/>.</summary>
     TargetEpoch = 6,
 
-    /// <summary><see cref="OffsetsRecord.TargetStored"/>.</summary>
+    /// <summary>The kind of <see cref="OffsetsRecord.TargetStored"/>.</summary>
     Target = 7,
 
-    /// <summary><see cref="OffsetsRecord.CurrentAssignmentStored"/>.</summary>
+    /// <summary>The kind of <see cref="OffsetsRecord.CurrentAssignmentStored"/>.</summary>
     CurrentAssignment = 8,
 }
 
@@ -28,8 +28,8 @@ internal enum ConsumerRecordKind : short
 [KafkaStructure(Flexible = "0+")]
 internal readonly partial record struct TopicPartitions(TopicId Topic, ImmutableArray<int> Partitions)
 {
-    /// <summary>For each partition the member epoch in which the member got it (KIP-1251). Exists only in
-    /// <see cref="CurrentAssignment"/>; default in records of Kafka before 4.3.</summary>
+    /// <summary>The member epoch in which the member got each partition (KIP-1251). Only <see cref="CurrentAssignment"/> has these epochs.
+    /// The array is default in records of Kafka before 4.3.</summary>
     [Tag(0), Codec(typeof(ConsumerGroupCodec))] public ImmutableArray<int> AssignmentEpochs { get; init; }
 
     /// <summary>Kafka also ignores the epochs if there is not one for each partition.</summary>
@@ -41,7 +41,7 @@ internal readonly partial record struct TopicPartitions(TopicId Topic, Immutable
 /// <param name="TopicRegex">An expression for the names of further topics.</param>
 /// <param name="RebalanceTimeout">The member's time to give up partitions.</param>
 /// <param name="Assignor">The assignor that the member prefers.</param>
-/// <param name="Classic">Null for a member that uses the consumer protocol.</param>
+/// <param name="Classic">The values of a classic member, or null for a member that uses the consumer protocol.</param>
 [KafkaStructure(Flexible = "0+")]
 internal sealed partial record ConsumerMemberMetadata(
     string? InstanceId,
@@ -54,7 +54,8 @@ internal sealed partial record ConsumerMemberMetadata(
     string? Assignor,
     [Tag(0), Codec(typeof(ConsumerGroupCodec))] ClassicMemberMetadata? Classic)
 {
-    /// <summary>Null without <see cref="TopicRegex"/>, which matches only topics that this user may describe.</summary>
+    /// <summary>The user whose rights limit the member's topics. It is null if there are no ACLs and the member has no
+    /// <see cref="TopicRegex"/>.</summary>
     [Tag(1000), Codec(typeof(ConsumerGroupCodec))] public KafkaPrincipal? Principal { get; init; }
 }
 
@@ -63,7 +64,7 @@ internal sealed partial record ConsumerMemberMetadata(
 internal sealed partial record ClassicMemberMetadata(
     [Codec(typeof(KafkaTimes))] TimeSpan SessionTimeout, ImmutableArray<MemberProtocol> Protocols);
 
-/// <param name="PreviousMemberEpoch">Also accepted from the member, because it may not have received the response with its new
+/// <param name="PreviousMemberEpoch">An epoch that the coordinator also accepts, because the member may not have received its new
 /// epoch.</param>
 /// <param name="Assigned">The partitions that the member may use.</param>
 /// <param name="Revoking">The partitions that the member must give up, and has not acknowledged yet.</param>

@@ -19,14 +19,14 @@ internal static class OffsetsRecordCodec
     private const short GroupKey = 2;
     private const short ShareGroupKey = 11;
 
-    /// <summary>Kafka ignores keys that it does not know, and is far from using this one.</summary>
+    /// <summary>Kafka ignores keys that it does not know, and its own key types are far below this number.</summary>
     private const short HistoryKey = 1000;
 
     /// <summary>The versions of offsets and classic groups. Only an offset with its own expiry time needs version 1, and only a member
     /// with a user needs the tagged fields of version 4.</summary>
     private const short WithExpiry = 1, Plain = 3, WithTags = 4;
 
-    /// <returns>The value is null for a tombstone.</returns>
+    /// <returns>The key and the value. The value is null for a tombstone.</returns>
     public static (byte[] Key, byte[]? Value) Write(OffsetsRecord record) => record switch
     {
         OffsetsRecord.OffsetCommitted(var group, var partition, var offset) =>
@@ -56,8 +56,8 @@ internal static class OffsetsRecordCodec
         _ => throw new ArgumentException($"{record} has no format.", nameof(record)),
     };
 
-    /// <param name="hasValue"><c>false</c>: the record is a tombstone.</param>
-    /// <returns>Null for another type of key.</returns>
+    /// <param name="hasValue">False if the record is a tombstone.</param>
+    /// <returns>The record, or null for an unknown type of key.</returns>
     /// <exception cref="WireException">The key or the value is malformed.</exception>
     public static OffsetsRecord? Read(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, bool hasValue)
     {
@@ -127,7 +127,7 @@ internal static class OffsetsRecordCodec
         wire.String(group, flexible: false);
     });
 
-    /// <param name="member">Null only for a kind of record that the group has once.</param>
+    /// <param name="member">The member id. It is null only for a kind of record that a group has once.</param>
     private static byte[] KeyOf(string group, ConsumerRecordKind kind, string? member = null) => ToBytes(wire =>
     {
         wire.Int16((short)kind);
