@@ -4,7 +4,7 @@ namespace ActorBroker.Core;
 /// ticket.</summary>
 internal readonly record struct Ticket(long Value)
 {
-    /// <summary>No caller waits for an answer.</summary>
+    /// <summary>The ticket for the case that no caller waits for an answer.</summary>
     public static readonly Ticket None;
 
     public bool IsNone => Value == 0;

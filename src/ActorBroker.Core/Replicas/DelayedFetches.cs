@@ -23,7 +23,7 @@ internal sealed class DelayedFetches
         }
     }
 
-    /// <summary>Reports bytes that can be read from now on: by fetches that read to the log end, or by the others.</summary>
+    /// <summary>Reports newly readable bytes, either to the fetches that read to the log end, or to the other fetches.</summary>
     public void Progress(bool toLogEnd, long bytes, Queue<ReplicaEffect> effects)
     {
         for (var i = 0; i < _delayed.Count; i++)
@@ -31,7 +31,7 @@ internal sealed class DelayedFetches
                 effects.Enqueue(new(ReplicaEffectKind.FetchProgress, _delayed[i].Fetch, ErrorCode.None, bytes));
     }
 
-    /// <summary>All fetches read again and no longer wait.</summary>
+    /// <summary>Makes all fetches read again, and ends their wait.</summary>
     public void ReadAgain(Queue<ReplicaEffect> effects)
     {
         foreach (var delayed in _delayed) effects.Enqueue(new(ReplicaEffectKind.FetchAgain, delayed.Fetch, ErrorCode.None, 0));

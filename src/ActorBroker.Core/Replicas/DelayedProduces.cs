@@ -9,7 +9,7 @@ internal sealed class DelayedProduces
 
     private readonly Queue<Delayed> _queue = new();
 
-    /// <summary>No produce has an earlier deadline; <see cref="TimeSpan.MaxValue"/> without produces.</summary>
+    /// <summary>A time at or before the earliest deadline, or <see cref="TimeSpan.MaxValue"/> if no produce waits.</summary>
     public TimeSpan NextDeadline { get; private set; } = TimeSpan.MaxValue;
 
     public void Add(Ticket produce, Offset end, TimeSpan deadline)

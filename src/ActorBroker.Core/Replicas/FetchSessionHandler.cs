@@ -2,8 +2,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Replicas;
 
-/// <summary>The follower's side of a fetch session (KIP-227): a request names only the partitions that have changed since the
-/// last one.</summary>
+/// <summary>The follower's side of a fetch session (KIP-227). A request names only the partitions that have changed since the last
+/// request.</summary>
 internal sealed class FetchSessionHandler
 {
     private readonly record struct Position(Epoch LeaderEpoch, Offset FetchOffset, Epoch LastFetchedEpoch, Offset LogStart, Offset Cleaned)
@@ -15,10 +15,10 @@ internal sealed class FetchSessionHandler
     /// <summary>The partitions of the session, as the leader knows them.</summary>
     private readonly Dictionary<(TopicId Topic, int Index), Position> _sent = [];
 
-    /// <summary>0: there is no session yet.</summary>
+    /// <summary>The session id, or 0 if there is no session yet.</summary>
     public int Id { get; private set; }
 
-    /// <summary>Session epoch of the next request; 0 asks for a new session.</summary>
+    /// <summary>The session epoch of the next request. 0 asks for a new session.</summary>
     public int Epoch { get; private set; }
 
     /// <summary>Prepares a request that fetches exactly the partitions in <paramref name="wanted"/>.</summary>
@@ -39,7 +39,7 @@ internal sealed class FetchSessionHandler
             changed.Add(partition);
         }
         if (_sent.Count == keys.Count) return;
-        foreach (var key in _sent.Keys) // Removing during the walk is allowed.
+        foreach (var key in _sent.Keys) // A dictionary allows removals during an enumeration.
         {
             if (keys.Contains(key)) continue;
             if (Id != 0) forgotten.Add(key);
@@ -47,8 +47,8 @@ internal sealed class FetchSessionHandler
         }
     }
 
-    /// <summary>The leader has responded.</summary>
-    /// <param name="id">0: the leader keeps no session, so the next request names all partitions.</param>
+    /// <summary>Notes the leader's response.</summary>
+    /// <param name="id">The session id, or 0 if the leader keeps no session. The next request then names all partitions.</param>
     public void Responded(int id)
     {
         if (id == 0) Reset();

@@ -12,19 +12,19 @@ internal sealed class FollowedPartition(TopicId topic, int index, Epoch leaderEp
     /// <summary>The leader epoch that the follower knows.</summary>
     public Epoch LeaderEpoch { get; } = leaderEpoch;
 
-    /// <summary>Log end offset of the follower.</summary>
+    /// <summary>The log end offset of the follower.</summary>
     public Offset FetchOffset { get; internal set; } = fetchOffset;
 
-    /// <summary>Epoch of the follower's last record, with which the leader compares the logs (KIP-595).</summary>
+    /// <summary>The epoch of the follower's last record, with which the leader compares the logs (KIP-595).</summary>
     public Epoch LastFetchedEpoch { get; internal set; } = lastFetchedEpoch;
 
-    /// <summary>Log start offset of the follower.</summary>
+    /// <summary>The log start offset of the follower.</summary>
     public Offset LogStart { get; set; } = Offset.Zero;
 
     /// <summary>The follower has compacted its log up to this offset.</summary>
     public Offset CleanedUpTo { get; set; }
 
-    /// <summary>Not fetched while the broker is above its quota (<see cref="RateQuota"/>).</summary>
+    /// <summary>True if the broker does not fetch this partition while it is above its quota (<see cref="RateQuota"/>).</summary>
     public bool IsThrottled { get; set; }
 
     internal FetchPhase Phase { get; set; }
@@ -38,10 +38,10 @@ internal sealed class FollowedPartition(TopicId topic, int index, Epoch leaderEp
 
 internal enum FetchPhase : byte
 {
-    /// <summary>Can be part of the next request.</summary>
+    /// <summary>The partition can be part of the next request.</summary>
     Ready,
 
-    /// <summary>Part of the request in flight.</summary>
+    /// <summary>The partition is part of the request in flight.</summary>
     InFlight,
 
     /// <summary>The replica is processing the response.</summary>
@@ -51,18 +51,18 @@ internal enum FetchPhase : byte
 /// <summary>What a follower must do with the leader's response for one partition.</summary>
 internal enum FetchOutcome : byte
 {
-    /// <summary>Ignore the response: the follower has a newer fetch position.</summary>
+    /// <summary>The follower ignores the response, because it has a newer fetch position.</summary>
     Outdated,
 
-    /// <summary>Append the records, if any, and take over high watermark and log start.</summary>
+    /// <summary>The follower appends the records, if any, and adopts the high watermark and the log start.</summary>
     Append,
 
-    /// <summary>Truncate the log: it diverges from the leader's before the fetch offset.</summary>
+    /// <summary>The follower truncates its log, which diverges from the leader's log before the fetch offset.</summary>
     Truncate,
 
     /// <summary>The fetch offset is outside of the leader's log.</summary>
     OutOfRange,
 
-    /// <summary>Fetch again later. If the leader has changed, new metadata will arrive.</summary>
+    /// <summary>The follower fetches again later. If the leader has changed, new metadata will arrive.</summary>
     Retry,
 }

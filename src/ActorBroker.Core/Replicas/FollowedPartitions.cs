@@ -6,21 +6,21 @@ namespace ActorBroker.Core.Replicas;
 /// The partitions that this broker copies from one other broker: which of them the next Fetch request names, and what a response
 /// means. One request is in flight at a time. A partition with an error backs off alone.
 /// </summary>
-/// <param name="maxBackoff"><c>replica.fetch.backoff.ms</c>.</param>
+/// <param name="maxBackoff">The value of <c>replica.fetch.backoff.ms</c>.</param>
 internal sealed class FollowedPartitions(TimeSpan maxBackoff)
 {
-    /// <summary>Short, because a leader that was elected a moment ago may not know it yet.</summary>
+    /// <summary>The first backoff is short, because a leader that was elected a moment ago may not know it yet.</summary>
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(20);
 
     private static readonly TimeSpan MaxThrottle = TimeSpan.FromMilliseconds(500);
 
     private readonly Dictionary<(TopicId Topic, int Index), FollowedPartition> _byId = [];
 
-    /// <summary>In the order of the requests. A partition that got records moves to the end, so that no partition
+    /// <summary>The partitions in the order of the requests. A partition that got records moves to the end, so that no partition
     /// starves.</summary>
     private readonly LinkedList<FollowedPartition> _order = [];
 
-    /// <summary>When the next partition ends its backoff; <see cref="TimeSpan.MaxValue"/>: none waits.</summary>
+    /// <summary>The time at which the next partition ends its backoff, or <see cref="TimeSpan.MaxValue"/> if no partition waits.</summary>
     public TimeSpan NextRetry
     {
         get
@@ -56,7 +56,7 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
             if (partition.Phase != FetchPhase.Ready || partition.RetryAt > now) continue;
             if (partition.IsThrottled && throttle > TimeSpan.Zero)
             {
-                // Checked again soon, because the quota may change.
+                // The fetcher checks again soon, because the quota may change.
                 partition.RetryAt = now + (throttle < MaxThrottle ? throttle : MaxThrottle);
                 continue;
             }
@@ -65,9 +65,8 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
         }
     }
 
-    /// <summary>The leader has responded for one partition. After <see cref="FetchOutcome.Append"/>, Truncate and OutOfRange the
-    /// partition is fetched again when the replica has processed the response: <see cref="Processed"/> or
-    /// <see cref="Failed"/>.</summary>
+    /// <summary>Handles the leader's response for one partition. After <see cref="FetchOutcome.Append"/>, Truncate and OutOfRange, the
+    /// partition is fetched again when the replica has processed the response (<see cref="Processed"/> or <see cref="Failed"/>).</summary>
     public FetchOutcome Responded(FollowedPartition partition, ErrorCode error, bool isDiverging, bool hasRecords, TimeSpan now)
     {
         if (partition.Phase != FetchPhase.InFlight || !IsCurrent(partition)) return FetchOutcome.Outdated;
@@ -87,13 +86,13 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
             : FetchOutcome.Append;
     }
 
-    /// <summary>The request has failed, or the response does not name this partition.</summary>
+    /// <summary>Notes that the request has failed, or that the response does not name this partition.</summary>
     public static void NotResponded(FollowedPartition partition)
     {
         if (partition.Phase == FetchPhase.InFlight) partition.Phase = FetchPhase.Ready;
     }
 
-    /// <summary>The replica has processed the response. The next fetch starts at its new position.</summary>
+    /// <summary>Notes that the replica has processed the response. The next fetch starts at the replica's new position.</summary>
     public void Processed(FollowedPartition partition, Offset fetchOffset, Epoch lastFetchedEpoch)
     {
         if (!IsCurrent(partition)) return;
@@ -101,7 +100,7 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
         (partition.FetchOffset, partition.LastFetchedEpoch, partition.Failures) = (fetchOffset, lastFetchedEpoch, 0);
     }
 
-    /// <summary>The replica could not process the response.</summary>
+    /// <summary>Notes that the replica could not process the response, and backs off.</summary>
     public void Failed(FollowedPartition partition, Offset fetchOffset, Epoch lastFetchedEpoch, TimeSpan now)
     {
         if (!IsCurrent(partition)) return;

@@ -3,7 +3,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Replicas;
 
 /// <summary>What a leader knows of one follower from its fetches in this leader epoch.</summary>
-/// <param name="now">A new follower has the full lag time to catch up.</param>
+/// <param name="now">The present time. A new follower has the full lag time to catch up.</param>
 internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
 {
     private Offset _leaderEndAtLastFetch = Offset.None;
@@ -14,16 +14,16 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
 
     public bool InSync { get; private set; }
 
-    /// <summary>The leader has proposed it for the ISR. The controller may already have accepted that.</summary>
+    /// <summary>True if the leader has proposed this follower for the ISR. The controller may already have accepted that.</summary>
     public bool IsProposed { get; set; }
 
-    /// <summary>The controller would refuse this follower for the ISR, because its disk has failed or is full.</summary>
+    /// <summary>True if the controller would refuse this follower for the ISR, because its disk has failed or is full.</summary>
     public bool IsOffline { get; set; }
 
-    /// <summary>Broker epoch of the newest fetch; -1: not known.</summary>
+    /// <summary>The broker epoch of the newest fetch, or -1 if it is unknown.</summary>
     public long BrokerEpoch { get; private set; } = -1;
 
-    /// <summary>Log end offset; <see cref="Offset.None"/> until the first fetch.</summary>
+    /// <summary>The follower's log end offset, or <see cref="Offset.None"/> while it is unknown, as before the first fetch.</summary>
     public Offset LogEnd { get; private set; } = Offset.None;
 
     public Offset LogStart { get; private set; } = Offset.None;
@@ -31,7 +31,7 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
     /// <summary>The follower has compacted its log up to this offset. It is 0 until the follower reports another offset.</summary>
     public Offset CleanedUpTo { get; set; }
 
-    /// <summary>The controller has decided on the ISR.</summary>
+    /// <summary>Applies the controller's decision on the ISR.</summary>
     public void SetInSync(bool isInSync)
     {
         // A follower that leaves the ISR may have lost records, so its position is unknown until it fetches again.
@@ -39,8 +39,9 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
         (InSync, IsProposed) = (isInSync, false);
     }
 
-    /// <summary>The controller has refused a proposal. A follower in it must fetch again before the next one. Otherwise a broker that has
-    /// restarted and does not reach the leader would be in each proposal, and no other change of the ISR would be accepted.</summary>
+    /// <summary>Notes that the controller has refused a proposal. A proposed follower must fetch again before the next proposal. Otherwise
+    /// a broker that has restarted and does not reach the leader would be in each proposal, and the controller would accept no other change
+    /// of the ISR.</summary>
     public void Refused()
     {
         if (IsProposed) LogEnd = Offset.None;

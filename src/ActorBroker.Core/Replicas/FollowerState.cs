@@ -13,14 +13,14 @@ internal sealed class FollowerState : ReplicaState
     internal FollowerState(ReplicaState previous, PartitionImage image, Offset logEnd)
         : base(previous, image.LeaderEpoch, logEnd) => Leader = image.Leader;
 
-    /// <summary><see cref="BrokerId.None"/> while the partition has no leader.</summary>
+    /// <summary>The leader, or <see cref="BrokerId.None"/> while the partition has no leader.</summary>
     public BrokerId Leader { get; }
 
     /// <summary>Returns whether a fetch response still fits: the follower sent the request in this leader epoch, and its log ends
     /// where it did then.</summary>
     public bool Expects(Epoch leaderEpoch, Offset from) => leaderEpoch == LeaderEpoch && from == LogEnd;
 
-    /// <summary>The log grew by records of the leader.</summary>
+    /// <summary>Notes that the log has grown by records of the leader.</summary>
     public void Appended(Offset end, Offset leaderHighWatermark, int bytes)
     {
         AddRecords(end, bytes);
@@ -31,8 +31,8 @@ internal sealed class FollowerState : ReplicaState
     /// then delete its log and copy it again.</summary>
     /// <param name="leader">The bounds of the leader's response.</param>
     /// <param name="ownRemovedBelow">This log was copied or compacted without the tombstones below this offset.</param>
-    /// <param name="hasOpenTransaction">Replicas keep different records of a committed transaction, so only the leader from which the
-    /// follower has just copied these records is sure to have their marker.</param>
+    /// <param name="hasOpenTransaction">True if this log has an open transaction. Replicas keep different records of a committed
+    /// transaction, so only the leader from which the follower has just copied these records is sure to have their marker.</param>
     /// <remarks>The leader waits for all replicas before it removes anything. So this happens only to a log that was not a replica then:
     /// the replica was moved away and back while its broker was down, or its first copy was interrupted. A member of the ISR has all
     /// records below the bound.</remarks>
@@ -40,7 +40,7 @@ internal sealed class FollowerState : ReplicaState
         LogStart < LogEnd && LogEnd < leader.RemovedBelow && _acceptedRemovals < leader.RemovedBelow
         && (ownRemovedBelow < leader.RemovedBelow || hasOpenTransaction);
 
-    /// <summary>The follower continues its log with a response that has these bounds.</summary>
+    /// <summary>Notes that the follower continues its log with a response that has these bounds.</summary>
     public void Accept(CompactionBounds leader) => (CleanedByOthers, _acceptedRemovals) = (leader.RemovableBelow, leader.RemovedBelow);
 
     /// <summary>Returns where to truncate the log when it diverges from the leader's (KIP-101, KIP-279, KIP-595). After that the
@@ -56,20 +56,20 @@ internal sealed class FollowerState : ReplicaState
     {
         // The leader has no epochs to compare. The records below the high watermark are committed.
         if (leaderEpoch.IsNone || leaderEnd.IsNone) return HighWatermark;
-        // This log has no epochs to compare. A smaller truncation might change nothing, and the next fetch would end here again.
+        // This log has no epochs to compare. A smaller truncation might change nothing, and the next fetch would diverge again.
         if (ownEpoch.IsNone || ownEnd.IsNone) return LogStart;
-        // The leader does not have what follows the earlier epoch here. The next fetch compares that epoch.
+        // The leader does not have the records that follow the earlier epoch in this log. The next fetch compares that epoch.
         if (ownEpoch != leaderEpoch) return Offset.Min(ownEnd, LogEnd);
         return Offset.Min(Offset.Min(leaderEnd, ownEnd), LogEnd);
     }
 
-    /// <summary>The log was truncated to <paramref name="end"/>.</summary>
+    /// <summary>Notes that the log was truncated to <paramref name="end"/>.</summary>
     public void Truncated(Offset end)
     {
         Invariant.Holds(end <= LogEnd);
         ReplaceLog(Offset.Min(LogStart, end), end, Offset.Min(HighWatermark, end));
     }
 
-    /// <summary>All records were deleted, and the follower copies the leader's log from its start.</summary>
+    /// <summary>Notes that all records were deleted, and that the follower copies the leader's log from its start.</summary>
     public void Restarted(Offset start) => ReplaceLog(start, start, start);
 }

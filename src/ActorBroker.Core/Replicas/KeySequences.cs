@@ -4,9 +4,9 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Replicas;
 
-/// <summary>Decides a leader's conditional appends by the last sequence numbers of the keys that were used lately. Pure.</summary>
-/// <remarks>A known key has its number at the end of the log, staged batches included. The shell finds the other keys in the key index.
-/// That has only written batches, so the shell calls <see cref="Clear"/> only while none is staged.</remarks>
+/// <summary>Decides a leader's conditional appends by the last sequence numbers of recently used keys. This class does no I/O.</summary>
+/// <remarks>A known key has its number at the end of the log, staged batches included. The shell finds the other keys in the key index. The
+/// index has only written batches, so the shell calls <see cref="Clear"/> only while no batch is staged.</remarks>
 internal sealed class KeySequences
 {
     private readonly Dictionary<UInt128, long> _last = [];
@@ -28,9 +28,9 @@ internal sealed class KeySequences
     }
 
     /// <summary>Checks the records of a batch in order, and counts their numbers if all conditions hold.</summary>
-    /// <param name="conditions">None of their keys is unknown.</param>
+    /// <param name="conditions">The conditions of the batch. All their keys must be known.</param>
     /// <param name="baseOffset">The offset that the batch's first record would get.</param>
-    /// <returns>The first record whose condition does not hold. Then nothing has changed.</returns>
+    /// <returns>The error for the first record whose condition does not hold. After an error, nothing has changed.</returns>
     public BatchError Accept(ReadOnlySpan<KeyCondition> conditions, Offset baseOffset)
     {
         _undo.Clear();

@@ -17,9 +17,9 @@ internal sealed class LeaderState : ReplicaState
     private readonly DelayedProduces _produces = new();
     private readonly List<Ticket> _expired = [];
 
-    /// <summary>The replicas that a reassignment adds. They don't count for <see cref="HasMinInSync"/>, so that a partition with too few
-    /// replicas takes records while it gets more. It is 0 while there are eligible leader replicas, which must have all committed
-    /// records.</summary>
+    /// <summary>The number of replicas that a reassignment adds. They don't count for <see cref="HasMinInSync"/>, so that a partition with
+    /// too few replicas accepts records while it gets more. The number is 0 while there are eligible leader replicas, which must have all
+    /// committed records.</summary>
     private int _adding;
 
     internal LeaderState(ReplicaState previous, PartitionImage image, Offset logEnd, int minInSync, TimeSpan now)
@@ -33,19 +33,19 @@ internal sealed class LeaderState : ReplicaState
     /// <summary>Where the log ended when this leader epoch began. A follower must have these records to join the ISR.</summary>
     public Offset EpochStart { get; }
 
-    /// <summary>Partition epoch of the known replicas and ISR.</summary>
+    /// <summary>The partition epoch of the known replicas and ISR.</summary>
     public int PartitionEpoch { get; private set; } = -1;
 
-    /// <summary><c>min.insync.replicas</c>.</summary>
+    /// <summary>The value of <c>min.insync.replicas</c>.</summary>
     public int MinInSync { get; private set; }
 
-    /// <summary>All replicas, the leader included.</summary>
+    /// <summary>The number of replicas, the leader included.</summary>
     public int ReplicaCount => _followers.Count + 1;
 
-    /// <summary>Size of the ISR, the leader included.</summary>
+    /// <summary>The size of the ISR, the leader included.</summary>
     public int IsrCount { get; private set; }
 
-    /// <summary>The ISR is large enough for acks=all. If the partition has fewer replicas than <c>min.insync.replicas</c>, all of
+    /// <summary>True if the ISR is large enough for acks=all. If the partition has fewer replicas than <c>min.insync.replicas</c>, all of
     /// them are enough.</summary>
     public bool HasMinInSync => IsrCount >= Math.Min(MinInSync, ReplicaCount - _adding);
 
@@ -57,8 +57,8 @@ internal sealed class LeaderState : ReplicaState
 
     public override TimeSpan NextDeadline => _produces.NextDeadline;
 
-    /// <summary>Takes over replicas and ISR, if they are newer and of the same leader epoch.</summary>
-    /// <returns>Whether they were.</returns>
+    /// <summary>Adopts the replicas and the ISR, if they are newer and of the same leader epoch.</summary>
+    /// <returns>True if the leader has adopted them.</returns>
     public bool Update(PartitionImage image, TimeSpan now)
     {
         if (image.LeaderEpoch != LeaderEpoch || image.Leader != Self || image.PartitionEpoch <= PartitionEpoch) return false;
@@ -73,7 +73,7 @@ internal sealed class LeaderState : ReplicaState
         AdvanceHighWatermark();
     }
 
-    /// <summary>The log grew by one batch, or by several that were written together.</summary>
+    /// <summary>Notes that the log has grown by one batch, or by several batches that were written together.</summary>
     public void Appended(Offset end, int bytes)
     {
         AddRecords(end, bytes);
@@ -105,8 +105,8 @@ internal sealed class LeaderState : ReplicaState
 
     /// <summary>A follower fetches from <paramref name="end"/>, so it has the records before that offset. The caller must have
     /// checked first that the logs do not diverge.</summary>
-    /// <param name="start">Log start offset of the follower.</param>
-    /// <param name="brokerEpoch">Broker epoch of the follower; -1: not known.</param>
+    /// <param name="start">The log start offset of the follower.</param>
+    /// <param name="brokerEpoch">The broker epoch of the follower, or -1 if it is unknown.</param>
     /// <returns><see cref="ErrorCode.UnknownTopicOrPartition"/> if the broker has no replica of this partition,
     /// <see cref="ErrorCode.StaleBrokerEpoch"/> if it sent the request before its last restart.</returns>
     public ErrorCode FollowerFetched(BrokerId id, Offset end, Offset start, TimeSpan now, long brokerEpoch = -1)
@@ -120,7 +120,8 @@ internal sealed class LeaderState : ReplicaState
         return ErrorCode.None;
     }
 
-    /// <summary>A follower whose fetch <see cref="FollowerFetched"/> has accepted has compacted its log up to this offset.</summary>
+    /// <summary>Notes that a follower has compacted its log up to this offset. <see cref="FollowerFetched"/> must have accepted its
+    /// fetch.</summary>
     public void FollowerCleaned(BrokerId id, Offset upTo)
     {
         if (Find(id) is not { } follower || follower.CleanedUpTo == upTo) return;
@@ -128,9 +129,9 @@ internal sealed class LeaderState : ReplicaState
         FindCleanedByOthers();
     }
 
-    /// <summary>Proposes an ISR without the followers that lag, and with those that have caught up; null if the ISR is
-    /// right.</summary>
-    /// <param name="maxLag"><c>replica.lag.time.max.ms</c>.</param>
+    /// <summary>Proposes an ISR without the followers that lag, and with those that have caught up. Returns null if the ISR is right, or
+    /// another proposal is pending.</summary>
+    /// <param name="maxLag">The value of <c>replica.lag.time.max.ms</c>.</param>
     /// <param name="isActive">Whether the broker is registered and not fenced. The controller refuses others.</param>
     /// <param name="isSilent">Whether the broker has stopped sending fetches. Such a follower may not lag at all.</param>
     public IsrProposal? ProposeIsr(TimeSpan now, TimeSpan maxLag, Func<BrokerId, bool> isActive, Func<BrokerId, bool>? isSilent = null)
@@ -149,7 +150,7 @@ internal sealed class LeaderState : ReplicaState
         foreach (var follower in _followers)
         {
             if (follower.IsProposed) isr.Add(new InSyncReplica(follower.Id, follower.BrokerEpoch));
-            // Without the broker epoch: if this follower has restarted meanwhile, the controller still accepts the other changes.
+            // The entry has no broker epoch, so the controller still accepts the other changes if this follower has restarted.
             else if (follower.InSync && !Lags(follower)) isr.Add(new InSyncReplica(follower.Id, -1));
         }
         return PendingProposal = new IsrProposal(LeaderEpoch, PartitionEpoch, isr.DrainToImmutable());
@@ -158,7 +159,7 @@ internal sealed class LeaderState : ReplicaState
             follower.Lags(LogEnd, now, maxLag) || (follower.LogEnd < LogEnd && isSilent?.Invoke(follower.Id) == true);
     }
 
-    /// <summary>The controller has answered a proposal. The new ISR itself comes with <see cref="Update"/>.</summary>
+    /// <summary>Handles the controller's answer to a proposal. The new ISR itself comes with <see cref="Update"/>.</summary>
     /// <returns>Whether the same proposal must be sent again, because its outcome is unknown.</returns>
     public bool ProposalAnswered(IsrProposal proposal, ErrorCode error)
     {
@@ -183,8 +184,8 @@ internal sealed class LeaderState : ReplicaState
 
     /// <summary>Returns the replica from which a consumer in this rack should read (KIP-392): one of the ISR that has the
     /// offset.</summary>
-    /// <param name="rackOf">The rack of each active broker; null for others.</param>
-    /// <returns><see cref="BrokerId.None"/>: the consumer reads from the leader.</returns>
+    /// <param name="rackOf">Returns the rack of an active broker, and null for other brokers.</param>
+    /// <returns>The replica, or <see cref="BrokerId.None"/> if the consumer should read from the leader.</returns>
     public BrokerId PreferredReadReplica(string rack, Offset from, Func<BrokerId, string?> rackOf)
     {
         if (rack.Length == 0 || rackOf(Self) == rack) return BrokerId.None;
@@ -247,6 +248,6 @@ internal sealed class LeaderState : ReplicaState
 }
 
 /// <summary>The ISR that a leader proposes to the controller (AlterPartition).</summary>
-/// <param name="PartitionEpoch">The newest that the leader knows. The controller refuses the proposal if it has a newer
-/// one.</param>
+/// <param name="PartitionEpoch">The newest partition epoch that the leader knows. The controller refuses the proposal if it has a newer
+/// epoch.</param>
 internal sealed record IsrProposal(Epoch LeaderEpoch, int PartitionEpoch, ImmutableArray<InSyncReplica> Isr);

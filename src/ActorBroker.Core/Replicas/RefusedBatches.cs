@@ -13,13 +13,13 @@ namespace ActorBroker.Core.Replicas;
 /// but not always: when a request to the previous leader times out or its connection breaks, the request counts as finished
 /// before its records are queued again, and meanwhile the next batch can be sent to the new leader.</para>
 /// </summary>
-/// <remarks>The number of producers and the time are limited. After that a gap is an error as any other. Time is time since some
-/// start.</remarks>
+/// <remarks>The number of producers and the time are limited. Beyond these limits, a gap is an ordinary error. All times are since one
+/// fixed start.</remarks>
 internal sealed class RefusedBatches
 {
     private const int MaxProducers = 1000;
 
-    /// <summary>Clients retry within seconds.</summary>
+    /// <summary>The time for which a refusal is kept. Clients retry within seconds.</summary>
     private static readonly TimeSpan Kept = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<long, Refused> _byProducer = [];
@@ -27,7 +27,7 @@ internal sealed class RefusedBatches
     /// <summary>The first refused batch of a producer.</summary>
     private readonly record struct Refused(short Epoch, int Sequence, ErrorCode Error, TimeSpan At);
 
-    /// <summary>The batch was refused with a retriable error.</summary>
+    /// <summary>Notes that the batch was refused with a retriable error.</summary>
     public void Add(in RecordBatchHeader batch, ErrorCode error, TimeSpan now)
     {
         if (!batch.HasProducerId) return;
@@ -41,12 +41,12 @@ internal sealed class RefusedBatches
     }
 
     /// <summary>Returns the error for a batch with a sequence gap before it.</summary>
-    /// <param name="isNewLeader">The log has no batch of this producer from the current leader epoch.</param>
+    /// <param name="isNewLeader">True if the log has no batch of this producer from the current leader epoch.</param>
     public ErrorCode ErrorForGap(in RecordBatchHeader batch, bool isNewLeader, TimeSpan now)
     {
         if (ErrorAfterRefused(batch, now) is not ErrorCode.None and var error) return error;
         var isKnown = TryFind(batch, now, out var refused);
-        // The producer has sent the refused batch again, and the missing one has not arrived.
+        // The producer has sent the refused batch again, and the missing batch has not arrived.
         if (isKnown && batch.BaseSequence == refused.Sequence) return ErrorCode.OutOfOrderSequenceNumber;
         // Without room to remember the refusal, the batch could be refused forever.
         if (!isNewLeader || (!_byProducer.ContainsKey(batch.ProducerId) && !HasRoom(now))) return ErrorCode.OutOfOrderSequenceNumber;
@@ -54,10 +54,10 @@ internal sealed class RefusedBatches
         return ErrorCode.NotEnoughReplicas;
     }
 
-    /// <summary>Returns the error for a batch of a producer that the log does not know; none: the log accepts the batch with any sequence,
-    /// and would refuse the retry of an earlier batch forever.</summary>
-    /// <param name="expectsFirstBatch">A producer that does not start with sequence 0 probably has an earlier batch, which was refused
-    /// elsewhere or before this replica had started. Its later batch is refused once.</param>
+    /// <summary>Returns the error for a batch of a producer that the log does not know. Without an error, the log accepts the batch with
+    /// any sequence, and would then refuse the retry of an earlier batch forever.</summary>
+    /// <param name="expectsFirstBatch">True if a producer that does not start with sequence 0 probably has an earlier batch, which was
+    /// refused elsewhere or before this replica had started. The leader then refuses its later batch once.</param>
     public ErrorCode ErrorForUnknownProducer(in RecordBatchHeader batch, bool expectsFirstBatch, TimeSpan now)
     {
         if (ErrorAfterRefused(batch, now) is not ErrorCode.None and var error) return error;
@@ -66,7 +66,7 @@ internal sealed class RefusedBatches
         return ErrorCode.NotEnoughReplicas;
     }
 
-    /// <summary>The log accepts the batch. If it is the refused one, nothing needs to be remembered any more.</summary>
+    /// <summary>Notes that the log accepts the batch. If it is the refused batch, the refusal is removed.</summary>
     public void Accepted(in RecordBatchHeader batch)
     {
         if (_byProducer.Count == 0 || !_byProducer.TryGetValue(batch.ProducerId, out var refused)) return;
@@ -74,7 +74,8 @@ internal sealed class RefusedBatches
             _byProducer.Remove(batch.ProducerId);
     }
 
-    /// <summary>Returns the error for a batch that follows a refused one of the same producer; none: it does not.</summary>
+    /// <summary>Returns the error for a batch that follows a refused batch of the same producer, and no error for any other
+    /// batch.</summary>
     private ErrorCode ErrorAfterRefused(in RecordBatchHeader batch, TimeSpan now) =>
         TryFind(batch, now, out var refused) && IsAfter(batch.BaseSequence, refused.Sequence) ? refused.Error : ErrorCode.None;
 
@@ -88,7 +89,7 @@ internal sealed class RefusedBatches
     private bool HasRoom(TimeSpan now)
     {
         if (_byProducer.Count < MaxProducers) return true;
-        foreach (var (id, refused) in _byProducer) // Removing during the walk is allowed.
+        foreach (var (id, refused) in _byProducer) // A dictionary allows removals during an enumeration.
             if (now - refused.At > Kept) _byProducer.Remove(id);
         return _byProducer.Count < MaxProducers;
     }

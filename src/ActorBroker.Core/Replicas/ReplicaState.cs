@@ -69,7 +69,7 @@ internal abstract class ReplicaState
     /// role, because the replicas may have changed.</summary>
     public Offset CleanedByOthers { get; private protected set; }
 
-    /// <summary>When <see cref="LeaderState.Expire"/> has work; <see cref="TimeSpan.MaxValue"/>: never.</summary>
+    /// <summary>The time at which <see cref="LeaderState.Expire"/> has work, or <see cref="TimeSpan.MaxValue"/> if it has none.</summary>
     public virtual TimeSpan NextDeadline => TimeSpan.MaxValue;
 
     private protected BrokerId Self { get; }
@@ -91,7 +91,7 @@ internal abstract class ReplicaState
             : new FollowerState(this, image, logEnd);
     }
 
-    /// <summary>The log failed, or the replica stops.</summary>
+    /// <summary>Takes the replica offline, because the log has failed or the replica stops.</summary>
     public OfflineState GoOffline()
     {
         EndDelayedRequests(ErrorCode.KafkaStorageError);
@@ -107,7 +107,7 @@ internal abstract class ReplicaState
     }
 
     /// <summary>Compares the leader epoch that a client or follower knows with that of this replica (KIP-320).</summary>
-    /// <param name="known"><see cref="Epoch.None"/> skips the check.</param>
+    /// <param name="known">The caller's leader epoch. <see cref="Epoch.None"/> skips the check.</param>
     public ErrorCode CheckEpoch(Epoch known) =>
         known.IsNone || known == LeaderEpoch ? ErrorCode.None
         : known < LeaderEpoch ? ErrorCode.FencedLeaderEpoch
@@ -122,7 +122,7 @@ internal abstract class ReplicaState
         : ErrorCode.None;
 
     /// <summary>Checks whether this replica serves reads to a caller that knows this leader epoch.</summary>
-    /// <param name="fromFollower">A follower serves them too (KIP-392).</param>
+    /// <param name="fromFollower">True if a follower also serves the read (KIP-392).</param>
     public ErrorCode CheckRead(Epoch known, bool fromFollower = false) =>
         this is OfflineState ? ErrorCode.KafkaStorageError
         : CheckEpoch(known) is var epoch && epoch != ErrorCode.None ? epoch
@@ -130,16 +130,16 @@ internal abstract class ReplicaState
         : ErrorCode.NotLeaderOrFollower;
 
     /// <summary>Checks whether this offset can be read.</summary>
-    /// <param name="toLogEnd">Followers read to the log end, consumers to the high watermark.</param>
+    /// <param name="toLogEnd">True for followers, which read to the log end. Consumers read to the high watermark.</param>
     /// <param name="upTo">The offset before which reading stops; at or below <paramref name="from"/> there are no records
     /// yet.</param>
-    /// <param name="fromFollower">As in <see cref="CheckRead"/>.</param>
+    /// <param name="fromFollower">True if a follower also serves the fetch (KIP-392).</param>
     public ErrorCode CheckFetch(Offset from, Epoch known, bool toLogEnd, out Offset upTo, bool fromFollower = false)
     {
         upTo = toLogEnd ? LogEnd : HighWatermark;
         var error = CheckRead(known, fromFollower);
         if (error != ErrorCode.None) return error;
-        // A follower may only lag behind (KIP-392). After OffsetOutOfRange the consumer would start again at the log's beginning.
+        // A follower may merely lag behind (KIP-392). After OffsetOutOfRange the consumer would start again at the log's beginning.
         if (from > LogEnd && this is FollowerState) return ErrorCode.OffsetNotAvailable;
         return from < LogStart || from > LogEnd ? ErrorCode.OffsetOutOfRange : ErrorCode.None;
     }
@@ -150,7 +150,7 @@ internal abstract class ReplicaState
         this is LeaderState leader && HighWatermark < leader.EpochStart ? ErrorCode.OffsetNotAvailable : ErrorCode.None;
 
     /// <summary>Checks whether the records before <paramref name="offset"/> can be deleted (DeleteRecords).</summary>
-    /// <param name="offset"><see cref="Offset.None"/>: all that are committed.</param>
+    /// <param name="offset">The new log start, or <see cref="Offset.None"/> to delete all committed records.</param>
     public ErrorCode CheckDeleteRecords(Offset offset, out Offset start)
     {
         start = offset.IsNone ? HighWatermark : offset;
@@ -160,7 +160,7 @@ internal abstract class ReplicaState
     }
 
     /// <summary>Compares the log of a reader with this one (KIP-595).</summary>
-    /// <param name="lastFetched">Epoch of the reader's last record; none: it has no records.</param>
+    /// <param name="lastFetched">The epoch of the reader's last record, or none if the reader has no records.</param>
     /// <param name="from">Where the reader's log ends.</param>
     /// <param name="foundEpoch">The largest epoch in this log that is not above <paramref name="lastFetched"/>.</param>
     /// <param name="foundEnd">Where that epoch ends in this log.</param>
@@ -169,10 +169,10 @@ internal abstract class ReplicaState
         !lastFetched.IsNone && (foundEpoch < lastFetched || foundEnd < from);
 
     /// <summary>Reports new records to this fetch, until <see cref="RemoveFetch"/>.</summary>
-    /// <param name="seenUpTo">Up to where the fetch could read when it decided to wait. If that has changed, the fetch reads
+    /// <param name="seenUpTo">The offset up to which the fetch could read when it decided to wait. If that has changed, the fetch reads
     /// again at once.</param>
-    /// <param name="toLogEnd">As in <see cref="CheckFetch"/>.</param>
-    /// <param name="fromFollower">As in <see cref="CheckRead"/>.</param>
+    /// <param name="toLogEnd">True for followers, which read to the log end.</param>
+    /// <param name="fromFollower">True if a follower also serves the fetch (KIP-392).</param>
     public void DelayFetch(Ticket fetch, Offset seenUpTo, Epoch known, bool toLogEnd, bool fromFollower = false)
     {
         var upTo = toLogEnd ? LogEnd : HighWatermark;
@@ -181,10 +181,10 @@ internal abstract class ReplicaState
         else _fetches.Add(fetch, toLogEnd);
     }
 
-    /// <summary>The fetch no longer waits. No effect if it did not.</summary>
+    /// <summary>Ends the wait of a fetch. It has no effect if the fetch does not wait.</summary>
     public void RemoveFetch(Ticket fetch) => _fetches.Remove(fetch);
 
-    /// <summary>Retention or DeleteRecords removed the records before <paramref name="start"/>.</summary>
+    /// <summary>Notes that retention or DeleteRecords has removed the records before <paramref name="start"/>.</summary>
     public void AdvanceLogStart(Offset start)
     {
         Invariant.Holds(start <= LogEnd);
@@ -194,13 +194,13 @@ internal abstract class ReplicaState
         _fetches.ReadAgain(_effects);
     }
 
-    /// <summary>What the caller must do next, oldest first.</summary>
+    /// <summary>Takes the oldest effect that the caller must carry out.</summary>
     public bool TryTakeEffect(out ReplicaEffect effect) => _effects.TryDequeue(out effect);
 
     private protected void AnswerProduce(Ticket produce, ErrorCode error) =>
         _effects.Enqueue(new(ReplicaEffectKind.AnswerProduce, produce, error, 0));
 
-    /// <summary>The log grew. Fetches that read to the log end can read the new records, consumers when they are
+    /// <summary>Notes that the log has grown. Fetches that read to the log end can read the new records now, and consumers when they are
     /// committed.</summary>
     private protected void AddRecords(Offset end, int bytes)
     {
@@ -222,7 +222,7 @@ internal abstract class ReplicaState
         _fetches.Progress(toLogEnd: false, Math.Max(bytes, 1), _effects);
     }
 
-    /// <summary>A follower's log was truncated, or starts again at another offset.</summary>
+    /// <summary>Notes that a follower's log was truncated, or starts again at another offset.</summary>
     private protected void ReplaceLog(Offset logStart, Offset logEnd, Offset highWatermark)
     {
         Invariant.Holds(!_isReplaced && logStart <= highWatermark && highWatermark <= logEnd);
@@ -236,7 +236,7 @@ internal abstract class ReplicaState
 internal sealed class OfflineState : ReplicaState
 {
     /// <summary>The state of a log that has just been opened.</summary>
-    /// <param name="highWatermark">From the checkpoint, which may be outside of the log.</param>
+    /// <param name="highWatermark">The high watermark of the checkpoint, which may be outside of the log.</param>
     public OfflineState(BrokerId self, Offset logStart, Offset logEnd, Offset highWatermark)
         : base(self, logStart, logEnd, highWatermark)
     {
@@ -251,7 +251,8 @@ internal sealed class OfflineState : ReplicaState
 /// <summary>What <see cref="ReplicaState"/> asks its caller to do.</summary>
 internal enum ReplicaEffectKind : byte
 {
-    /// <summary>Answer the delayed produce with <see cref="ReplicaEffect.Error"/>. Happens once for each.</summary>
+    /// <summary>The caller answers the delayed produce with <see cref="ReplicaEffect.Error"/>. This happens once for each
+    /// produce.</summary>
     AnswerProduce,
 
     /// <summary>The delayed fetch can read <see cref="ReplicaEffect.Bytes"/> more. It keeps waiting until it is

@@ -23,7 +23,7 @@ internal static class ThrottledReplicas
     public static string Pair(int partition, BrokerId broker) =>
         string.Create(CultureInfo.InvariantCulture, $"{partition}:{broker.Value}");
 
-    /// <summary>Returns the list without the replicas of these partitions; null: no others are left.</summary>
+    /// <summary>Returns the list without the replicas of these partitions, or null if no other replicas are left.</summary>
     public static string? Without(string list, Func<int, bool> partitions)
     {
         if (list.Trim() == All) return list;

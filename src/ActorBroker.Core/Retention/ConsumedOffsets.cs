@@ -3,17 +3,17 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Retention;
 
-/// <param name="Partitions">By index.</param>
+/// <param name="Partitions">The offsets of each partition, by its index.</param>
 internal readonly record struct ConsumedTopic(TopicId Topic, ImmutableArray<ConsumedPartition> Partitions);
 
-/// <summary>The offsets that all groups have committed in a partition.</summary>
+/// <summary>The lowest and the highest offset that the groups have committed in a partition.</summary>
 internal readonly record struct ConsumedPartition(Offset Lowest, Offset Highest)
 {
     public static ConsumedPartition Of(ConsumedPartition a, ConsumedPartition b) =>
         new(Offset.Min(a.Lowest, b.Lowest), Offset.Max(a.Highest, b.Highest));
 }
 
-/// <summary>Finds the records that all groups have, for <c>retention.consumed</c>.</summary>
+/// <summary>Finds the records that all groups have consumed, for <c>retention.consumed</c>.</summary>
 internal sealed class ConsumedOffsets
 {
     private readonly Dictionary<TopicId, ImmutableArray<ConsumedPartition>> _topics = [];
@@ -21,7 +21,7 @@ internal sealed class ConsumedOffsets
     public ImmutableArray<ConsumedTopic> All => [.. _topics.Select(each => new ConsumedTopic(each.Key, each.Value))];
 
     /// <summary>Adds one group.</summary>
-    /// <param name="committed">Its offsets in this topic. If there are some, the group still needs all records of the other
+    /// <param name="committed">The group's offsets in this topic. If there are any, the group still needs all records of the other
     /// partitions.</param>
     public void Add(TopicId topic, int partitions, IEnumerable<(int Partition, Offset Offset)> committed)
     {
@@ -39,9 +39,10 @@ internal sealed class ConsumedOffsets
         ? [.. known.Zip(others.Partitions, ConsumedPartition.Of)]
         : others.Partitions;
 
-    /// <param name="end">The high watermark. An offset after it may be that of a deleted topic with the same name, so that group still
-    /// needs all records. After a failover it may also be a new one, which counts as soon as the high watermark has reached it.</param>
-    /// <returns>All groups have the records before. Zero if there is no group.</returns>
+    /// <param name="end">The high watermark. A higher committed offset may belong to a deleted topic with the same name, so that group
+    /// still needs all records. After a failover it may also be a new offset, which counts as soon as the high watermark has reached
+    /// it.</param>
+    /// <returns>The offset before which all groups have consumed the records, or zero if there is no group.</returns>
     public Offset Of(TopicId topic, int partition, Offset end) =>
         _topics.TryGetValue(topic, out var known) && partition < known.Length && known[partition].Highest <= end
             ? known[partition].Lowest

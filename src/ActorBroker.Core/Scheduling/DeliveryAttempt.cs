@@ -5,10 +5,8 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Scheduling;
 
 /// <summary>Waiting records that are appended to their topic as one batch.</summary>
-/// <remarks>
-/// It is in the log before the batch is sent. The next leader sends the last attempt again with the same epoch and sequence, and the
-/// topic's partition recognizes a batch that it has (KIP-98).
-/// </remarks>
+/// <remarks>An attempt is in the log before its batch is sent. The next leader sends the last attempt again with the same epoch and
+/// sequence, and the topic's partition recognizes a batch that it already has (KIP-98).</remarks>
 /// <param name="Number">Counts the attempts of a partition. A number that is twice in the log is the same attempt.</param>
 /// <param name="Epoch">The producer epoch of the batch.</param>
 /// <param name="Sequence">The sequence of the first record.</param>

@@ -9,14 +9,14 @@ internal sealed record DeliveryRound(DeliveryAttempt Attempt, List<RecordCopy> R
 {
     private const int MaxRecords = 1000;
 
-    /// <summary>Of a batch with more than one record, without compression.</summary>
+    /// <summary>The limit for a batch with more than one record, before compression.</summary>
     private const int MaxBytes = 1 << 20;
 
     /// <summary>Takes the records that are due, as far as they are copied.</summary>
     /// <param name="dueByMs">Records that are due later stay in the schedule.</param>
     /// <param name="maxBatchBytes">The topic accepts no larger batch.</param>
-    /// <param name="isMissing">A record that is due is not copied.</param>
-    /// <returns>Null: no record can be delivered now.</returns>
+    /// <param name="isMissing">True if a record that is due is not copied yet.</param>
+    /// <returns>Null if no record can be delivered now.</returns>
     public static DeliveryRound? Next(
         Schedule schedule, RecordCopies copies, DeliveryAttempt last, long dueByMs, long nowMs, int maxBatchBytes, out bool isMissing)
     {
@@ -44,8 +44,8 @@ internal sealed record DeliveryRound(DeliveryAttempt Attempt, List<RecordCopy> R
         return count == 0 ? null : new(last.Next(nowMs, sent.ToImmutable(), dropped.ToImmutable()), records);
     }
 
-    /// <summary>The attempt of an earlier leader, which may have failed before it sent the batch.</summary>
-    /// <param name="copies">Has all records that the log still has.</param>
+    /// <summary>Repeats the attempt of an earlier leader, which may have failed before it sent the batch.</summary>
+    /// <param name="copies">The copies of all records of the attempt that the log still has.</param>
     public static DeliveryRound Again(DeliveryAttempt attempt, RecordCopies copies)
     {
         var records = new List<RecordCopy>();

@@ -5,9 +5,10 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Core.Scheduling;
 
 /// <summary>What a record's headers say about its delivery.</summary>
-/// <param name="DueMs">Milliseconds since 1970; 0: at once.</param>
-/// <param name="Cancels">The record is not delivered. It removes the earlier records with its key that still wait in its partition.</param>
-/// <param name="Problem">Null: the headers are valid.</param>
+/// <param name="DueMs">The due time in milliseconds since 1970, or 0 if the record is due at once.</param>
+/// <param name="Cancels">True if the record is not delivered, but removes the earlier records with its key that still wait in its
+/// partition.</param>
+/// <param name="Problem">A sentence for the client, or null if the headers are valid.</param>
 internal readonly record struct DueTime(long DueMs, bool Cancels = false, ErrorCode Error = ErrorCode.None, string? Problem = null)
 {
     /// <summary>A record waits at most 366 days.</summary>

@@ -7,10 +7,10 @@ namespace ActorBroker.Core.Scheduling;
 /// otherwise be read again for each of them.</summary>
 internal sealed class RecordCopies
 {
-    /// <summary>A single record may be larger.</summary>
+    /// <summary>The limit for all copies together. A single record may be larger.</summary>
     private const int MaxBytes = 4 << 20;
 
-    /// <summary>Null: the log does not have the record any more.</summary>
+    /// <summary>The copies by offset. A null value means that the log no longer has the record.</summary>
     private readonly Dictionary<Offset, RecordCopy?> _copies = [];
     private Offset[] _wanted = [];
     private Offset[] _missing = [];
@@ -18,13 +18,14 @@ internal sealed class RecordCopies
     private int _used;
     private long _bytes;
 
-    /// <summary>The next record to copy from the log; null: no copy is missing.</summary>
+    /// <summary>The next record to copy from the log, or null if no copy is missing.</summary>
     public Offset? NextMissing => _read < _missing.Length ? _missing[_read] : null;
 
     public bool AreHalfUsed => 2 * _used >= _wanted.Length;
 
     /// <summary>Replaces the records to copy.</summary>
-    /// <param name="offsets">In the order of their delivery. Without room for all, the last ones are not copied.</param>
+    /// <param name="offsets">The offsets in the order of their delivery. If there is no room for all, the last records are not
+    /// copied.</param>
     public void Want(Offset[] offsets)
     {
         (_wanted, _read, _used) = (offsets, 0, 0);
@@ -54,12 +55,12 @@ internal sealed class RecordCopies
         if (_bytes < MaxBytes) Store(record);
     }
 
-    /// <summary>The log does not have the next record any more.</summary>
+    /// <summary>Notes that the log no longer has the next missing record.</summary>
     public void Lost() => _copies[_missing[_read++]] = null;
 
     public bool TryGet(Offset offset, out RecordCopy? copy) => _copies.TryGetValue(offset, out copy);
 
-    /// <summary>The record will be delivered, or is lost.</summary>
+    /// <summary>Removes the copy of a record that will be delivered, or is lost.</summary>
     public void Use(Offset offset)
     {
         Remove(offset);

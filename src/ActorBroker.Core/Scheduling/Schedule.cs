@@ -4,29 +4,27 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Scheduling;
 
 /// <summary>The records that wait in one partition, by the time when they are due. The records themselves stay in the log.</summary>
-/// <remarks>
-/// A record leaves in the order of due time, then offset, never before its time, and once. <see cref="Apply"/> with the attempts in the log
-/// leads to the same state as <see cref="Take"/> did. Not thread-safe.
-/// </remarks>
+/// <remarks>A record leaves in the order of due time, then offset, never before its time, and once. <see cref="Apply"/> with the attempts
+/// in the log leads to the same state as <see cref="Take"/> did. This class is not thread-safe.</remarks>
 /// <param name="start">Where the log starts. Earlier records have left, even if a batch or an attempt in the log still has them.</param>
 internal sealed class Schedule(Offset start)
 {
     private readonly PriorityQueue<Offset, (long DueMs, long Offset)> _waiting = new();
 
-    /// <summary>In an attempt, but still in <see cref="_waiting"/>, behind records that are due earlier. The first record of
-    /// <see cref="_waiting"/> is never among them.</summary>
+    /// <summary>The records that are in an attempt, but still in <see cref="_waiting"/>, behind records that are due earlier. The first
+    /// record of <see cref="_waiting"/> is never among them.</summary>
     private readonly HashSet<Offset> _gone = [];
 
-    /// <summary>By a hash of the key: the records with lower offsets are cancelled.</summary>
+    /// <summary>For the hash of each cancelled key, the offset below which its records are cancelled.</summary>
     private readonly Dictionary<UInt128, Offset> _cancelled = [];
 
     /// <summary>The last attempt of <see cref="Apply"/>.</summary>
     public DeliveryAttempt Last { get; private set; } = DeliveryAttempt.None;
 
-    /// <summary>Records that wait, and cancelled keys.</summary>
+    /// <summary>The number of waiting records plus the number of cancelled keys.</summary>
     public int Count => _waiting.Count - _gone.Count + _cancelled.Count;
 
-    /// <summary>When the next record is due; null: none waits.</summary>
+    /// <summary>The due time of the next record, or null if no record waits.</summary>
     public long? NextDueMs => _waiting.TryPeek(out _, out var next) ? next.DueMs : null;
 
     public void Add(Offset offset, long dueMs)
@@ -44,7 +42,8 @@ internal sealed class Schedule(Offset start)
     public void Apply(DeliveryAttempt attempt)
     {
         if (attempt.Number <= Last.Number) return;
-        var isRepeated = attempt.Epoch != Last.Epoch && !attempt.Sent.IsEmpty && attempt.Sent.SequenceEqual(Last.Sent); // See InNewEpoch.
+        // An attempt from InNewEpoch repeats the records of the attempt before.
+        var isRepeated = attempt.Epoch != Last.Epoch && !attempt.Sent.IsEmpty && attempt.Sent.SequenceEqual(Last.Sent);
         Last = attempt;
         if (isRepeated) return;
         foreach (var offset in attempt.Sent.Concat(attempt.Dropped))
@@ -52,7 +51,7 @@ internal sealed class Schedule(Offset start)
         RemoveGone();
     }
 
-    /// <summary>Removes the records that are due, in order. Those that can't be delivered yet are added again.</summary>
+    /// <summary>Removes the records that are due, in order. The caller adds those again that it can't deliver yet.</summary>
     public List<(Offset Offset, long DueMs)> Take(long nowMs, int max)
     {
         var due = new List<(Offset, long)>();
@@ -81,7 +80,7 @@ internal sealed class Schedule(Offset start)
         while (_gone.Count > 0 && _waiting.TryPeek(out var offset, out _) && _gone.Remove(offset)) _waiting.Dequeue();
     }
 
-    /// <summary>Of SHA-256, because a client must not be able to find two keys with one hash.</summary>
+    /// <summary>Returns a part of the key's SHA-256, because a client must not be able to find two keys with the same hash.</summary>
     private static UInt128 HashOf(ReadOnlySpan<byte> key)
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];

@@ -7,7 +7,8 @@ internal static class ScheduledTopic
 {
     private const string Prefix = "__scheduled_";
 
-    /// <summary>By the topic's id, so that a topic with the same name never gets the records of a deleted one.</summary>
+    /// <summary>The name contains the topic's id, so that a new topic with the same name never gets the records of a deleted
+    /// topic.</summary>
     public static string NameOf(TopicId topic) => Prefix + topic;
 
     public static bool Is(string name) => TryParse(name, out _);

@@ -45,7 +45,7 @@ internal enum SchedulerStep
 }
 
 /// <summary>The time of a call, and the facts of that moment.</summary>
-/// <param name="NowMs">Milliseconds since 1970.</param>
-/// <param name="HasUnreadRecords">The log has committed records that the caller has not passed yet.</param>
+/// <param name="NowMs">The time in milliseconds since 1970.</param>
+/// <param name="HasUnreadRecords">True if the log has committed records that the caller has not passed yet.</param>
 /// <param name="MaxBatchBytes">The topic accepts no larger batch.</param>
 internal readonly record struct SchedulerMoment(long NowMs, bool HasUnreadRecords, int MaxBatchBytes);

@@ -1,7 +1,7 @@
 namespace ActorBroker.Core.Security;
 
-/// <summary>Who sends a request, for ACLs, quotas and logs. Written as <c>User:alice</c>.</summary>
-/// <param name="Type">Always <c>User</c> for clients. ACLs may have other types, which match no client.</param>
+/// <summary>The sender of a request, for ACLs, quotas and logs. Its text form is <c>User:alice</c>.</summary>
+/// <param name="Type">The type, which is always <c>User</c> for clients. ACLs may have other types, which match no client.</param>
 internal sealed record KafkaPrincipal(string Type, string Name)
 {
     public const string User = "User";

@@ -9,11 +9,12 @@ namespace ActorBroker.Core.Security;
 /// </summary>
 internal sealed class PrincipalMappingRules
 {
-    /// <summary>RULE:pattern/replacement/ with L or U after it for lower or upper case. A slash in the pattern has a backslash.</summary>
+    /// <summary>Matches RULE:pattern/replacement/ with an optional L or U for lower or upper case. A backslash escapes a slash in the
+    /// pattern.</summary>
     private static readonly Regex Syntax = new(
         @"\G\s*(?:(?<default>DEFAULT)|RULE:(?<pattern>(?:\\.|[^\\/])*)/(?<name>(?:\\.|[^\\/])*)/(?<case>[LU]?))\s*(?:,|$)");
 
-    /// <summary>A certificate may have a subject for which a pattern needs very long.</summary>
+    /// <summary>The time limit of a match, because a certificate may have a subject on which a pattern is very slow.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(100);
 
     private readonly ImmutableArray<Rule> _rules;

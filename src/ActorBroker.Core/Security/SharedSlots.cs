@@ -2,7 +2,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Security;
 
-/// <summary>Divides a limited number of slots, such as sessions, between users. Not thread-safe.</summary>
+/// <summary>Divides a limited number of slots, such as sessions, between users. This class is not thread-safe.</summary>
 /// <remarks>A single user may have all slots while no other user needs one. When all are taken, the user with the most slots loses one to a
 /// user with fewer. So each user can get an equal share, whatever the others do.</remarks>
 internal sealed class SharedSlots<T>(int limit)
@@ -30,8 +30,9 @@ internal sealed class SharedSlots<T>(int limit)
         _count--;
     }
 
-    /// <summary>Finds the holder that must give its slot to this user: the newest one of the user with the most slots.</summary>
-    /// <returns>The default if this user has its share. A difference of one slot is fair, or two users would take turns for ever.</returns>
+    /// <summary>Finds the holder that must give its slot to this user: the newest holder of the user with the most slots.</summary>
+    /// <returns>The default if this user has its share. A difference of one slot is fair; otherwise two users would take turns
+    /// forever.</returns>
     public T? FindSurplus(string user) =>
         _byUser.Values.MaxBy(static held => held.Count) is { } most && most.Count > (_byUser.GetValueOrDefault(user)?.Count ?? 0) + 1
             ? most[^1]

@@ -8,9 +8,9 @@ namespace ActorBroker.Core.Shares;
 /// <summary>Makes the records for the dead-letter topic of a share group (KIP-1191).</summary>
 /// <param name="source">The partition from which the group reads.</param>
 /// <param name="topic">The dead-letter topic.</param>
-/// <param name="copies">The letter has key, value and headers of the record, not only the reason.</param>
-/// <param name="needsKey">The dead-letter topic is compacted. A letter without a key then gets its origin as the key. One without a
-/// copy also gets it as the value, because compaction would remove a letter without a value.</param>
+/// <param name="copies">True if the letter has the key, value and headers of the record, not only the reason.</param>
+/// <param name="needsKey">True if the dead-letter topic is compacted. A letter without a key then gets its origin as the key. A letter
+/// without a copy also gets its origin as the value, because compaction would remove a letter without a value.</param>
 internal sealed class DeadLetter(string group, TopicPartition source, string topic, bool copies, bool needsKey)
 {
     /// <summary>The header with the dead-letter topics through which the record has passed, separated by commas.</summary>
@@ -20,7 +20,7 @@ internal sealed class DeadLetter(string group, TopicPartition source, string top
     public static byte[] KeyOf(string? topic, string? partition, string? offset) => Encoding.UTF8.GetBytes($"{topic}-{partition}@{offset}");
 
     /// <param name="nowMs">The letter's timestamp, so that the topic's retention starts now.</param>
-    /// <returns>Null if the record has been in the dead-letter topic before. It would circle for ever otherwise.</returns>
+    /// <returns>Null if the record has been in the dead-letter topic before, because it would otherwise circulate forever.</returns>
     public RecordCopy? Of(in RecordView record, DeadLetters letters, long nowMs)
     {
         List<RecordHeader> headers = [];

@@ -3,10 +3,10 @@ using ActorBroker.Core.Metadata;
 
 namespace ActorBroker.Core.Shares;
 
-/// <summary>Which topics can get the records that share groups give up (KIP-1191).</summary>
+/// <summary>Decides which topics can get the records that share groups give up (KIP-1191).</summary>
 internal static class DeadLetterTopic
 {
-    /// <returns>Why the topic can't be used; null: it can.</returns>
+    /// <returns>Why the topic can't be used, or null if it can.</returns>
     public static string? ProblemWith(string topic, MetadataImage image)
     {
         return image.Topic(topic) is not { } found ? "the topic does not exist"
@@ -16,7 +16,7 @@ internal static class DeadLetterTopic
             : null;
     }
 
-    /// <summary>The letters of a source partition stay together in one partition, unless that one takes no records now.</summary>
+    /// <summary>Keeps the letters of a source partition together in one partition, unless that partition accepts no records now.</summary>
     public static int PartitionFor(TopicImage topic, int source)
     {
         var count = topic.Partitions.Length;

@@ -1,14 +1,12 @@
 namespace ActorBroker.Core.Shares;
 
-/// <summary>
-/// Counts the records of one response to a member, over all its partitions. A member that dies of one record fails all records of that
-/// response. So responses shrink with each failed delivery, and a record's last delivery has no other record (as in KAFKA-17541). Not
-/// thread-safe.
-/// </summary>
+/// <summary>Counts the records of one response to a member, over all its partitions. If one record crashes a member, the delivery of all
+/// records of that response fails. So responses shrink with each failed delivery, and a record's last delivery has no other record (as in
+/// KAFKA-17541). This class is not thread-safe.</summary>
 /// <param name="limit">The largest number of records that the member accepts.</param>
 internal sealed class DeliverySize(long limit = long.MaxValue)
 {
-    /// <summary>The delivery before the last one has at most so many records, and each earlier one so many times more.</summary>
+    /// <summary>The second-last delivery has at most this many records, and each earlier delivery this many times more.</summary>
     private const int Factor = 4;
 
     private long _limit = limit;

@@ -4,15 +4,15 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Core.Shares;
 
 /// <summary>Assigns partitions to the members of a share group (KIP-932): each member has at least one partition of its topics, and each
-/// partition at least two members, if there are two. So no partition waits until the session of a dead member ends. Kafka's assignor
-/// gives each partition only one.</summary>
+/// partition at least two members, if there are two. So no partition waits until the session of a dead member ends. Kafka's assignor gives
+/// each partition only one member.</summary>
 internal static class ShareAssignor
 {
     public const string Name = "simple";
 
     private const int MembersOfPartition = 2;
 
-    /// <param name="members">With their topics, in an order that stays the same.</param>
+    /// <param name="members">The members with their topics, in an order that stays the same.</param>
     public static Dictionary<string, HashSet<TopicIdPartition>> Assign(
         IReadOnlyCollection<(string Id, IReadOnlyCollection<string> Topics)> members, MetadataImage metadata)
     {
@@ -30,7 +30,7 @@ internal static class ShareAssignor
                 var first = start + (round * (isCrowded ? partitions : Math.Max(1, count / MembersOfPartition)));
                 for (var i = 0; i < partitions; i++) assigned[subscribers[(first + i) % count]].Add(new(topic.Id, i));
             }
-            start += rounds * partitions; // So that members have about equal numbers of partitions.
+            start += rounds * partitions; // The next topic continues here, so that members get about equally many partitions.
         }
         return assigned;
     }

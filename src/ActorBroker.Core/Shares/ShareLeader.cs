@@ -56,7 +56,7 @@ internal sealed class ShareLeader(Epoch leaderEpoch)
 
     public SharePartition Partition => _partition ?? throw new InvalidOperationException("The share partition is not loaded yet.");
 
-    /// <summary>The leader has stored everything, and no dead letters wait.</summary>
+    /// <summary>True if the leader has stored everything, and no dead letters wait.</summary>
     public bool IsIdle => Phase == Phases.Stored && _deadLetters is null;
 
     /// <summary>The tickets of the acknowledgements that are not answered yet.</summary>
@@ -115,7 +115,7 @@ internal sealed class ShareLeader(Epoch leaderEpoch)
         _lastWriteError = error;
     }
 
-    /// <param name="ticket">Returns in the <see cref="Answer"/>.</param>
+    /// <param name="ticket">The value that comes back in the <see cref="Answer"/>.</param>
     public void Acknowledge(string member, AcknowledgementBatch[] batches, object ticket, TimeSpan now)
     {
         Partition.Expire(now);
@@ -168,7 +168,7 @@ internal abstract record ShareEffect
 
     public sealed record Answer(object Ticket, ErrorCode Error) : ShareEffect;
 
-    /// <param name="IsPatient">The writer retries while the dead-letter topic is missing.</param>
+    /// <param name="IsPatient">True if the writer retries while the dead-letter topic is missing.</param>
     public sealed record WriteDeadLetters(DeadLetters Letters, bool IsPatient) : ShareEffect;
 
     /// <summary>Log that the coordinator can't store the state.</summary>

@@ -8,7 +8,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Shares;
 
-/// <summary>The members of a share group (KIP-932). Several members may have a partition, so none waits for another.</summary>
+/// <summary>The members of a share group (KIP-932). Several members may have the same partition, so no member waits for another.</summary>
 /// <remarks>Only the group's epoch is stored. After a change of the coordinator, the members send their subscriptions again and keep their
 /// epochs. Assignments that change meanwhile do no harm: the records belong to the leaders of the partitions.</remarks>
 internal sealed class ShareMembership(GroupContext context) : Groups.Membership(context)
@@ -137,7 +137,7 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
             return heartbeat.MemberEpoch > Context.Generation
                 ? (ErrorCode.FencedMemberEpoch, "The group has not reached this epoch yet.")
                 : default;
-        // The last coordinator knew a member that sends its subscription and an epoch.
+        // An unknown member that sends its subscription and an epoch was a member at the last coordinator, and may continue.
         if (heartbeat.Topics is null || heartbeat.MemberEpoch > Context.Generation) return (ErrorCode.UnknownMemberId, null);
         return _members.Count >= Context.Settings.ShareMaxSize
             ? (ErrorCode.GroupMaxSizeReached, $"The group has reached group.share.max.size, {Context.Settings.ShareMaxSize} members.")

@@ -16,15 +16,15 @@ namespace ActorBroker.Core.Shares;
 /// </remarks>
 internal sealed class SharePartition
 {
-    /// <summary>Consecutive, from <see cref="Start"/> to <see cref="End"/>. The first one is not done.</summary>
+    /// <summary>The consecutive ranges from <see cref="Start"/> to <see cref="End"/>. The first range is not done.</summary>
     private readonly List<Range> _ranges = [];
 
-    /// <summary>Records below were deleted from the log. Their acknowledgements are ignored.</summary>
+    /// <summary>The log start offset. Acknowledgements of earlier records are ignored, because those records are deleted.</summary>
     private Offset _logStart = Offset.Zero;
 
     private SharePartition(Offset start, ShareSettings settings) => (Start, Settings) = (start, settings);
 
-    /// <param name="Until">Acquired: the lock ends. Available: the back-off ends.</param>
+    /// <param name="Until">The end of the lock if the range is acquired, or the end of the back-off if it is available.</param>
     private record struct Range(
         Offset First, Offset End, DeliveryState State, short Deliveries, string? Member, TimeSpan Until, DeadLetterCause Cause)
     {
@@ -37,7 +37,7 @@ internal sealed class SharePartition
                 && Member == other.Member);
     }
 
-    /// <summary>Can change at any time. Running locks and back-offs keep their ends.</summary>
+    /// <summary>The settings, which can change at any time. Running locks and back-offs keep their ends.</summary>
     public ShareSettings Settings { get; set; }
 
     /// <summary>The first record that is not done. Kafka calls it the share-partition start offset.</summary>
@@ -46,16 +46,16 @@ internal sealed class SharePartition
     /// <summary>The first record that was never delivered.</summary>
     public Offset End => _ranges.Count == 0 ? Start : _ranges[^1].End;
 
-    /// <summary>Records between <see cref="Start"/> and <see cref="End"/> that are not done.</summary>
+    /// <summary>The number of records between <see cref="Start"/> and <see cref="End"/> that are not done.</summary>
     public long InFlight { get; private set; }
 
-    /// <summary>Grows with each change that must be stored. An acquisition alone is not stored.</summary>
+    /// <summary>A number that grows with each change that must be stored. An acquisition alone is not stored.</summary>
     public long Version { get; private set; }
 
-    /// <summary>The caller must call <see cref="Expire"/> then; null: not at all.</summary>
+    /// <summary>The time at which the caller must call <see cref="Expire"/>, or null if no call is needed.</summary>
     public TimeSpan? WakeAt { get; private set; }
 
-    /// <summary>Ranges that the machine keeps, for tests.</summary>
+    /// <summary>The number of ranges, for tests.</summary>
     public int RangeCount => _ranges.Count;
 
     public static SharePartition Restore(ShareState state, ShareSettings settings, TimeSpan now)
@@ -103,13 +103,13 @@ internal sealed class SharePartition
         return InFlight < Settings.MaxLocks ? End : Offset.None;
     }
 
-    /// <summary>The member acquires the available records of a batch.</summary>
-    /// <param name="first">Not after <see cref="End"/>.</param>
-    /// <param name="end">After the last record of the batch.</param>
+    /// <summary>Lets the member acquire the available records of a batch.</summary>
+    /// <param name="first">The first offset of the batch, which must not be after <see cref="End"/>.</param>
+    /// <param name="end">The offset after the last record of the batch.</param>
     /// <param name="acquired">Gets the ranges, in order.</param>
-    /// <param name="size">Limits the records of the whole response; null: only these records are in it.</param>
-    /// <param name="rangeSize">A range with so many records is not joined with the next one. It has more if they have the same
-    /// state.</param>
+    /// <param name="size">The limit for the records of the whole response, or null if the response has only these records.</param>
+    /// <param name="rangeSize">A range with this many records is not joined with the next range. A range is larger if its records have the
+    /// same state.</param>
     /// <returns>The number of records.</returns>
     public long Acquire(
         string member, Offset first, Offset end, TimeSpan now, List<AcquiredRecords> acquired, DeliverySize? size = null,
@@ -153,9 +153,9 @@ internal sealed class SharePartition
         return count;
     }
 
-    /// <summary>These offsets have no records to deliver: markers, records of aborted transactions, and gaps that compaction has
+    /// <summary>Finishes offsets without records to deliver: markers, records of aborted transactions, and gaps that compaction has
     /// left.</summary>
-    /// <param name="first">Not after <see cref="End"/>.</param>
+    /// <param name="first">The first offset to skip, which must not be after <see cref="End"/>.</param>
     public void Skip(Offset first, Offset end)
     {
         Invariant.Holds(first <= End);
@@ -168,7 +168,7 @@ internal sealed class SharePartition
         Tidy(from, to);
     }
 
-    /// <summary>The time to live of these records has ended. The group discards those that no member has.</summary>
+    /// <summary>Discards the records whose time to live has ended, except those that a member holds.</summary>
     public void DiscardExpired(Offset first, Offset end)
     {
         first = Offset.Max(first, Start);
@@ -180,7 +180,7 @@ internal sealed class SharePartition
         Tidy(from, to);
     }
 
-    /// <summary>The log was truncated at its start by retention or by an administrator.</summary>
+    /// <summary>Finishes the records that retention or an administrator has deleted from the start of the log.</summary>
     public void LogStartsAt(Offset logStart)
     {
         if (logStart <= _logStart) return;
@@ -199,8 +199,8 @@ internal sealed class SharePartition
         Tidy(0, to);
     }
 
-    /// <summary>The log has no records from <paramref name="logEnd"/> on: an unclean election has lost them, or an administrator has set a
-    /// later start. New records get these offsets, so the group forgets what it knows of them.</summary>
+    /// <summary>Discards the state of the offsets from <paramref name="logEnd"/> on, because new records will get these offsets. An unclean
+    /// election has lost the old records, or an administrator has set a start after the log's end.</summary>
     public void LogEndsAt(Offset logEnd)
     {
         if (logEnd >= End) return;
@@ -213,7 +213,7 @@ internal sealed class SharePartition
     }
 
     /// <summary>Applies all acknowledgements of a request, or none.</summary>
-    /// <returns><see cref="ErrorCode.InvalidRecordState"/>: the member does not hold one of the records.</returns>
+    /// <returns><see cref="ErrorCode.InvalidRecordState"/> if the member does not hold one of the records.</returns>
     public ErrorCode Acknowledge(string member, AcknowledgementBatch[] all, TimeSpan now)
     {
         foreach (var each in all)
@@ -243,8 +243,8 @@ internal sealed class SharePartition
         return ErrorCode.None;
     }
 
-    /// <summary>The member is gone, or its session has ended. Others get its records. The delivery counts even after an orderly end,
-    /// because a program also closes its consumer when a record makes it fail (KAFKA-19972).</summary>
+    /// <summary>Returns the records of a member that has left, or whose session has ended, to the other members. The delivery counts even
+    /// after an orderly end, because a program also closes its consumer when a record makes it fail (KAFKA-19972).</summary>
     public void Release(string member, TimeSpan now)
     {
         for (var i = 0; i < _ranges.Count; i++)
@@ -253,7 +253,7 @@ internal sealed class SharePartition
     }
 
     /// <summary>Ends the locks whose time is over.</summary>
-    /// <returns>Records may have become available.</returns>
+    /// <returns>True if records may have become available.</returns>
     public bool Expire(TimeSpan now)
     {
         if (WakeAt is not { } wake || wake > now) return false;
@@ -261,7 +261,7 @@ internal sealed class SharePartition
         {
             if (_ranges[i].Until > now) continue;
             if (_ranges[i].State is DeliveryState.Acquired) Return(i, now);
-            else _ranges[i] = _ranges[i] with { Until = TimeSpan.Zero }; // So that it is like its neighbours.
+            else _ranges[i] = _ranges[i] with { Until = TimeSpan.Zero }; // The range can now merge with its neighbours.
         }
         Tidy(0, _ranges.Count);
         FindWake(now);
@@ -277,11 +277,11 @@ internal sealed class SharePartition
         return null;
     }
 
-    /// <summary>These records are in the dead-letter topic, or can't get there.</summary>
+    /// <summary>Finishes records that are in the dead-letter topic, or can't get there.</summary>
     public void DeadLettered(Offset first, Offset last)
     {
         first = Offset.Max(first, Start);
-        if (last < first) return; // Deleted from the log meanwhile.
+        if (last < first) return; // The records were deleted from the log meanwhile.
         var (from, to) = (Split(first), Split(last + 1));
         for (var i = from; i < to; i++)
             if (_ranges[i].State is DeliveryState.Archiving) Finish(i, DeliveryState.Archived);
@@ -321,7 +321,7 @@ internal sealed class SharePartition
         Tidy(from, to);
     }
 
-    /// <summary>A delivery has failed. The records wait for their back-off, or are discarded after too many deliveries.</summary>
+    /// <summary>Handles a failed delivery. The records wait for their back-off, or are discarded after too many deliveries.</summary>
     private void Return(int index, TimeSpan now)
     {
         var range = _ranges[index];
@@ -356,8 +356,8 @@ internal sealed class SharePartition
         Version++;
     }
 
-    /// <summary>New records become available up to this offset, or until there are too many in flight.</summary>
-    /// <returns>The offset, or the earlier one.</returns>
+    /// <summary>Makes new records available up to this offset, or until too many are in flight.</summary>
+    /// <returns>The given offset, or the lower offset at which the limit was reached.</returns>
     private Offset Extend(Offset end)
     {
         if (end <= End) return end;

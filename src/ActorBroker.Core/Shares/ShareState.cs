@@ -7,19 +7,19 @@ namespace ActorBroker.Core.Shares;
 /// <summary>The states of a record in a share group, with Kafka's numbers.</summary>
 internal enum DeliveryState : sbyte
 {
-    /// <summary>A member can acquire it, when its back-off has ended.</summary>
+    /// <summary>A member can acquire the record when its back-off has ended.</summary>
     Available = 0,
 
-    /// <summary>A member has it until its lock ends.</summary>
+    /// <summary>A member holds the record until its lock ends.</summary>
     Acquired = 1,
 
-    /// <summary>A member has accepted it.</summary>
+    /// <summary>A member has accepted the record.</summary>
     Acknowledged = 2,
 
-    /// <summary>It is on its way to the dead-letter topic (KIP-1191).</summary>
+    /// <summary>The record waits to be written to the dead-letter topic (KIP-1191).</summary>
     Archiving = 3,
 
-    /// <summary>The group never gets it again.</summary>
+    /// <summary>The group never gets the record again.</summary>
     Archived = 4,
 }
 
@@ -30,16 +30,16 @@ internal enum DeadLetterCause : sbyte
     Rejected = 1,
     DeliveryLimit = 2,
 
-    /// <summary>By <see cref="TimeToLive"/>.</summary>
+    /// <summary>The record's <see cref="TimeToLive"/> has ended.</summary>
     Expired = 3,
 }
 
-/// <param name="Last">Inclusive.</param>
+/// <param name="Last">The last offset, inclusive.</param>
 internal readonly record struct DeadLetters(Offset First, Offset Last, short Deliveries, DeadLetterCause Cause);
 
 /// <summary>The stored state of a <see cref="SharePartition"/>.</summary>
-/// <param name="Start">All records before are done.</param>
-/// <param name="Ranges">Consecutive, from <paramref name="Start"/> on. All later records were never delivered.</param>
+/// <param name="Start">The offset before which all records are done.</param>
+/// <param name="Ranges">The consecutive ranges from <paramref name="Start"/> on. All later records were never delivered.</param>
 internal sealed record ShareState(Offset Start, ImmutableArray<StoredRange> Ranges)
 {
     public bool Equals(ShareState? other) => other is not null && Start == other.Start && Ranges.SequenceEqual(other.Ranges);
@@ -61,7 +61,7 @@ internal sealed record ShareState(Offset Start, ImmutableArray<StoredRange> Rang
     }
 }
 
-/// <param name="Last">Inclusive.</param>
+/// <param name="Last">The last offset, inclusive.</param>
 /// <param name="RetryAfter">The rest of the back-off when the state was stored. <see cref="StoredShare.At"/> subtracts the time since
 /// then.</param>
 internal readonly record struct StoredRange(
@@ -69,13 +69,13 @@ internal readonly record struct StoredRange(
     DeadLetterCause Cause);
 
 /// <summary>The configs of a share group that its partitions need.</summary>
-/// <param name="LockDuration"><c>share.record.lock.duration.ms</c>.</param>
-/// <param name="MaxDeliveries"><c>share.delivery.count.limit</c>.</param>
-/// <param name="MaxLocks"><c>share.partition.max.record.locks</c>: the largest number of records in flight.</param>
-/// <param name="Backoff"><c>share.retry.backoff.ms</c>: the wait after the first failed delivery; zero: none.</param>
-/// <param name="BackoffMultiplier"><c>share.retry.backoff.multiplier</c>: each further wait is so many times as long.</param>
-/// <param name="MaxBackoff"><c>share.retry.backoff.max.ms</c>.</param>
-/// <param name="HasDeadLetterTopic">Discarded records are first written there.</param>
+/// <param name="LockDuration">The value of <c>share.record.lock.duration.ms</c>.</param>
+/// <param name="MaxDeliveries">The value of <c>share.delivery.count.limit</c>.</param>
+/// <param name="MaxLocks">The largest number of records in flight (<c>share.partition.max.record.locks</c>).</param>
+/// <param name="Backoff">The wait after the first failed delivery (<c>share.retry.backoff.ms</c>), or zero for no waits.</param>
+/// <param name="BackoffMultiplier">The factor by which each further wait grows (<c>share.retry.backoff.multiplier</c>).</param>
+/// <param name="MaxBackoff">The value of <c>share.retry.backoff.max.ms</c>.</param>
+/// <param name="HasDeadLetterTopic">True if discarded records are first written to a dead-letter topic.</param>
 internal sealed record ShareSettings(
     TimeSpan LockDuration, int MaxDeliveries, int MaxLocks, TimeSpan Backoff, double BackoffMultiplier, TimeSpan MaxBackoff,
     bool HasDeadLetterTopic)

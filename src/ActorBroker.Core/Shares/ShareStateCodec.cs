@@ -7,16 +7,19 @@ namespace ActorBroker.Core.Shares;
 internal readonly record struct ShareKey(string Group, TopicId Topic, int Partition);
 
 /// <summary>The last record of <c>__share_group_state</c> about a share partition.</summary>
-/// <param name="Epoch">Grows when an administrator replaces the state. A leader with an older state can't write any more.</param>
-/// <param name="LeaderEpoch">Of the topic's partition when its leader wrote the state. An earlier leader can't write any more.</param>
+/// <param name="Epoch">The state epoch, which grows when an administrator replaces the state. A leader with an older epoch can't write any
+/// more.</param>
+/// <param name="LeaderEpoch">The leader epoch of the topic's partition when its leader wrote the state. An earlier leader can't write any
+/// more.</param>
 [BrokerStructure]
 internal sealed partial record StoredShare(int Epoch, Epoch LeaderEpoch, ShareState State)
 {
-    /// <summary>When the coordinator stored it, in milliseconds since 1970: the timestamp of the log's record.</summary>
+    /// <summary>The time at which the coordinator stored the state, in milliseconds since 1970. It is the timestamp of the log's
+    /// record.</summary>
     [NotSent] public long StoredMs { get; init; }
 
-    /// <summary>The same state later. Its back-offs go on while no leader has the partition. They do not become longer if the clock jumps
-    /// back.</summary>
+    /// <summary>Returns the state at a later time. Its back-offs continue while no leader has the partition, and do not grow if the clock
+    /// jumps back.</summary>
     public StoredShare At(long nowMs)
     {
         var passed = TimeSpan.FromMilliseconds(Math.Max(0, nowMs - StoredMs));
@@ -38,7 +41,7 @@ internal static class ShareStateCodec
 {
     private const short SnapshotKey = 0;
 
-    /// <summary>Far above those of Kafka.</summary>
+    /// <summary>The version of our values, which is far above Kafka's versions.</summary>
     private const short Version = 1000;
 
     public static byte[] WriteKey(ShareKey key) => WireWriter.ToBytes(wire =>

@@ -5,7 +5,8 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Core.Shares;
 
 /// <summary>Discards expired records of a <see cref="SharePartition"/>. A record with the header <see cref="DeliveryHeaders.ExpiresAfter"/>
-/// expires so many milliseconds after its timestamp. With another value, or without a timestamp, it never expires.</summary>
+/// expires that many milliseconds after its timestamp. If the value is not a number, or the record has no timestamp, it never
+/// expires.</summary>
 internal sealed class TimeToLive(SharePartition partition)
 {
     private const int MaxDecompressedBytes = 256 << 20;
@@ -17,7 +18,7 @@ internal sealed class TimeToLive(SharePartition partition)
 
     private static ReadOnlySpan<byte> HeaderBytes => "ab-expires-after"u8;
 
-    /// <param name="from">Earlier records do not matter.</param>
+    /// <param name="from">The first offset to check.</param>
     public void Check(in RecordBatchSlice batch, Offset from, DateTimeOffset now)
     {
         var (first, end) = (batch.Header.BaseOffset, batch.Header.NextOffset);
@@ -30,7 +31,7 @@ internal sealed class TimeToLive(SharePartition partition)
         }
         catch (RecordFormatException)
         {
-            // An earlier version has stored this batch unread. The consumer gets the batch, and reports it.
+            // An earlier version has stored this batch without checking it. The consumer gets the batch, and reports the error.
         }
     }
 

@@ -19,7 +19,7 @@ internal static class TransactionCodec
         wire.String(transactionalId, flexible: false);
     });
 
-    /// <returns>Null: a key of another type, which Kafka may add later.</returns>
+    /// <returns>Null for a key of another type, which Kafka may add later.</returns>
     public static string? ReadKey(ReadOnlySpan<byte> key)
     {
         var wire = new WireReader(key);

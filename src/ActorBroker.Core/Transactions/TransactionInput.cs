@@ -10,19 +10,20 @@ internal abstract record TransactionInput
 
     /// <summary>InitProducerId: a producer takes over the transactional id, or continues after an error.</summary>
     /// <param name="NewProducerId">An unused id.</param>
-    /// <param name="Known">The producer's last id and epoch (KIP-360); null: it is a new producer.</param>
+    /// <param name="Known">The producer's last id and epoch (KIP-360), or null for a new producer.</param>
     public sealed record Init(Ticket ReplyTo, TimeSpan Timeout, long NewProducerId, ProducerIdentity? Known) : TransactionInput;
 
-    /// <summary>The transaction gets partitions, and begins with the first ones.</summary>
+    /// <summary>A producer adds partitions to its transaction. The first partitions begin the transaction.</summary>
     public sealed record Add(Ticket ReplyTo, ProducerIdentity Producer, ImmutableArray<TopicPartition> Partitions, short ClientVersion)
         : TransactionInput;
 
     /// <summary>A leader asks whether a partition belongs to the open transaction.</summary>
     public sealed record Verify(Ticket ReplyTo, ProducerIdentity Producer, ImmutableArray<TopicPartition> Partitions) : TransactionInput;
 
-    /// <summary>EndTxn.</summary>
-    /// <param name="ClientVersion"><c>transaction.version</c>. From 2 on, the producer gets a new epoch after each transaction.</param>
-    /// <param name="NewProducerId">An unused id if the producer's epochs are exhausted; else -1.</param>
+    /// <summary>A producer commits or aborts its transaction (EndTxn).</summary>
+    /// <param name="ClientVersion">The client's <c>transaction.version</c>. From 2 on, the producer gets a new epoch after each
+    /// transaction.</param>
+    /// <param name="NewProducerId">An unused id if the producer's epochs are exhausted, and otherwise -1.</param>
     public sealed record End(Ticket ReplyTo, ProducerIdentity Producer, bool Commits, short ClientVersion, long NewProducerId)
         : TransactionInput;
 
@@ -30,8 +31,8 @@ internal abstract record TransactionInput
     public sealed record Appended(ErrorCode Error) : TransactionInput;
 
     /// <summary>Leaders have appended markers.</summary>
-    /// <param name="Attempt">That of <see cref="TransactionEffect.WriteMarkers"/>.</param>
-    /// <param name="HasRefused">A leader has refused a marker. It may have begun to lead only now.</param>
+    /// <param name="Attempt">The attempt of <see cref="TransactionEffect.WriteMarkers"/>.</param>
+    /// <param name="HasRefused">True if a leader has refused a marker, perhaps because it has only just begun to lead.</param>
     public sealed record MarkersWritten(int Attempt, ImmutableArray<TopicPartition> Partitions, bool HasRefused) : TransactionInput;
 
     /// <summary>The timer of <see cref="TransactionEffect.RetryAfter"/> has ended, or a partition whose marker is missing has a new
@@ -41,11 +42,11 @@ internal abstract record TransactionInput
     /// <summary>Requests have waited long enough for the end of a transaction.</summary>
     public sealed record StopWaiting : TransactionInput;
 
-    /// <summary>Sent regularly: ends transactions that are open for too long, and forgets unused ids.</summary>
+    /// <summary>The actor sends this periodically, to abort transactions that are open for too long and to remove unused ids.</summary>
     public sealed record CheckTimeouts : TransactionInput;
 }
 
-/// <param name="Producer">After InitProducerId and EndTxn: the producer's id and epoch from now on.</param>
+/// <param name="Producer">The producer's id and epoch from now on. Only replies to InitProducerId and EndTxn have them.</param>
 internal readonly record struct TransactionReply(ErrorCode Error, ProducerIdentity Producer);
 
 /// <summary>What a <see cref="TransactionalProducer"/> asks of its actor.</summary>
@@ -56,11 +57,12 @@ internal abstract record TransactionEffect
     public sealed record Reply(Ticket To, TransactionReply Message) : TransactionEffect;
 
     /// <summary>Store the state, then send <see cref="TransactionInput.Appended"/>.</summary>
-    /// <param name="State">Null: remove the transactional id.</param>
+    /// <param name="State">The state, or null to remove the transactional id.</param>
     public sealed record Append(TransactionState? State) : TransactionEffect;
 
     /// <summary>Have the partitions' leaders append markers, then send <see cref="TransactionInput.MarkersWritten"/>.</summary>
-    /// <param name="Attempt">Answers to earlier attempts must be ignored: their markers could otherwise end the next transaction.</param>
+    /// <param name="Attempt">The number of this attempt. Answers to earlier attempts must be ignored, because their markers could otherwise
+    /// end the next transaction.</param>
     public sealed record WriteMarkers(ProducerIdentity Producer, bool Commits, ImmutableArray<TopicPartition> Partitions, int Attempt)
         : TransactionEffect;
 

@@ -5,9 +5,9 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Transactions;
 
 /// <summary>The state of a transactional id as <c>__transaction_state</c> has it (KIP-98, KIP-890).</summary>
-/// <param name="Producer">The present producer id and epoch. During a commit or an abort those of the markers.</param>
-/// <param name="Timeout"><c>transaction.timeout.ms</c> of the producer: how long a transaction may be open.</param>
-/// <param name="Partitions">Those of the open transaction; empty when it has ended.</param>
+/// <param name="Producer">The present producer id and epoch. During a commit or an abort, they are those of the markers.</param>
+/// <param name="Timeout">The time for which a transaction may be open (the producer's <c>transaction.timeout.ms</c>).</param>
+/// <param name="Partitions">The partitions of the open transaction. The set is empty when the transaction has ended.</param>
 /// <param name="UpdatedAt">When the producer last changed the state.</param>
 /// <param name="StartedAt">When the last transaction began.</param>
 [KafkaStructure(Flexible = "1+")]
@@ -19,20 +19,20 @@ internal sealed partial record TransactionState(
     [Codec(typeof(KafkaTimes))] DateTimeOffset UpdatedAt,
     [Codec(typeof(KafkaTimes))] DateTimeOffset? StartedAt = null)
 {
-    /// <summary>The id before the present one, which had no epochs left; -1: none.</summary>
+    /// <summary>The id before the present id, which had no epochs left, or -1 if there is none.</summary>
     [Tag(0)] public long PreviousProducerId { get; init; } = -1;
 
-    /// <summary>The id after the end of the transaction, because the present one has no epochs left; -1: it stays.</summary>
+    /// <summary>The id after the end of the transaction if the present id has no epochs left, or -1 if the id stays.</summary>
     [Tag(1)] public long NextProducerId { get; init; } = -1;
 
-    /// <summary><c>transaction.version</c> of the client that began the transaction.</summary>
+    /// <summary>The <c>transaction.version</c> of the client's last request that changed the transaction.</summary>
     [Tag(2)] public short ClientVersion { get; init; }
 
-    /// <summary>The epoch before the last one, from which the same producer may ask again; -1: another producer has taken over.</summary>
+    /// <summary>The previous epoch, with which the same producer may ask again, or -1 if another producer has taken over.</summary>
     /// <remarks>Kafka ignores this tag, so its coordinator would fence a producer that repeats InitProducerId.</remarks>
     [Tag(1000)] public short LastEpoch { get; init; } = -1;
 
-    /// <summary>The transaction is decided, and its partitions get their markers.</summary>
+    /// <summary>True if the transaction is decided, and its partitions are getting their markers.</summary>
     public bool IsEnding => Status is TransactionStatus.PrepareCommit or TransactionStatus.PrepareAbort;
 
     internal TransactionState AfterRead(short _) =>
@@ -57,7 +57,7 @@ internal readonly partial record struct ProducerIdentity(long Id, short Epoch)
 {
     public static readonly ProducerIdentity None = new(-1, -1);
 
-    /// <summary>Clients get no higher epoch, so the coordinator can always fence them by the next one.</summary>
+    /// <summary>Clients get no higher epoch, so the coordinator can always fence them with the next epoch.</summary>
     private const short LastOfClients = short.MaxValue - 1;
 
     public bool IsExhausted => Epoch >= LastOfClients;

@@ -24,7 +24,7 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
     /// <summary>From this version of the protocol on, each transaction has its own epoch (KIP-890).</summary>
     private const short FirstVersionWithEpochs = 2;
 
-    /// <summary>How long the leaders may take at the first attempt. If they are only slow, another one adds to their work.</summary>
+    /// <summary>The time that the leaders have for the first attempt. If they are only slow, another attempt adds to their work.</summary>
     private static readonly TimeSpan RetryUnanswered = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryRefused = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(20);
@@ -34,20 +34,20 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
     private (TransactionState? Next, Action<ErrorCode> Then)? _append;
     private ImmutableHashSet<TopicPartition> _unmarked = [];
 
-    /// <summary>Of all transactions. So a late answer does not count for the next one.</summary>
+    /// <summary>Counts the attempts of all transactions, so that a late answer does not count for the next transaction.</summary>
     private int _attempt;
 
-    /// <summary>Attempts of the present transaction. Counted from 0 again when a partition has a new leader.</summary>
+    /// <summary>Counts the attempts of the present transaction. The count restarts at 0 when a partition has a new leader.</summary>
     private int _tries;
     private DateTimeOffset _now;
 
-    /// <summary>Null: the id is new.</summary>
+    /// <summary>The stored state, or null if the id is new.</summary>
     public TransactionState? State { get; private set; }
 
-    /// <summary>Partitions whose marker is missing, while a transaction ends; else those of the open transaction.</summary>
+    /// <summary>The partitions whose marker is missing while a transaction ends, and otherwise those of the open transaction.</summary>
     public IReadOnlyCollection<TopicPartition> PendingPartitions => State is { IsEnding: true } ? _unmarked : State?.Partitions ?? [];
 
-    /// <summary>No producer uses the transactional id, and the log does not have it.</summary>
+    /// <summary>True if no producer uses the transactional id, and the log does not have it.</summary>
     public bool IsUnused => State is null && _append is null && _waiting.Count == 0;
 
     private bool IsBusy => _append is not null || State is { IsEnding: true };
@@ -200,7 +200,7 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
         else Reply(end.ReplyTo, !hasEpochs && HasEnded(end.Commits) ? ErrorCode.None : ErrorCode.InvalidTxnState);
     }
 
-    /// <summary>The producer has not received the answer, which had its next epoch.</summary>
+    /// <summary>True if the producer repeats EndTxn, because it has not received the answer with its next epoch.</summary>
     private bool IsRepeated(ProducerIdentity producer) =>
         State is { Status: TransactionStatus.CompleteCommit or TransactionStatus.CompleteAbort } state
         && (producer.IsExhausted
@@ -229,9 +229,9 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
         });
     }
 
-    /// <summary>Ends the transaction of a producer that is replaced or too slow. The next epoch keeps it from writing on.</summary>
-    /// <param name="isReplaced">Another producer takes over. Otherwise the same one may ask for the next epoch and continue, unless it is
-    /// exhausted: then the next epoch is not for clients.</param>
+    /// <summary>Aborts the transaction of a producer that is replaced or too slow. The next epoch fences that producer.</summary>
+    /// <param name="isReplaced">True if another producer takes over. Otherwise the same producer may ask for the next epoch and continue,
+    /// unless its epochs are exhausted: then the next epoch is not for clients.</param>
     private void Abort(TransactionState state, bool isReplaced) => Append(
         state with
         {
@@ -243,7 +243,7 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
         error =>
         {
             if (error == ErrorCode.None) BeginMarkers();
-            else RefuseWaiting(error); // Otherwise the new producer would abort again, and again.
+            else RefuseWaiting(error); // Otherwise the waiting request of the new producer would retry the abort without end.
         });
 
     private void BeginMarkers()
@@ -268,7 +268,7 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
         RetryAfter(RetryUnanswered);
     }
 
-    /// <param name="first">The delay after the first try. It doubles with each further one.</param>
+    /// <param name="first">The delay after the first try. It doubles with each further try.</param>
     private void RetryAfter(TimeSpan first)
     {
         var delay = first * Math.Pow(2, Math.Min(_tries - 1, 10));
@@ -339,6 +339,6 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
     }
 }
 
-/// <param name="MaxTimeout"><c>transaction.max.timeout.ms</c>.</param>
-/// <param name="Expiration"><c>transactional.id.expiration.ms</c>: ids that are unused for this time are removed.</param>
+/// <param name="MaxTimeout">The value of <c>transaction.max.timeout.ms</c>.</param>
+/// <param name="Expiration">The time after which an unused id is removed (<c>transactional.id.expiration.ms</c>).</param>
 internal sealed record TransactionSettings(TimeSpan MaxTimeout, TimeSpan Expiration);

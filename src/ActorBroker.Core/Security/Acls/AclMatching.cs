@@ -6,7 +6,7 @@ namespace ActorBroker.Core.Security.Acls;
 /// <summary>Kafka's rules about which resources, clients and operations an ACL concerns.</summary>
 internal static class AclMatching
 {
-    /// <summary>Each name, or each host.</summary>
+    /// <summary>The wildcard for all names, or for all hosts.</summary>
     public const string Any = "*";
 
     public const string AnyUser = KafkaPrincipal.User + ":" + Any;
@@ -14,10 +14,10 @@ internal static class AclMatching
     /// <summary>The name of the only resource of the type cluster.</summary>
     public const string ClusterName = "kafka-cluster";
 
-    /// <summary>The pattern matches each name.</summary>
+    /// <summary>True if the pattern matches all names.</summary>
     public static bool IsForAll(this Acl acl) => acl is { PatternType: AclPatternType.Literal, ResourceName: Any };
 
-    /// <summary>Does the pattern match the resource of this name? The type is the same already.</summary>
+    /// <summary>True if the pattern matches the resource of this name. The caller has already compared the type.</summary>
     public static bool MatchesName(this Acl acl, string name) => acl.PatternType == AclPatternType.Prefixed
         ? name.StartsWith(acl.ResourceName, StringComparison.Ordinal)
         : acl.IsForAll() || acl.ResourceName == name;
@@ -25,7 +25,8 @@ internal static class AclMatching
     public static bool MatchesClient(this Acl acl, string principal, string host) =>
         (acl.Principal == principal || acl.Principal == AnyUser) && (acl.Host == host || acl.Host == Any || IsSameAddress(acl.Host, host));
 
-    /// <summary>An address of IPv6 has several spellings: Kafka writes all zeros, and it may contain an address of IPv4.</summary>
+    /// <summary>Compares addresses, because IPv6 has several spellings: Kafka writes all zeros, and an address may contain an IPv4
+    /// address.</summary>
     private static bool IsSameAddress(string written, string host) => written.Contains(':', StringComparison.Ordinal)
         && WithoutScope(written) is { } address && address.Equals(WithoutScope(host));
 
@@ -33,8 +34,8 @@ internal static class AclMatching
         : address.IsIPv4MappedToIPv6 ? address.MapToIPv4()
         : new IPAddress(address.GetAddressBytes());
 
-    /// <summary>Does the ACL decide about this operation? To allow Read, Write, Delete or Alter also allows Describe, and to allow
-    /// AlterConfigs also allows DescribeConfigs. To deny an operation denies no other.</summary>
+    /// <summary>True if the ACL decides about this operation. To allow Read, Write, Delete or Alter also allows Describe, and to allow
+    /// AlterConfigs also allows DescribeConfigs. To deny an operation denies no other operation.</summary>
     public static bool MatchesOperation(this Acl acl, AclOperation operation) =>
         acl.Operation == operation || acl.Operation == AclOperation.All
         || (acl.PermissionType == AclPermission.Allow && operation switch

@@ -3,8 +3,8 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Security.Acls;
 
-/// <summary>All ACLs of a cluster. Immutable. The time to decide grows with the ACLs that match a resource, and only with the logarithm of
-/// all others.</summary>
+/// <summary>All ACLs of a cluster, as an immutable set. The time to decide grows with the ACLs that match a resource, and only with the
+/// logarithm of all others.</summary>
 internal sealed class AclSet
 {
     public static readonly AclSet Empty = new(ImmutableSortedSet.Create<Acl>(PatternOrder.Instance));
@@ -21,7 +21,7 @@ internal sealed class AclSet
     public AclSet Remove(Acl acl) => new(All.Remove(acl));
 
     /// <summary>An ACL that denies wins over all that allow. Without an ACL that matches, the operation is denied.</summary>
-    /// <returns>Null if no ACL matches the resource, whatever its principal: then a config of the broker decides.</returns>
+    /// <returns>Null if no ACL of any principal matches the resource. A config of the broker then decides.</returns>
     public bool? Allows(string principal, string host, AclOperation operation, AclResourceType type, string name)
     {
         bool? allowed = null;
@@ -35,7 +35,8 @@ internal sealed class AclSet
         return allowed;
     }
 
-    /// <summary>Is there a resource of this type, existing or not, for which an ACL allows the operation and none denies it?</summary>
+    /// <summary>True if there is a resource of this type, existing or not, for which an ACL allows the operation and no ACL denies
+    /// it.</summary>
     public bool AllowsAny(string principal, string host, AclOperation operation, AclResourceType type)
     {
         for (var i = First(type, AclPatternType.Literal, ""); i < All.Count && All[i].ResourceType == type; i++)
@@ -46,7 +47,7 @@ internal sealed class AclSet
         }
         return false;
 
-        // An ACL that denies a single name leaves others of the prefix.
+        // An ACL that denies a single name leaves the other names of an allowed prefix allowed.
         bool DeniesPattern(Acl allowing) => Matching(type, allowing.IsForAll() ? OtherName : allowing.ResourceName).Any(acl =>
             acl.PermissionType == AclPermission.Deny && acl.MatchesClient(principal, host) && acl.MatchesOperation(operation)
             && (acl.PatternType == AclPatternType.Prefixed || acl.IsForAll() || allowing.PatternType == AclPatternType.Literal));
@@ -58,7 +59,7 @@ internal sealed class AclSet
         foreach (var acl in Of(type, AclPatternType.Literal, AclMatching.Any)) yield return acl;
         if (name != AclMatching.Any)
             foreach (var acl in Of(type, AclPatternType.Literal, name)) yield return acl;
-        // All prefixes of the name that come before `rest` begin the pattern right before it, as the patterns are sorted.
+        // The patterns are sorted, so each remaining prefix of the name is also a prefix of the last pattern up to `rest`.
         for (var rest = name; ;)
         {
             var last = First(type, AclPatternType.Prefixed, rest + '\0') - 1;

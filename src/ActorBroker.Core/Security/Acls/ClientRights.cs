@@ -23,15 +23,16 @@ internal readonly record struct Right(AclOperation Operation, AclResourceType Ty
     public static Right ClusterAction => new(AclOperation.ClusterAction, AclResourceType.Cluster);
 }
 
-/// <summary>The rights of one client. Remembers what is allowed until the ACLs change, so that the repeated check of a topic neither
-/// allocates nor locks. Not thread-safe: a connection handles one request at a time.</summary>
+/// <summary>The rights of one client. It caches what is allowed until the ACLs change, so that the repeated check of a topic neither
+/// allocates nor locks. It is not thread-safe, because a connection handles one request at a time.</summary>
 /// <param name="host">The client's address.</param>
 /// <param name="acls">Returns the present ACLs.</param>
 /// <param name="denied">Reports a refusal: once for each right and resource, until the ACLs change.</param>
 internal sealed class ClientRights(
     AclPolicy policy, KafkaPrincipal principal, string host, Func<AclSet> acls, Action<Right, string>? denied = null)
 {
-    /// <summary>Remembered resources of each type, and characters in their names. Others are decided each time.</summary>
+    /// <summary>The limits of the cache: the resources of each type, and the characters in a name. Longer names are checked each
+    /// time.</summary>
     private const int MaxNames = 2000, MaxNameLength = 249;
 
     private readonly string _principal = principal.ToString();
@@ -65,7 +66,8 @@ internal sealed class ClientRights(
             || Check(right, Encoding.UTF8.GetString(utf8));
     }
 
-    /// <summary>Does the client have the right? For requests that are also served without it.</summary>
+    /// <summary>True if the client has the right. A refusal is not reported, so this suits requests that are also served without the
+    /// right.</summary>
     public bool Has(Right right, string name)
     {
         if (_hasAll) return true;
@@ -78,11 +80,11 @@ internal sealed class ClientRights(
         return true;
     }
 
-    /// <summary>Does the client have the right for any resource, existing or not?</summary>
+    /// <summary>True if the client has the right for any resource, existing or not.</summary>
     public bool HasForAny(Right right) => _hasAll || acls().AllowsAny(_principal, host, right.Operation, right.Type)
         || (policy.AllowsWithoutAcl && acls().Allows(_principal, host, right.Operation, right.Type, AclSet.OtherName) is not false);
 
-    /// <summary>Those of the operations that are allowed, as bits (KIP-430).</summary>
+    /// <summary>Returns the allowed operations among these operations, as bits (KIP-430).</summary>
     public int Among(int operations, AclResourceType type, string name)
     {
         var allowed = 0;

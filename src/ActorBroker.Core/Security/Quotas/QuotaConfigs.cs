@@ -9,19 +9,19 @@ namespace ActorBroker.Core.Security.Quotas;
 /// <summary>The quotas of clients, with Kafka's names (KIP-13, 124, 546, 599 and 612).</summary>
 internal static class QuotaConfigs
 {
-    /// <summary>Bytes per second of Produce requests.</summary>
+    /// <summary>The bytes per second of Produce requests.</summary>
     public const string Producer = "producer_byte_rate";
 
-    /// <summary>Bytes per second of records in Fetch responses.</summary>
+    /// <summary>The bytes per second of records in Fetch responses.</summary>
     public const string Consumer = "consumer_byte_rate";
 
-    /// <summary>The time that the broker works for requests: 100 is one thread.</summary>
+    /// <summary>The share of time that the broker works for requests, where 100 is one thread.</summary>
     public const string Request = "request_percentage";
 
-    /// <summary>Partitions per second that are created and deleted.</summary>
+    /// <summary>The partitions per second that are created and deleted.</summary>
     public const string Mutation = "controller_mutation_rate";
 
-    /// <summary>New connections per second.</summary>
+    /// <summary>The new connections per second.</summary>
     public const string Connection = "connection_creation_rate";
 
     private static readonly ImmutableArray<ConfigKey> OfClients =
@@ -36,8 +36,8 @@ internal static class QuotaConfigs
 
     public static ImmutableArray<ConfigKey> Of(QuotaEntity entity) => entity.Ip is null ? OfClients : OfAddresses;
 
-    /// <summary>Finds the quota of a client, in Kafka's order: the more specific one counts.</summary>
-    /// <returns>The rate, and the clients that share it. Null: there is no quota.</returns>
+    /// <summary>Finds the quota of a client, in Kafka's order: the most specific quota applies.</summary>
+    /// <returns>The rate and the clients that share it, or null if there is no quota.</returns>
     public static (double Rate, QuotaEntity Sharing)? Find(MetadataImage image, string key, string user, string clientId) =>
         Find(image, key, new(user, clientId), new(user, clientId), new(user, QuotaEntity.Default), new(QuotaEntity.Default, clientId),
             new(QuotaEntity.Default, QuotaEntity.Default))

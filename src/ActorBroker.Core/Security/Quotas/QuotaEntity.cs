@@ -4,8 +4,8 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Security.Quotas;
 
 /// <summary>The clients that a quota is for: a user, a client id, both, or an address. A part that is null does not matter.
-/// <see cref="Default"/> means each one without a quota of its own.</summary>
-/// <remarks>The quotas are configs of the entity, so that the controller keeps them as those of topics.</remarks>
+/// <see cref="Default"/> means each user, client id or address without a quota of its own.</summary>
+/// <remarks>The quotas are configs of the entity, so that the controller stores them like the configs of topics.</remarks>
 internal readonly record struct QuotaEntity(string? User, string? ClientId, string? Ip = null)
 {
     public const string Default = "";
@@ -28,7 +28,7 @@ internal readonly record struct QuotaEntity(string? User, string? ClientId, stri
         }
     }
 
-    /// <returns>Null: there is no such entity. An address can't be combined with another part.</returns>
+    /// <returns>Null if the parts make no valid entity. An address can't be combined with another part.</returns>
     public static QuotaEntity? Of(IReadOnlyCollection<(string Type, string Name)> parts)
     {
         var entity = default(QuotaEntity);

@@ -3,7 +3,7 @@ using System.Text;
 namespace ActorBroker.Core.Security.Sasl;
 
 /// <summary>PLAIN (RFC 4616): one token with user and password.</summary>
-/// <param name="matches">Is it the password of the user? It must take the same time for an unknown user.</param>
+/// <param name="matches">Checks the password of a user. It must take the same time for an unknown user.</param>
 internal sealed class PlainServer(Func<string, string, bool> matches) : ISaslServer
 {
     public SaslStep Next(ReadOnlySpan<byte> token)

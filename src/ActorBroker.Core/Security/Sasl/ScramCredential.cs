@@ -22,17 +22,18 @@ internal sealed record ScramCredential(
         [.. ScramHash.Hash(mechanism, ScramHash.ClientKey(mechanism, saltedPassword))],
         [.. ScramHash.ServerKey(mechanism, saltedPassword)]);
 
-    /// <summary>Is it the password? As slow as <see cref="ScramHash.SaltedPassword"/>, whatever the answer is.</summary>
+    /// <summary>True if this is the password. The check is as slow as <see cref="ScramHash.SaltedPassword"/>, whatever the result
+    /// is.</summary>
     public bool Matches(string password) => CryptographicOperations.FixedTimeEquals(
         Of(Mechanism, password, Salt.AsSpan(), Iterations).StoredKey.AsSpan(), StoredKey.AsSpan());
 
-    /// <summary>Without keys, for logs.</summary>
+    /// <summary>Omits the keys, so that logs may show the text.</summary>
     public override string ToString() => $"{ScramHash.NameOf(Mechanism)}, {Iterations} iterations";
 }
 
 /// <summary>Credentials of users that do not exist. Each looks the same every time and like that of a real user, and no password matches
 /// it. So a client can't find out which users exist.</summary>
-/// <param name="secret">Only the brokers know it.</param>
+/// <param name="secret">A secret that only the brokers know.</param>
 /// <param name="real">The credentials of all users. Decoys have the same numbers of iterations and kinds of salt, in the same
 /// proportions.</param>
 internal sealed class DecoyCredentials(byte[] secret, IEnumerable<ScramCredential> real)
@@ -45,11 +46,11 @@ internal sealed class DecoyCredentials(byte[] secret, IEnumerable<ScramCredentia
 
     private static readonly Shape[] Default = [new(ScramHash.MinIterations, ScramHash.SaltBytes, IsText: false)];
 
-    /// <summary>Sorted, so that a new user changes few decoys.</summary>
+    /// <summary>The shapes of the real credentials. They are sorted, so that a new user changes few decoys.</summary>
     private readonly Dictionary<ScramMechanism, Shape[]> _shapes = real.GroupBy(each => each.Mechanism, Shape.Of).ToDictionary(
         shapes => shapes.Key, shapes => shapes.OrderBy(each => (each.Iterations, each.SaltBytes, each.IsText)).ToArray());
 
-    /// <param name="IsText">The salt consists of digits and letters, as those of Kafka's tools.</param>
+    /// <param name="IsText">True if the salt consists of digits and letters, as the salts of Kafka's tools do.</param>
     private readonly record struct Shape(int Iterations, int SaltBytes, bool IsText)
     {
         public static Shape Of(ScramCredential credential) =>
@@ -70,7 +71,7 @@ internal sealed class DecoyCredentials(byte[] secret, IEnumerable<ScramCredentia
     /// <summary>Returns the same salt for a user every time.</summary>
     public static byte[] SaltOf(byte[] secret, string user, ScramMechanism mechanism, int bytes = ScramHash.SaltBytes)
     {
-        const int maxInfoBytes = 1024; // OpenSSL refuses longer ones, and a stranger chooses the name.
+        const int maxInfoBytes = 1024; // OpenSSL refuses a longer info, and an unauthenticated client chooses the name.
         var info = Encoding.UTF8.GetBytes($"salt {mechanism} {user}");
         return HKDF.DeriveKey(HashAlgorithmName.SHA256, secret, bytes, info: info.Length > maxInfoBytes ? SHA256.HashData(info) : info);
     }

@@ -9,9 +9,9 @@ namespace ActorBroker.Core.Security.Sasl;
 /// SCRAM-SHA-256 and SCRAM-SHA-512 (RFC 5802, RFC 7677) without channel binding. The client proves that it knows the password, and the
 /// server that it has the user's credential; neither sends it.
 /// </summary>
-/// <param name="find">Returns the credential of a user; of an unknown user one of <see cref="DecoyCredentials"/>. So a client gets the same
-/// answers for an unknown user and a wrong password.</param>
-/// <param name="nonce">Random, without commas.</param>
+/// <param name="find">Returns the credential of a user, or one of <see cref="DecoyCredentials"/> for an unknown user. So a client gets the
+/// same answers for an unknown user and for a wrong password.</param>
+/// <param name="nonce">A random text without commas.</param>
 internal sealed class ScramServer(ScramMechanism mechanism, Func<string, ScramCredential> find, string nonce) : ISaslServer
 {
     private string _user = "";
@@ -22,7 +22,7 @@ internal sealed class ScramServer(ScramMechanism mechanism, Func<string, ScramCr
 
     public SaslStep Next(ReadOnlySpan<byte> token) => _credential is null ? First(token) : Final(token, _credential);
 
-    /// <summary><c>n,a=authzid,n=user,r=nonce</c>.</summary>
+    /// <summary>Handles the first token, <c>n,a=authzid,n=user,r=nonce</c>.</summary>
     private SaslStep First(ReadOnlySpan<byte> token)
     {
         var message = ScramMessage.Parse(token);
@@ -41,19 +41,20 @@ internal sealed class ScramServer(ScramMechanism mechanism, Func<string, ScramCr
         return new SaslStep.Continue(Encoding.UTF8.GetBytes(reply));
     }
 
-    /// <summary><c>c=binding,r=nonce,p=proof</c>.</summary>
+    /// <summary>Handles the last token, <c>c=binding,r=nonce,p=proof</c>.</summary>
     private SaslStep Final(ReadOnlySpan<byte> token, ScramCredential credential)
     {
         var message = ScramMessage.Parse(token);
         var text = Encoding.UTF8.GetString(token);
-        // librdkafka before 2.6.1 puts its own nonce before that of the server, which has both. The end proves that the message is new.
+        // librdkafka before 2.6.1 puts its own nonce before the server's nonce, which already contains it. The end of the text proves that
+        // the message is new.
         if (message[0, 'c'] != Convert.ToBase64String(Encoding.UTF8.GetBytes(_binding))
             || message[1, 'r']?.EndsWith(_nonce, StringComparison.Ordinal) != true
             || text.LastIndexOf(",p=", StringComparison.Ordinal) is not (> 0 and var end)
             || ScramMessage.Bytes(text[(end + 3)..]) is not { } proof || proof.Length != ScramHash.LengthOf(mechanism))
             return new SaslStep.Refused("the last token is not of this authentication");
         var signed = $"{_signed},{text[..end]}";
-        // The proof is the client key, xor a signature by its hash. Only its hash is stored.
+        // The proof is the client key, xor a signature made with the key's hash. The broker stores only that hash.
         ScramHash.Xor(proof, ScramHash.Hmac(mechanism, credential.StoredKey.AsSpan(), signed));
         if (!CryptographicOperations.FixedTimeEquals(ScramHash.Hash(mechanism, proof), credential.StoredKey.AsSpan()))
             return new SaslStep.Refused($"there is no user {_user} with this password");
