@@ -106,7 +106,7 @@ internal sealed class KafkaListeners : IKafkaListeners
                     address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes, readers),
                     Connections(listener), TlsOf(listener))
                 {
-                    Failed = () => parts.System.StopAsync(CoordinatedShutdown.UnknownReason.Instance),
+                    Failed = () => parts.System.StopAsync(BrokerFailedReason.Instance),
                 }
                 : new KafkaListener(listener.Name, address, options.Sockets, handlers, environment.ClientTime, log)
                 {

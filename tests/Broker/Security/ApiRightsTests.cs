@@ -115,6 +115,20 @@ public sealed class ApiRightsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task An_open_share_session_gets_no_waiting_records_after_the_right_to_read_their_topic_has_ended()
+    {
+        await _client.AskAsync(new CreateTopicsRequest([new() { Name = "secret", Configs = [new("delivery.delay.ms", "0")] }]));
+        var image = _broker.Host.Metadata.Current;
+        var waiting = image.Topic(ScheduledTopic.NameOf(image.Topic("secret")!.Id))!;
+        var fetch = new ShareFetchRequest { GroupId = "g", MemberId = "m" };
+        Assert.Equal(ErrorCode.None, (await _client.AskAsync(fetch with { Topics = [new(waiting.Id, [new(0, [])])] })).ErrorCode);
+
+        await ChangeAsync(AclPermission.Deny, AclOperation.Read, AclResourceType.Topic, exists: true, "secret");
+        var next = await _client.AskAsync(fetch with { ShareSessionEpoch = 1, MaxRecords = 1 });
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Assert.Single(Assert.Single(next.Responses).Partitions).ErrorCode);
+    }
+
+    [Fact]
     public async Task The_client_learns_which_operations_are_allowed()
     {
         await ChangeAsync(AclPermission.Deny, AclOperation.Write, AclResourceType.Topic, exists: true);

@@ -4,6 +4,7 @@ using ActorBroker.Kafka;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security.Acls;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Shares.Handlers;
@@ -118,8 +119,8 @@ internal sealed class ShareFetchHandler(
     {
         Acquisition acquired;
         // The client's rights may have changed since the partition entered the session.
-        if (context.Rights is { } rights && metadata.Current.Topic(partition.Topic)?.Name is { } name
-            && !rights.Check(Right.ReadTopic, name)) acquired = new(ErrorCode.TopicAuthorizationFailed, default, []);
+        if (context.Rights is { } rights && metadata.Current is var image && image.Topic(partition.Topic)?.Name is { } name
+            && !Access.MayRead(rights, image, name)) acquired = new(ErrorCode.TopicAuthorizationFailed, default, []);
         else
         {
             shares.Send(request);
