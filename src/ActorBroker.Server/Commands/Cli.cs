@@ -12,13 +12,13 @@ namespace ActorBroker.Server.Commands;
 /// <summary>Parses the command line, runs the command, and turns its errors into messages and exit codes.</summary>
 internal static class Cli
 {
-    /// <summary>EPIPE: the reader of the output has ended.</summary>
+    /// <summary>The error EPIPE, which means that the reader of the output has ended.</summary>
     private const int BrokenPipe = 32;
 
     public static async Task<int> RunAsync(string[] args, CommandIo io, CancellationToken cancellation)
     {
         args = KafkaScripts.Normalize(args);
-        // A broker starts a little faster without the others.
+        // A broker starts a little faster without the other commands.
         var root = args is ["serve", ..] ? Root(ServeCommand.Create(io)) : Commands(io);
         var parsed = root.Parse(args);
         // A shell asks for completions of an unfinished command line.
@@ -53,7 +53,7 @@ internal static class Cli
         }
         catch (IOException e) when (e.HResult == BrokenPipe)
         {
-            return ExitCode.Failed; // Without a message, like other commands in front of `head`.
+            return ExitCode.Failed; // The command prints no message, like other commands in front of `head`.
         }
         catch (Exception e) when (e is UsageException or ClientConfigException)
         {
@@ -128,7 +128,7 @@ internal static class Cli
     {
         var root = new RootCommand("ActorBroker: a distributed log broker that speaks Kafka's protocol");
         foreach (var command in commands) root.Add(command);
-        // Completion would offer them.
+        // Shell completion would offer these aliases.
         foreach (var alias in (string[])["-?", "/?", "/h"]) root.Options.OfType<HelpOption>().Single().Aliases.Remove(alias);
         return root;
     }

@@ -4,13 +4,13 @@ using ActorBroker.Client.Connections;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary>A verb that connects to a cluster. The flags for that follow the verb's own flags.</summary>
+/// <summary>A verb that connects to a cluster. The flags for the connection follow the verb's own flags.</summary>
 internal sealed class ClusterVerb(CommandIo io, string name, string description) : Verb(name, description)
 {
     /// <summary>The environment variable with the brokers of commands without <c>--bootstrap-server</c>.</summary>
     private const string DefaultServers = "ACTORBROKER_BOOTSTRAP_SERVERS";
 
-    // Runs declares these flags, before any code reads them.
+    // The method Runs sets these fields before any code reads them.
     private Flag<string?> _bootstrap = null!, _zookeeper = null!, _config = null!;
     private Flag<bool> _json = null!;
 
@@ -54,7 +54,7 @@ internal sealed class ClusterVerb(CommandIo io, string name, string description)
     }
 
     /// <summary>The settings of the environment and of the file.</summary>
-    /// <param name="flag">A flag with further settings, which override those.</param>
+    /// <param name="flag">A flag with further settings, which override those of the environment and the file.</param>
     /// <exception cref="UsageException">The file can't be read, or the flag is not KEY=VALUE.</exception>
     /// <exception cref="ClientConfigException">There is no such key.</exception>
     public ClientSettings Settings(Flag<string[]>? flag = null) =>
@@ -64,7 +64,8 @@ internal sealed class ClusterVerb(CommandIo io, string name, string description)
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
     public KafkaClient Connect(ClientSettings settings) => Connect(settings, io);
 
-    /// <summary>Connects to a second cluster. It gets no settings of the first one, so that no password goes to another cluster.</summary>
+    /// <summary>Connects to a second cluster. It gets no settings of the first cluster, so that no password goes to another
+    /// cluster.</summary>
     /// <returns>Null if both arguments are null.</returns>
     public KafkaClient? ConnectToOther(string? servers, string? file)
     {
@@ -87,7 +88,8 @@ internal sealed class ClusterVerb(CommandIo io, string name, string description)
 
     private static ClientSettings SettingsOf(string? defaultServers, IEnumerable<KeyValuePair<string, string>> given)
     {
-        var settings = new ClientSettings { ["default.api.timeout.ms"] = "20000" }; // A person waits for the command.
+        // The timeout is short, because a person waits for the command.
+        var settings = new ClientSettings { ["default.api.timeout.ms"] = "20000" };
         if (defaultServers is not null) settings["bootstrap.servers"] = defaultServers;
         foreach (var (key, value) in given) settings[key] = value;
         return settings;

@@ -8,21 +8,21 @@ using Microsoft.Win32.SafeHandles;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>Standard input and output of a command: the process's own, or a test's.</summary>
-/// <param name="Out">Only results, so that a script can read them.</param>
-/// <param name="Error">Errors, warnings and progress.</param>
+/// <param name="Out">The stream that gets only results, so that a script can read them.</param>
+/// <param name="Error">The writer for errors, warnings and progress.</param>
 internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error, bool InIsTerminal, bool ErrorIsTerminal)
 {
-    /// <summary>The user wants no colours (https://no-color.org), or the terminal may not know them.</summary>
+    /// <summary>True if the user wants no colours (https://no-color.org), or the terminal may not support them.</summary>
     private static readonly bool _isPlain = Environment.GetEnvironmentVariable("NO_COLOR") is { Length: > 0 }
         || Environment.GetEnvironmentVariable("TERM") is null or "dumb";
 
-    private const int GetFlags = 1; // F_GETFD
+    private const int GetFlags = 1; // This is F_GETFD of fcntl.
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public bool OutIsTerminal { get; init; }
 
-    /// <summary>How to connect to the broker in this process. Null: commands connect as their flags say.</summary>
+    /// <summary>The options for the broker in this process, or null if commands connect as their flags say.</summary>
     public ClientOptions? Broker { get; init; }
 
     /// <summary>The environment variables.</summary>
@@ -42,8 +42,8 @@ internal sealed partial record CommandIo(Stream In, Stream Out, TextWriter Error
 
     public void Fail(string message) => WriteError("error:", "31", message);
 
-    /// <summary>A process can start without standard input (<c>&lt;&amp;-</c>). Then .NET has opened a pipe of its own as file 0, and
-    /// reading would never end. Its flag close-on-exec, which no inherited file has, tells them apart.</summary>
+    /// <summary>Opens standard input. If a process starts without it (<c>&lt;&amp;-</c>), .NET opens a pipe of its own as file 0, and a
+    /// read would never end. That pipe has the flag close-on-exec, which no inherited file has.</summary>
     private static Stream OpenInput() =>
         OperatingSystem.IsWindows() || FileControl(0, GetFlags) == 0 ? Console.OpenStandardInput() : Stream.Null;
 

@@ -75,8 +75,8 @@ internal static class KafkaScripts
             : args;
     }
 
-    /// <summary>The script in <c>ops/bin</c> has removed <c>-daemon</c>. Any other word with one dash is taken for the file, as Kafka does;
-    /// <c>serve</c> would read <c>-daemon../server.properties</c> as <c>-d aemon../server.properties</c>, and start without the
+    /// <summary>The script in <c>ops/bin</c> has removed <c>-daemon</c>. Any other word with one dash counts as the file, as in Kafka.
+    /// Otherwise <c>serve</c> would read <c>-daemon../server.properties</c> as <c>-d aemon../server.properties</c>, and start without the
     /// file.</summary>
     private static string[] ServerStart(string[] args) =>
         args is [var file, ..] && !file.StartsWith("--", StringComparison.Ordinal) && file != "-h"

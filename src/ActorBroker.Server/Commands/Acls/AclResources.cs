@@ -30,7 +30,7 @@ internal sealed class AclResources(Verb command)
         if (_cluster.Value) yield return (AclResourceType.Cluster, AclMatching.ClusterName);
     }
 
-    /// <summary>Filters for the named resources and principals; without any, all ACLs.</summary>
+    /// <summary>Returns filters for the named resources and principals. Without names, the filter selects all ACLs.</summary>
     public List<AclFilter> Filters(params string[] principals)
     {
         var pattern = Pattern;

@@ -17,7 +17,7 @@ internal sealed class AclRights(Verb command, AclResources named)
     private readonly Flag<bool> _consumer = command.Switch("--consumer", "All operations of a consumer of the topics in the group");
     private readonly Flag<bool> _idempotent = command.Switch("--idempotent", "With --producer: also idempotent", hidden: true);
 
-    /// <summary>Does a flag name principals? Without one, <c>remove</c> deletes all ACLs of the resources.</summary>
+    /// <summary>True if a flag names principals. Without such a flag, <c>remove</c> deletes all ACLs of the resources.</summary>
     public bool HasClients => _allow.Value.Length > 0 || _deny.Value.Length > 0;
 
     /// <summary>The ACLs that the flags describe.</summary>

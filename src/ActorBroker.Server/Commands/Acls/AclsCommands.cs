@@ -55,7 +55,7 @@ internal static class AclsCommands
         });
     }
 
-    /// <summary>Kafka stores such ACLs too, but they probably match no request.</summary>
+    /// <summary>Returns warnings for ACLs that probably match no request, although Kafka also stores them.</summary>
     private static IEnumerable<string> DoubtsAbout(Acl acl)
     {
         if (!acl.Principal.StartsWith($"{KafkaPrincipal.User}:", StringComparison.Ordinal))
@@ -96,7 +96,7 @@ internal static class AclsCommands
         }
     }
 
-    /// <summary><c>DESCRIBE_CONFIGS</c> for <c>DescribeConfigs</c>.</summary>
+    /// <summary>Returns Kafka's name of a value, such as <c>DESCRIBE_CONFIGS</c> for <c>DescribeConfigs</c>.</summary>
     private static string KafkaName<T>(T value)
         where T : struct, Enum =>
         string.Concat($"{value}".Select((c, i) => i > 0 && char.IsAsciiLetterUpper(c) ? $"_{c}" : $"{char.ToUpperInvariant(c)}"));

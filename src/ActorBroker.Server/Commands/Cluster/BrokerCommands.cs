@@ -28,7 +28,8 @@ internal static class BrokerCommands
         });
     }
 
-    /// <summary><c>cluster ids</c>: the ids of the brokers that serve clients, as ZooKeeper's shell prints <c>/brokers/ids</c>.</summary>
+    /// <summary><c>cluster ids</c> prints the ids of the brokers that serve clients, as ZooKeeper's shell prints
+    /// <c>/brokers/ids</c>.</summary>
     public static Command Ids(CommandIo io)
     {
         var command = new ClusterVerb(io, "ids", "List the ids of the brokers that serve clients");

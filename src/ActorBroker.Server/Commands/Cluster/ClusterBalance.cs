@@ -9,7 +9,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>cluster balance</c>: prints the plan of <see cref="ReplicaBalance"/>, and runs it.</summary>
+/// <summary><c>cluster balance</c> prints the plan of <see cref="ReplicaBalance"/>, and runs it with <c>--execute</c>.</summary>
 internal static class ClusterBalance
 {
     private const long DefaultBytesPerSecond = 50 << 20;

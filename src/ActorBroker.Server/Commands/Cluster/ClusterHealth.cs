@@ -6,16 +6,16 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>Counts of brokers and partitions, and the problems that an operator has to solve.</summary>
-/// <param name="Controller">Null: there is no controller.</param>
+/// <param name="Controller">The controller's id, or null if there is no controller.</param>
 /// <param name="UnreachableBrokers">Brokers that the controller has fenced, or that do not answer this process.</param>
 internal sealed record ClusterHealth(
     string ClusterId, int? Controller, int Brokers, int[] UnreachableBrokers, int Topics, int Partitions, int UnavailablePartitions,
     int UnderReplicatedPartitions, int UnderMinIsrPartitions, int AtMinIsrPartitions, int MovingPartitions, string[] Problems)
 {
-    /// <summary>Null: not requested, or the broker's release has none.</summary>
+    /// <summary>The cluster's level, or null if it was not requested or the broker's release has none.</summary>
     public Feature? MetadataVersion { get; init; }
 
-    /// <summary>Empty: not known.</summary>
+    /// <summary>The voters, or empty if they are unknown.</summary>
     public int[] Voters { get; init; } = [];
 
     /// <summary>The voters that do not answer the controller, or have not caught up.</summary>
@@ -35,7 +35,8 @@ internal sealed record ClusterHealth(
             leaderless.Count > 0 ? await admin.PartitionsAsync(leaderless, cancellation) : [], quorum);
     }
 
-    /// <summary>Without the right to describe the cluster, a user sees the other state of the own topics.</summary>
+    /// <summary>Returns no moves if the user may not describe the cluster, so that the user still sees the state of the permitted
+    /// topics.</summary>
     private static async Task<ListPartitionReassignmentsResponse.Topic[]> MovingAsync(ClusterAdmin admin, CancellationToken cancellation)
     {
         try
@@ -49,10 +50,10 @@ internal sealed record ClusterHealth(
     }
 
     /// <param name="silent">Brokers that do not answer this process.</param>
-    /// <param name="minimum">min.insync.replicas by topic.</param>
-    /// <param name="details">Partitions without a leader and their eligible leader replicas; empty if the broker does not support
-    /// DescribeTopicPartitions.</param>
-    /// <param name="quorum">Null: not known.</param>
+    /// <param name="minimum">The min.insync.replicas of each topic.</param>
+    /// <param name="details">The partitions of topics that lack a leader, with their eligible leader replicas. It is empty if the broker
+    /// does not support DescribeTopicPartitions.</param>
+    /// <param name="quorum">The metadata quorum, or null if it is unknown.</param>
     public static ClusterHealth Of(
         DescribeClusterResponse cluster, BrokerId[] silent, MetadataResponse.Topic[] topics,
         ListPartitionReassignmentsResponse.Topic[] moving, Dictionary<string, int> minimum,
@@ -95,7 +96,7 @@ internal sealed record ClusterHealth(
                 + (missing.Length > 0
                     ? $": start the brokers that do not answer ({missing})."
                     : "; the logs of the brokers name the missing ones.");
-            yield break; // All other problems follow from this one.
+            yield break; // All other problems follow from the missing controller.
         }
         if (missing.Length > 0) yield return $"Unreachable: broker {missing}. Start it, or read in its log why it does not serve clients.";
         if (VotersNotCounting.Except(UnreachableBrokers).ToList() is { Count: > 0 } behind)
@@ -140,7 +141,7 @@ internal sealed record ClusterHealth(
         if (MetadataVersion is { } version) yield return ClusterFeatures.StatusOf(version);
     }
 
-    /// <summary>The replicas that must be in sync for writes with <c>acks=all</c>: <c>min.insync.replicas</c>, or all if there are
+    /// <summary>The number of replicas that must be in sync for <c>acks=all</c>: <c>min.insync.replicas</c>, or all if there are
     /// fewer.</summary>
     public static int MinInSync(MetadataResponse.Partition partition, int configured) =>
         Math.Min(configured, partition.ReplicaNodes.Length);

@@ -9,7 +9,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>cluster recover</c>: makes a cluster of one voter's disk; see <see cref="JournalRecovery"/>. It needs no running
+/// <summary><c>cluster recover</c> makes a cluster from one voter's disk; see <see cref="JournalRecovery"/>. It needs no running
 /// broker.</summary>
 internal static class ClusterRecover
 {
@@ -77,9 +77,8 @@ internal static class ClusterRecover
         : $"{partitions.Count} "
             + $"({string.Join(", ", partitions.Take(NamedPartitions))}{(partitions.Count > NamedPartitions ? ", ..." : "")})";
 
-    /// <summary>The other brokers that accept a connection, at their address for voters or at one for clients. A broker that is
-    /// no voter must
-    /// not run either: its metadata may be newer than those of this disk.</summary>
+    /// <summary>Returns the other brokers that accept a connection at any of their addresses. A broker that is not a voter must not run
+    /// either, because its metadata may be newer than that of this disk.</summary>
     private static async Task<List<BrokerId>> RunningAsync(OfflineJournal journal, CancellationToken cancellation)
     {
         var image = journal.Recovery.Image;

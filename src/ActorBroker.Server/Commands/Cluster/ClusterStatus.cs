@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>cluster status</c>: counts of brokers and partitions, and problems with their solutions.</summary>
+/// <summary><c>cluster status</c> prints counts of brokers and partitions, and problems with their solutions.</summary>
 internal static class ClusterStatus
 {
     public static Command Create(CommandIo io)

@@ -11,16 +11,16 @@ namespace ActorBroker.Server.Commands;
 
 /// <summary>What would happen if a broker stopped now.</summary>
 /// <param name="NeededBy">The number of partitions that would have fewer than min.insync.replicas.</param>
-/// <param name="EndsCluster">There would be no controller, and the other brokers would refuse clients.</param>
+/// <param name="EndsCluster">True if there would be no controller, so that the other brokers would refuse clients.</param>
 /// <param name="Behind">The number of replicas on this broker that are not in sync.</param>
 internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
 {
     private const string VotersKey = "controller.quorum.voters";
 
-    /// <summary>The broker is a voter whose vote does not count yet.</summary>
+    /// <summary>True if the broker is a voter whose vote does not count yet.</summary>
     public bool LacksVote { get; init; }
 
-    /// <summary>Null: the broker can be stopped.</summary>
+    /// <summary>The harm of a stop as a sentence, or null if the broker can be stopped.</summary>
     public string? Harm =>
         EndsCluster ? "Without this broker, a majority of the voters would be missing, and the cluster would refuse clients."
         : NeededBy > 0 ? $"Partitions that would have fewer than min.insync.replicas without this broker: {NeededBy}"
@@ -32,7 +32,7 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
         var admin = new ClusterAdmin(client);
         var cluster = await admin.DescribeAsync(cancellation);
         var (quorum, isSilent) = cluster.ControllerId.IsNone ? default : await new QuorumAdmin(client).TryDescribeAsync(cancellation);
-        // Only the quorum has the nodes that are only controllers, and without a controller no node can be stopped.
+        // Only the quorum lists the nodes that are only controllers, so without a controller an unknown id is not an error.
         if (cluster.Brokers.All(b => b.BrokerId != broker) && !cluster.ControllerId.IsNone && !isSilent
             && quorum?.Journal.CurrentVoters.Concat(quorum.Journal.Observers).Any(node => node.Id == broker) != true)
             throw new KafkaException(ErrorCode.BrokerIdNotRegistered, $"There is no broker {broker}");
@@ -45,7 +45,7 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
             broker, isSilent ? cluster with { ControllerId = BrokerId.None } : cluster, voters, quorum?.NotCounting ?? [], topics, minimum);
     }
 
-    /// <summary>For a node of this process that is only a controller. It has no client, and no replicas.</summary>
+    /// <summary>Checks a node of this process that is only a controller. Such a node has no client and no replicas.</summary>
     public static async Task<StopCheck> OfControllerAsync(BrokerHost host)
     {
         QuorumStatus? quorum;
@@ -64,10 +64,10 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
             [.. voters.Where(voter => !voter.Counts || !image.IsServing(voter.Address.Id)).Select(voter => voter.Address.Id)], [], []);
     }
 
-    /// <summary>A partition that needs all of its replicas does not count, nor does a quorum that needs all of its voters. Otherwise their
-    /// brokers could never be stopped.</summary>
+    /// <summary>Computes the check. A partition that needs all of its replicas does not count, nor does a quorum that needs all of its
+    /// voters. Otherwise their brokers could never be stopped.</summary>
     /// <param name="notCounting">The voters whose votes do not count now.</param>
-    /// <param name="minimum">min.insync.replicas by topic.</param>
+    /// <param name="minimum">The min.insync.replicas of each topic.</param>
     public static StopCheck Of(
         BrokerId broker, DescribeClusterResponse cluster, BrokerId[] voters, BrokerId[] notCounting, MetadataResponse.Topic[] topics,
         Dictionary<string, int> minimum)
@@ -84,8 +84,8 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
         };
     }
 
-    /// <summary>For a cluster that can't describe its voters: below metadata.version 2 they never change.</summary>
-    /// <returns>Empty: the broker is alone.</returns>
+    /// <summary>Reads the voters from the configs if the cluster can't describe them. Below metadata.version 2 they never change.</summary>
+    /// <returns>The voters, or empty if the broker is alone.</returns>
     private static async Task<BrokerId[]> ConfiguredVotersAsync(KafkaClient client, BrokerId broker, CancellationToken cancellation)
     {
         var configs = await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Broker, $"{broker}", cancellation);

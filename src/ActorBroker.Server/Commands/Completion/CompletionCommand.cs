@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>completion</c>: prints the lines that let a shell complete command lines with the Tab key. The words come from the directive
+/// <summary><c>completion</c> prints the lines that let a shell complete command lines with the Tab key. The words come from the directive
 /// <c>[suggest]</c> of System.CommandLine.</summary>
 internal static class CompletionCommand
 {

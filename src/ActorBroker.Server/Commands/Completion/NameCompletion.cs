@@ -6,16 +6,16 @@ using ActorBroker.Client.Connections;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary>Completes the names of topics and groups in the shell. The brokers of the unfinished command line know them.</summary>
+/// <summary>Completes the names of topics and groups in the shell. It asks the brokers that the unfinished command line names.</summary>
 internal static class NameCompletion
 {
-    /// <summary>The user waits while typing.</summary>
+    /// <summary>The time limit is short, because the user waits while typing.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromMilliseconds(500);
 
     /// <param name="connect">Connects to the brokers that a command line names.</param>
     public static void AddTo(Command command, Func<ParseResult, KafkaClient> connect)
     {
-        // Without a name for the help, it would list all completions.
+        // Without a HelpName, the help would list all completions.
         foreach (var argument in command.Arguments)
             if (Add(argument.CompletionSources, argument.Name)) argument.HelpName ??= argument.Name;
         foreach (var option in command.Options)
@@ -34,7 +34,7 @@ internal static class NameCompletion
         CompletionContext context, Func<ParseResult, KafkaClient> connect,
         Func<KafkaClient, CancellationToken, Task<IEnumerable<string>>> namesOf)
     {
-        if (context.WordToComplete.StartsWith('-')) return []; // An option.
+        if (context.WordToComplete.StartsWith('-')) return []; // The word is an option.
         try
         {
             using var limit = new CancellationTokenSource(Limit);

@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary>Whose configs a command is about: <c>topic orders</c>, or the flags of kafka-configs.</summary>
+/// <summary>The resource whose configs a command handles: <c>topic orders</c>, or the flags of kafka-configs.</summary>
 internal sealed class ConfigTarget(Verb command)
 {
     private static readonly Dictionary<string, ConfigResourceType> Types = new()

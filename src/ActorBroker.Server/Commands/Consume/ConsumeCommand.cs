@@ -9,15 +9,13 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary>
-/// <c>consume</c>, like kafka-console-consumer: reads as a member of a group; or, without a group, all partitions of the topic or
-/// one of them, and commits nothing.
-/// </summary>
+/// <summary><c>consume</c>, like kafka-console-consumer. It reads as a member of a group. Without a group, it reads all partitions of the
+/// topic or one of them, and commits nothing.</summary>
 internal static class ConsumeCommand
 {
     private const string Classic = "--consumer-property group.protocol=classic";
 
-    /// <summary>After Ctrl-C. A consumer whose coordinator is dead can't leave its group.</summary>
+    /// <summary>The time to leave the group after Ctrl-C. A consumer whose coordinator is dead can't leave.</summary>
     private static readonly TimeSpan LeaveLimit = TimeSpan.FromSeconds(5);
 
     public static Command Create(CommandIo io)
@@ -78,7 +76,7 @@ internal static class ConsumeCommand
                 : release.Value ? AcknowledgeType.Release
                 : AcknowledgeType.Accept;
 
-            var buffered = new BufferedStream(io.Out, 64 << 10); // Its disposal would close standard output.
+            var buffered = new BufferedStream(io.Out, 64 << 10); // The stream is not disposed, because that would close standard output.
             var output = new Output(io with { Out = buffered }, command.IsJson);
             var printer = new RecordPrinter(buffered, printed);
             Action<ConsumedRecord> write = output.IsJson ? record => output.Json(RecordPrinter.ToJson(record)) : printer.Write;
@@ -94,7 +92,8 @@ internal static class ConsumeCommand
                 if (!output.IsJson) io.Error.WriteLine($"Processed a total of {count} messages");
                 return ExitCode.Ok;
             }
-            catch (KafkaException e) when (e.Code == ErrorCode.GroupIdNotFound) // The broker would create a missing group.
+            // The group has another type, because the broker would create a missing group.
+            catch (KafkaException e) when (e.Code == ErrorCode.GroupIdNotFound)
             {
                 throw new InvalidDataException(sharing is null
                     ? $"{request.Options.GroupId} is a share group (use --share-group), or its members need {Classic}"

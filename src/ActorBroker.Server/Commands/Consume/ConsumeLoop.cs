@@ -61,7 +61,7 @@ internal sealed class ConsumeLoop(CommandIo io, KafkaClient client, ConsumeReque
                 var receiving = reader.ReceiveAsync((int)Math.Min(left, MaxAcquired), over.Token);
                 await ((Task)receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (receiving.IsCanceled) return false;
-                // The end of the session returns the others.
+                // The end of the session releases the records that are not printed.
                 var printed = (await receiving).Take((int)Math.Min(left, int.MaxValue)).ToList();
                 print(printed.ConvertAll(acquired => acquired.Record!));
                 foreach (var acquired in printed) acquired.Answer = answer;

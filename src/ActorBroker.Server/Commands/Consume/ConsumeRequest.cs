@@ -9,12 +9,12 @@ namespace ActorBroker.Server.Commands;
 /// <summary>What <c>consume</c> reads, and when it ends.</summary>
 /// <param name="StartAt">The value of --offset. With null the consumer starts at the committed offset, or as auto.offset.reset
 /// says.</param>
-/// <param name="Key">The key of the records to print; null prints all.</param>
+/// <param name="Key">The key of the records to print, or null to print all records.</param>
 internal sealed record ConsumeRequest(
     string[] Topics, string? Include, int? Partition, string? StartAt, byte[]? Key, long MaxMessages, long? TimeoutMs,
     ConsumerOptions Options)
 {
-    /// <summary>Does the group assign the partitions?</summary>
+    /// <summary>True if the group assigns the partitions.</summary>
     public bool Subscribes => Include is not null || (Options.GroupId is not null && Partition is null);
 
     public bool Matches(ConsumedRecord record) => Key is null || (record.Key is { } key && key.AsSpan().SequenceEqual(Key));
@@ -36,7 +36,8 @@ internal sealed record ConsumeRequest(
     {
         List<TopicPartition> partitions = [.. Topics.Distinct().SelectMany(topic => TopicLookup.PartitionsOf(client, topic, Partition))];
         if (StartAt is null) return partitions.ToDictionary(p => p, _ => Offset.None);
-        _ = long.TryParse(StartAt, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number); // A word leaves 0.
+        // For earliest and latest, the number stays 0.
+        _ = long.TryParse(StartAt, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number);
         var log = await TopicRange.OfAsync(client, partitions, Options, cancellation);
 
         // Below the log start, a consumer would by default continue at the end.

@@ -7,8 +7,8 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>Reads the stored records of <c>consume --key</c> by the key index, so that the command fetches only the records that arrive
-/// later. It asks each partition, because a producer may have chosen any.</summary>
-/// <param name="starts">The first offset of each partition. This type moves them behind the records that it has returned.</param>
+/// later. It asks each partition, because a producer may have chosen any partition.</summary>
+/// <param name="starts">The first offset of each partition. This type advances them past the records that it has returned.</param>
 internal sealed class KeyHistory(KafkaClient client, ConsumeRequest request, Dictionary<TopicPartition, Offset> starts)
 {
     /// <summary>A group's offsets must follow what its consumer has fetched, so a command with a group fetches everything.</summary>
@@ -16,7 +16,7 @@ internal sealed class KeyHistory(KafkaClient client, ConsumeRequest request, Dic
         request is { Key: not null, Options.GroupId: null }
         && (!starts[partition].IsNone || request.Options.OffsetReset == OffsetReset.Earliest)));
 
-    /// <returns>Null: the index has no further records, or the topic has none.</returns>
+    /// <returns>The next records, or null after the last partition. A partition without an index gives an empty list.</returns>
     public async Task<List<ConsumedRecord>?> NextAsync(CancellationToken cancellation)
     {
         if (!_unread.TryPeek(out var partition)) return null;

@@ -14,7 +14,7 @@ namespace ActorBroker.Server.Commands;
 /// <summary><c>dlq list</c> names the dead-letter topics, and <c>dlq show</c> prints their records with the reasons.</summary>
 internal static class DlqCommands
 {
-    /// <summary>The list looks into this many topics at the same time.</summary>
+    /// <summary>The list checks this many topics at the same time.</summary>
     private const int MaxParallel = 16;
 
     private static readonly string[] TopicColumns = ["TOPIC", "RECORDS", "SENT-BACK"];

@@ -54,7 +54,7 @@ internal static class DlqRedrive
         });
     }
 
-    /// <summary>Counts the records that can go to each topic, and reports those that can go nowhere.</summary>
+    /// <summary>Counts the records that can go to each topic, and reports those that can't be sent.</summary>
     private static async Task<SortedDictionary<string, long>> CountAsync(
         CommandIo io, TopicRange range, string name, CancellationToken cancellation)
     {
@@ -78,7 +78,7 @@ internal static class DlqRedrive
                 : range.Client.Metadata.Topic(origin) is { IsInternal: true } ? $"names the internal topic {origin}"
                 : null;
             if (obstacle is null) origins[origin!] = origins.GetValueOrDefault(origin!) + 1;
-            // An error would keep back all later records.
+            // An error would block all later records.
             else io.Error.WriteLine($"{record.Partition}@{record.Offset} {obstacle} and is skipped");
         }
         return origins;
@@ -110,16 +110,17 @@ internal static class DlqRedrive
         await producer.FlushAsync(cancellation);
         if (producer.Failure is { } failure) throw failure;
 
-        // In an empty queue with retention.consumed that is named by mistake, an offset of this group would keep records for ever.
+        // If the user names an empty queue with retention.consumed by mistake, an offset of this group would keep its records forever.
         if (hasRecords) await GroupOffsets.CommitAsync(new(range.Client, Group), Committer.NoMember, range.Ends, cancellation);
     }
 
-    /// <summary>With <c>errors.deadletterqueue.copy.record.enable=false</c> a dead letter has only headers. In a compacted topic,
-    /// its key and its value are both its origin.</summary>
+    /// <summary>True if the letter has a copy of the record. With <c>errors.deadletterqueue.copy.record.enable=false</c> a letter has only
+    /// headers, and in a compacted topic its origin as key and value.</summary>
     private static bool HasCopy(ConsumedRecord record) =>
         KeyOf(record) is not null || (record.Value is { } value && (record.Key is null || !value.SequenceEqual(record.Key)));
 
-    /// <summary>In a compacted topic, the broker gives a letter without a key its origin as the key.</summary>
+    /// <summary>Returns the record's own key. In a compacted topic, the broker gives a letter without a key its origin as the
+    /// key.</summary>
     private static byte[]? KeyOf(ConsumedRecord letter)
     {
         var origin = DeadLetter.KeyOf(Header(DeadLetterNames.Topic), Header(DeadLetterNames.Partition), Header(DeadLetterNames.Offset));

@@ -4,7 +4,7 @@ namespace ActorBroker.Server.Commands;
 internal static class KeyValues
 {
     /// <summary>Reads a properties file: <c>key=value</c> lines, and comments that start with <c>#</c> or <c>!</c>.</summary>
-    /// <param name="file">Null gives no values.</param>
+    /// <param name="file">The path of the file. Null gives no values.</param>
     /// <exception cref="UsageException">The file can't be read, or a line has no <c>=</c>.</exception>
     public static List<KeyValuePair<string, string>> ReadFile(string? file)
     {

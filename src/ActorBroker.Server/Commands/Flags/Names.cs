@@ -17,7 +17,7 @@ internal sealed class Names
             alias is null ? $"--{noun}" : $"--{noun}, {alias}", $"The same as {kind}, as in Kafka's scripts", kind);
         command.Validators.Add(result =>
         {
-            // System.CommandLine takes an unknown option for an argument.
+            // System.CommandLine treats an unknown option as an argument.
             if (result.GetResult(_argument)?.Tokens.FirstOrDefault(t => t.Value.StartsWith('-')) is { } unknown)
             {
                 result.AddError(Cli.ErrorOfUnknown(result.Command, unknown.Value));
@@ -31,10 +31,10 @@ internal sealed class Names
 
     public string[] All => [.. _argument.Value, .. _flag.Value];
 
-    /// <summary>The name of <see cref="One"/>.</summary>
+    /// <summary>The name, if the names were declared by <see cref="One"/>.</summary>
     public string Required => All.Single();
 
-    /// <summary>The name of <see cref="OneOrNone"/>; null if none is given.</summary>
+    /// <summary>The name, if the names were declared by <see cref="OneOrNone"/>, or null if none is given.</summary>
     public string? Optional => All.SingleOrDefault();
 
     public static Names One(Verb command, string kind, string description, string? alias = null) =>
@@ -48,7 +48,7 @@ internal sealed class Names
     public static Names Any(Verb command, string kind, string description, string? alias = null) =>
         new(command, kind, description, 0, int.MaxValue, alias);
 
-    /// <summary>All names, where one argument may contain several of them, separated by commas. Only for topics: a group's name may
+    /// <summary>All names, where one argument may contain several, separated by commas. Use it only for topics, because a group's name may
     /// contain a comma.</summary>
     public string[] SplitAtCommas() =>
         [.. All.SelectMany(n => n.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))];

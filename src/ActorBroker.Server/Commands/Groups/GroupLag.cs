@@ -8,15 +8,16 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>The committed offset and the lag of a group in one partition, and the member that reads it.</summary>
-/// <param name="Current">Null: the group has committed none.</param>
-/// <param name="LogEnd">Null: the partition does not exist, or has no leader.</param>
-/// <param name="Time">The age of the first record that the group has not consumed and that the log still has; zero without lag; null if
-/// it is unknown.</param>
-/// <param name="Member">Null: the partition is not assigned.</param>
+/// <param name="Current">The committed offset, or null if the group has committed none.</param>
+/// <param name="LogEnd">The end of the log, or null if the partition does not exist or has no leader.</param>
+/// <param name="Time">The age of the first record that the group has not consumed and that the log still has. It is zero without lag, and
+/// null if it is unknown.</param>
+/// <param name="Member">The member, or null if the partition is not assigned.</param>
 internal sealed record GroupLag(
     TopicPartition Partition, Offset? Current, Offset? LogEnd, TimeSpan? Time, DescribeGroupsResponse.Member? Member)
 {
-    /// <summary>An offset after the log end was committed before an unclean election, or by hand.</summary>
+    /// <summary>The lag in records. It is 0 for an offset after the log end, which was committed before an unclean election or by
+    /// hand.</summary>
     public long? Records => LogEnd - Current is { } lag ? Math.Max(0, lag) : null;
 
     /// <summary>All partitions that have a committed offset or are assigned to a member.</summary>
@@ -41,13 +42,13 @@ internal sealed record GroupLag(
         {
             if (!committed.ContainsKey(partition) || !ends.ContainsKey(partition)) return null;
             if (!behind.ContainsKey(partition)) return TimeSpan.Zero;
-            return times.TryGetValue(partition, out var timestampMs) && timestampMs >= 0 // -1: the record has no timestamp.
+            return times.TryGetValue(partition, out var timestampMs) && timestampMs >= 0 // A record without a timestamp has -1.
                 ? TimeSpan.FromMilliseconds(Math.Max(0, now - timestampMs))
                 : null;
         }
     }
 
-    /// <summary>Partitions of deleted topics and partitions without a leader are left out.</summary>
+    /// <summary>Returns the log ends, without the partitions of deleted topics and those that have no leader.</summary>
     private static async Task<Dictionary<TopicPartition, Offset>> EndsAsync(
         KafkaClient client, List<TopicPartition> partitions, CancellationToken cancellation)
     {

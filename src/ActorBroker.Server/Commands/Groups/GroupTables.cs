@@ -121,7 +121,7 @@ internal sealed class GroupTables(Output output, bool verbose)
     private static string TypeOf(DescribeGroupsResponse.Group group, DescribedGroup<ConsumerGroupDescribeResponse.Member>? consumers) =>
         consumers is not null ? "consumer" : group.ProtocolType == "share" ? "share" : "classic";
 
-    /// <summary>Does the member use the consumer protocol? Null: the broker does not say.</summary>
+    /// <summary>True if the member uses the consumer protocol, or null if the broker does not report that.</summary>
     private static bool? IsUpgraded(ConsumerGroupDescribeResponse.Member? consumer) =>
         consumer is null or { MemberType: ConsumerMemberType.Unknown } ? null : consumer.MemberType is ConsumerMemberType.Consumer;
 
@@ -136,7 +136,7 @@ internal sealed class GroupTables(Output output, bool verbose)
     private static IEnumerable<object> Json(List<TopicPartition> partitions) =>
         partitions.Select(p => new { topic = p.Topic, partition = p.Partition });
 
-    /// <summary>In the form of Kafka's tool: <c>orders(0,1),other(2)</c>.</summary>
+    /// <summary>Formats partitions as Kafka's tool does: <c>orders(0,1),other(2)</c>.</summary>
     private static string Text(List<TopicPartition> partitions) =>
         string.Join(',', partitions.GroupBy(p => p.Topic).OrderBy(t => t.Key, StringComparer.Ordinal)
             .Select(t => $"{t.Key}({string.Join(',', t.Select(p => p.Partition).Order())})"));

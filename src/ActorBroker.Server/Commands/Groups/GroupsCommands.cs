@@ -44,7 +44,7 @@ internal static class GroupsCommands
         });
     }
 
-    /// <summary><c>groups history</c>: when and why a group rebalanced. Only for ActorBroker.</summary>
+    /// <summary><c>groups history</c> shows when and why a group rebalanced. Only ActorBroker supports it.</summary>
     public static Command History(CommandIo io)
     {
         var command = new ClusterVerb(io, "history", "Show when and why a group rebalanced, oldest first");

@@ -8,10 +8,10 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>groups describe</c>: offsets and lag, members, or state of groups.</summary>
+/// <summary><c>groups describe</c> shows the offsets and lag, the members, or the state of groups.</summary>
 internal static class GroupsDescribe
 {
-    /// <summary>Each group needs about ten requests, one after the other.</summary>
+    /// <summary>The groups that are read in parallel, because each group needs about ten requests, one after the other.</summary>
     private const int GroupsAtOnce = 50;
 
     public static Command Create(CommandIo io)
@@ -59,8 +59,8 @@ internal static class GroupsDescribe
         });
     }
 
-    /// <param name="areListed">The broker has listed these groups. One that was deleted since then is left out.</param>
-    /// <param name="needLags">Otherwise the partitions are empty.</param>
+    /// <param name="areListed">True if the broker has listed these groups. A group that was deleted since then is left out.</param>
+    /// <param name="needLags">True to read the lags. Otherwise the lists of partitions are empty.</param>
     /// <exception cref="KafkaException">There is no such group.</exception>
     public static async Task<List<GroupLags>> ReadAsync(
         KafkaClient client, string[] names, bool areListed, bool needLags, CancellationToken cancellation)
@@ -90,6 +90,6 @@ internal static class GroupsDescribe
 /// <summary>A group and its lag in each partition.</summary>
 internal sealed record GroupLags(GroupDescription Group, List<GroupLag> Partitions)
 {
-    /// <summary>It has no members, because the broker itself sends the records on.</summary>
+    /// <summary>True for the group of an exchange. It has no members, because the broker itself forwards the records.</summary>
     public bool IsOfExchange => Partitions.Exists(p => ExchangeForwarder.GroupOf(p.Partition.Topic) == Group.Group.GroupId);
 }

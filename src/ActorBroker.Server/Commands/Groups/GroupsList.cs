@@ -34,7 +34,7 @@ internal static class GroupsList
         });
     }
 
-    /// <summary>Shows a column, and with a value only the groups that have it there.</summary>
+    /// <summary>Declares a flag that shows a column. With a value, the flag also selects the groups that have this value.</summary>
     private static Flag<string?> ColumnFlag(Verb command, string name, string[] values)
     {
         var flag = command.Flag<string?>(

@@ -8,7 +8,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>groups reset-offsets</c>: shows new offsets of groups, and commits them with <c>--execute</c>.</summary>
+/// <summary><c>groups reset-offsets</c> shows new offsets of groups, and commits them with <c>--execute</c>.</summary>
 /// <remarks>Nothing is committed before the new offsets of all groups are known.</remarks>
 internal static class GroupsResetOffsets
 {
@@ -72,7 +72,7 @@ internal static class GroupsResetOffsets
 
     private sealed record Reset(GroupCoordinator Group, List<KeyValuePair<TopicPartition, Offset>> Offsets);
 
-    /// <param name="some">Null: all consumer groups.</param>
+    /// <param name="some">The groups to check, or null for all consumer groups and share groups.</param>
     private static async Task<List<string>> WithoutMembersAsync(
         KafkaClient client, IReadOnlyCollection<string>? some, CommandIo io, CancellationToken cancellation)
     {
@@ -103,7 +103,7 @@ internal static class GroupsResetOffsets
         }
         catch (KafkaException e) when (e.Code == ErrorCode.GroupIdNotFound)
         {
-            // A commit would make it a consumer group, and then its share consumers could not join.
+            // A commit would make the group a consumer group, and then its share consumers could not join.
             if ((await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Group, group, cancellation))
                 .Any(c => c.ConfigSource is ConfigSource.GroupConfig && c.Name.StartsWith("share.", StringComparison.Ordinal)))
                 throw new KafkaException(

@@ -27,7 +27,7 @@ internal sealed class OffsetTarget(Verb command)
 
     public Option[] All => [_earliest, _latest, _current, _offset, _datetime, _duration, _shift, _file];
 
-    /// <summary>The offsets of each group in the file of <c>--from-file</c>; null without this flag.</summary>
+    /// <summary>The offsets of each group in the file of <c>--from-file</c>, or null without this flag.</summary>
     /// <param name="onlyGroup">The group of the command line, if it is the only one.</param>
     /// <exception cref="UsageException">A line of the file is wrong.</exception>
     public Dictionary<string, Dictionary<TopicPartition, Offset>>? ReadFile(string? onlyGroup)
@@ -44,7 +44,7 @@ internal sealed class OffsetTarget(Verb command)
     }
 
     /// <summary>The new offset of each partition, within its log. Warns if this is not the offset that the flag asks for.</summary>
-    /// <param name="file">The offsets of the group in the file; null without <c>--from-file</c>.</param>
+    /// <param name="file">The offsets of the group in the file, or null without <c>--from-file</c>.</param>
     /// <exception cref="UsageException">The time can't be parsed, or there is no committed offset to shift.</exception>
     public async Task<Dictionary<TopicPartition, Offset>> ResolveAsync(
         GroupCoordinator group, List<TopicPartition> partitions, Dictionary<TopicPartition, Offset>? file,

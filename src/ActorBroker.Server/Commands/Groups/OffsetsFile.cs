@@ -9,8 +9,8 @@ internal static class OffsetsFile
 {
     private const string Quote = "\"";
 
-    /// <param name="group">The group of lines without one; null: these lines are not allowed.</param>
-    /// <exception cref="FormatException">Names the first line that is wrong.</exception>
+    /// <param name="group">The group of lines that name none, or null if such lines are not allowed.</param>
+    /// <exception cref="FormatException">A line is wrong. The message names the first such line.</exception>
     public static Dictionary<string, Dictionary<TopicPartition, Offset>> Parse(IEnumerable<string> lines, string? group)
     {
         var groups = new Dictionary<string, Dictionary<TopicPartition, Offset>>();
@@ -31,7 +31,7 @@ internal static class OffsetsFile
         return groups;
     }
 
-    /// <param name="group">Null: omit it.</param>
+    /// <param name="group">The group, or null to omit it.</param>
     public static string LineOf(string? group, TopicPartition partition, Offset offset)
     {
         if (group?.AsSpan().ContainsAny(',', '"') == true)
@@ -40,7 +40,7 @@ internal static class OffsetsFile
         return group is null ? line : $"{group},{line}";
     }
 
-    /// <summary>Kafka's tool also quotes long names.</summary>
+    /// <summary>Removes the quotes of any field, because Kafka's tool also quotes long names.</summary>
     private static string Unquote(string field) => field.Length > 1 && field[0] == '"' && field[^1] == '"'
         ? field[1..^1].Replace(Quote + Quote, Quote, StringComparison.Ordinal)
         : field;

@@ -10,7 +10,7 @@ internal sealed class BatchPrinter(Output output, DumpOptions options)
 {
     private const int MaxDecompressedBytes = 512 << 20;
 
-    /// <returns><c>false</c>: a batch is damaged or incomplete.</returns>
+    /// <returns>False if a batch is damaged or incomplete.</returns>
     public bool Write(string file)
     {
         var isSound = true;
@@ -92,7 +92,7 @@ internal sealed class BatchPrinter(Output output, DumpOptions options)
     }
 }
 
-/// <param name="Records">Show each record, not only batches.</param>
-/// <param name="Data">Show keys and values.</param>
-/// <param name="DecodeOffsets">Decode keys and values of <c>__consumer_offsets</c>.</param>
+/// <param name="Records">True to show each record, not only batches.</param>
+/// <param name="Data">True to show keys and values.</param>
+/// <param name="DecodeOffsets">True to decode the keys and values of <c>__consumer_offsets</c>.</param>
 internal sealed record DumpOptions(bool Records, bool Data, bool DecodeOffsets);

@@ -9,7 +9,7 @@ internal sealed class EntryPrinter(Output output)
 {
     private readonly PhysicalFileSystem _files = PhysicalFileSystem.Instance;
 
-    /// <returns><c>false</c>: an entry does not match the segment.</returns>
+    /// <returns>False if an entry does not match the segment.</returns>
     public bool WriteOffsets(string file)
     {
         foreach (var entry in SegmentDump.OffsetEntries(_files, file))
@@ -17,7 +17,7 @@ internal sealed class EntryPrinter(Output output)
         return AgreesWithLog(file);
     }
 
-    /// <returns><c>false</c>: an entry does not match the segment.</returns>
+    /// <returns>False if an entry does not match the segment.</returns>
     public bool WriteTimes(string file)
     {
         foreach (var entry in SegmentDump.TimeEntries(_files, file))
@@ -37,7 +37,7 @@ internal sealed class EntryPrinter(Output output)
         return true;
     }
 
-    /// <returns><c>false</c>: the file is damaged.</returns>
+    /// <returns>False if the file is damaged.</returns>
     public bool WriteProducers(string file)
     {
         if (!ProducerSnapshot.TryRead(File.ReadAllBytes(file), out var producers))

@@ -36,7 +36,7 @@ internal static class LogCommand
             }
             finally
             {
-                buffered.Flush(); // Also the output of the files before one that can't be read.
+                buffered.Flush(); // If a file can't be read, the user still gets the output of the earlier files.
             }
             return isSound ? ExitCode.Ok : ExitCode.Failed;
         });

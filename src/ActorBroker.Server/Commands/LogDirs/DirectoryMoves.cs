@@ -36,7 +36,7 @@ internal sealed class DirectoryMoves(CommandIo io, KafkaClient client)
             cancellation);
 
     /// <summary>The moves whose replicas are not in their directories.</summary>
-    /// <returns>With each, whether the broker copies the replica, and its present directory if the broker lists one.</returns>
+    /// <returns>Each move, whether the broker copies its replica, and the replica's present directory if the broker lists one.</returns>
     public async Task<List<(DirectoryMove Move, bool IsCopied, string? Present)>> UndoneAsync(
         IReadOnlyCollection<DirectoryMove> moves, CancellationToken cancellation)
     {
@@ -68,7 +68,7 @@ internal sealed class DirectoryMoves(CommandIo io, KafkaClient client)
         while (await UndoneAsync(moves, cancellation) is [_, ..] undone)
         {
             rounds = undone.Exists(each => each.IsCopied) ? 0 : rounds + 1;
-            // Not at once, because a response may miss the moment of the switch.
+            // The command waits a few rounds before it fails, because a response may miss the moment of the switch.
             if (rounds > (undone.TrueForAll(each => each.Present is not null) ? 2 : MaxRoundsWithoutLog))
                 throw new KafkaException(
                     ErrorCode.KafkaStorageError,

@@ -19,24 +19,24 @@ internal sealed class Output(CommandIo io, bool json)
     /// <summary>Writes one line. Its control characters are escaped, because clients choose the names in it.</summary>
     public void Line(string text) => Write(PrintableText.Of(text, kept: "\t"));
 
-    /// <summary>One line of JSON.</summary>
+    /// <summary>Writes one line of JSON.</summary>
     public void Json(object value) => Line(JsonSerializer.Serialize(value, JsonStyle));
 
-    /// <summary>The same result as JSON or as a line of text.</summary>
+    /// <summary>Writes a result as JSON or as a line of text.</summary>
     public void Result(object json, string line)
     {
         if (IsJson) Json(json);
         else Line(line);
     }
 
-    /// <summary>Names and values: <c>name: value name: value</c>, or a JSON object.</summary>
+    /// <summary>Writes names and values as <c>name: value name: value</c>, or as a JSON object.</summary>
     public void Fields(string prefix, params (string Name, object? Value)[] fields)
     {
         if (IsJson) Json(fields.Where(f => f.Value is not null).ToDictionary(f => f.Name, f => f.Value));
         else Line(prefix + string.Join(' ', fields.Where(f => f.Value is not null).Select(f => $"{f.Name}: {TextOf(f.Value!)}")));
     }
 
-    /// <summary>A table, or in JSON an object for each row: the column StartOffset is the field startOffset.</summary>
+    /// <summary>Writes a table, or in JSON an object for each row. The column StartOffset becomes the field startOffset.</summary>
     public void Rows(string[] columns, IEnumerable<object?[]> rows)
     {
         if (IsJson) Json(rows.Select(
@@ -44,7 +44,7 @@ internal sealed class Output(CommandIo io, bool json)
         else Table(columns, rows);
     }
 
-    /// <summary>Objects as JSON, or a table whose columns have their properties, in the order of their declaration.</summary>
+    /// <summary>Writes objects as JSON, or as a table with a column for each property, in the order of their declaration.</summary>
     public void Objects<T>(string[] columns, IEnumerable<T> rows)
     {
         var properties = typeof(T).GetProperties();
@@ -52,7 +52,7 @@ internal sealed class Output(CommandIo io, bool json)
         else Table(columns, rows.Select(row => Array.ConvertAll(properties, property => property.GetValue(row))));
     }
 
-    /// <summary>Columns under their names. Long cells are never wrapped, so that scripts can split the lines.</summary>
+    /// <summary>Writes columns under their names. Long cells are never wrapped, so that scripts can split the lines.</summary>
     public void Table(string[] columns, IEnumerable<object?[]> rows)
     {
         List<string[]> all = [columns, .. rows.Select(row => Array.ConvertAll(row, CellOf))];

@@ -8,7 +8,7 @@ namespace ActorBroker.Server.Commands;
 internal static class PartitionOutcomes
 {
     /// <param name="done">The text for a partition without an error.</param>
-    /// <param name="harmless">An error that does not change the exit code: there was nothing to do.</param>
+    /// <param name="harmless">An error that does not change the exit code, because it means that there was nothing to do.</param>
     public static int Write(
         Output output, IReadOnlyCollection<PartitionOutcome> outcomes, string done, ErrorCode harmless = ErrorCode.None)
     {

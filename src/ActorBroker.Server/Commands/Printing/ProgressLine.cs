@@ -2,7 +2,7 @@ namespace ActorBroker.Server.Commands;
 
 /// <summary>Shows amount, rate and remaining time of a long command in one line of standard error, if that is a terminal.</summary>
 /// <param name="what">The counted things, such as <c>records</c>.</param>
-/// <param name="isShown">False: the same terminal shows something else, such as the records.</param>
+/// <param name="isShown">False if the same terminal shows something else, such as the records.</param>
 internal sealed class ProgressLine(CommandIo io, string what, bool isShown = true) : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
@@ -16,7 +16,7 @@ internal sealed class ProgressLine(CommandIo io, string what, bool isShown = tru
 
     public long Bytes { get; private set; }
 
-    /// <summary>The part that is done, from 0 to 1; null: unknown. Called only when the line is written.</summary>
+    /// <summary>Returns the part that is done, from 0 to 1, or null if it is unknown. It is called only when the line is written.</summary>
     public Func<double?>? Done { get; set; }
 
     public void Add(long bytes) => Set(Count + 1, Bytes + bytes);
@@ -36,7 +36,7 @@ internal sealed class ProgressLine(CommandIo io, string what, bool isShown = tru
         if (_width > 0) io.Error.Write("\r" + new string(' ', _width) + "\r");
     }
 
-    /// <summary>Hours, minutes and seconds.</summary>
+    /// <summary>Formats a time as hours, minutes and seconds.</summary>
     public static string TextOf(TimeSpan time) =>
         $"{(int)time.TotalHours}:{time.Minutes:D2}:{time.Seconds:D2}";
 

@@ -1,6 +1,6 @@
 namespace ActorBroker.Server.Commands;
 
-/// <summary>Splits a stream into lines at <c>\n</c>; all other bytes stay as they are. Not thread-safe.</summary>
+/// <summary>Splits a stream into lines at <c>\n</c>; all other bytes stay as they are. This class is not thread-safe.</summary>
 internal sealed class LineReader(Stream stream)
 {
     private byte[] _buffer = new byte[256 << 10];
@@ -10,7 +10,7 @@ internal sealed class LineReader(Stream stream)
     private bool _isComplete;
 
     /// <summary>Waits for more bytes, after <see cref="TryTake"/> has found no line. Overwrites the lines taken before.</summary>
-    /// <returns><c>false</c>: there are no more lines.</returns>
+    /// <returns>False if there are no more lines.</returns>
     public async ValueTask<bool> ReadAsync(CancellationToken cancellation)
     {
         if (_isComplete) return false;

@@ -100,13 +100,13 @@ internal static class ProduceCommand
             [.. new[] { refusal, producer.Failure }.OfType<Exception>()], malformed);
     }
 
-    /// <summary>The length of the file from which the shell redirects standard input; zero for a pipe, or where there is no such
-    /// name.</summary>
+    /// <summary>The length of the file from which the shell redirects standard input. It is zero for a pipe, and on systems without
+    /// /dev/stdin.</summary>
     private static long LengthOfInput() =>
         File.Exists("/dev/stdin") && File.ResolveLinkTarget("/dev/stdin", returnFinalTarget: true) is FileInfo { Exists: true } file
             ? file.Length
             : 0;
 
-    /// <param name="Malformed">The error of the line at which the command ended; null if all lines were sent.</param>
+    /// <param name="Malformed">The error of the line at which the command ended, or null if all lines were parsed.</param>
     private sealed record Sent(long Records, long Bytes, long Failed, Exception[] Errors, string? Malformed);
 }

@@ -75,7 +75,7 @@ internal static class QuotasCommands
 /// <summary>The flags that name the clients with a quota.</summary>
 internal sealed class QuotaFlags(Verb command)
 {
-    /// <summary>Shown for each client without a quota of its own.</summary>
+    /// <summary>The name of the entity that stands for each client without a quota of its own.</summary>
     public const string Default = "<default>";
 
     private readonly (string Type, Flag<string?> Name, Flag<bool> Default)[] _parts =

@@ -12,13 +12,13 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>serve</c>: runs a broker until a signal ends it.</summary>
+/// <summary><c>serve</c> runs a broker until a signal ends it.</summary>
 internal static class ServeCommand
 {
     /// <summary>Lets socket completions run on the thread that polls the sockets, which saves each request a thread switch.</summary>
     private const string InlineCompletions = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
 
-    /// <summary>.NET itself needs about 150, two for each assembly, and aborts the process when it gets none.</summary>
+    /// <summary>.NET itself needs about 150 handles, two for each assembly, and aborts the process when it gets no more.</summary>
     private const int MinFileHandles = 256;
 
     public static Command Create(CommandIo io)
@@ -58,8 +58,8 @@ internal static class ServeCommand
     }
 
     /// <summary>Runs a broker in this process: starts it, prints a line to standard output when it is ready, and stops it.</summary>
-    /// <param name="listen">Replaces all listeners of the configuration; may be null.</param>
-    /// <param name="stop">Cancelled by SIGTERM and SIGINT.</param>
+    /// <param name="listen">An address that replaces all listeners of the configuration, or null.</param>
+    /// <param name="stop">The token that SIGTERM and SIGINT cancel.</param>
     /// <exception cref="UsageException">The configuration is wrong.</exception>
     /// <exception cref="IOException">A data directory or a port can't be used.</exception>
     private static async Task<int> RunAsync(
@@ -71,11 +71,11 @@ internal static class ServeCommand
             throw new UsageException(
                 $"ulimit -n is {limit}. A broker needs at least {MinFileHandles} file handles, and one more for each connection.");
 
-        // The runtime reads this at the first socket. A value that the user has set stays.
+        // The runtime reads this variable when it opens the first socket. A value that the user has set stays.
         if (Environment.GetEnvironmentVariable(InlineCompletions) is null)
             Environment.SetEnvironmentVariable(InlineCompletions, "1");
 
-        // The first read of Akka.NET's own configuration is slow, so another thread does it while this one reads the broker's.
+        // The first read of Akka.NET's own configuration is slow, so another thread does it while this thread reads the broker's.
         _ = Task.Run(static () => (ConfigurationFactory.Load(), ConfigurationFactory.Default()), CancellationToken.None);
         try
         {

@@ -6,12 +6,13 @@ namespace ActorBroker.Server.Commands;
 /// <param name="Out">Records per second that groups have consumed and committed.</param>
 internal sealed record TopicActivity(string Topic, int Partitions, double In, double Out, long SizeBytes);
 
-/// <param name="Lag">Records that the group has not consumed.</param>
-/// <param name="Consumed">Records per second.</param>
-/// <param name="Trend">The growth of the lag per second; negative: it shrinks.</param>
+/// <param name="Lag">The number of records that the group has not consumed.</param>
+/// <param name="Consumed">The consumed records per second.</param>
+/// <param name="Trend">The growth of the lag per second, which is negative if the lag shrinks.</param>
 internal sealed record GroupActivity(string Group, string State, long Lag, double Consumed, double Trend)
 {
-    /// <summary>When the group will have no lag, if nothing changes. Null: never.</summary>
+    /// <summary>The time until the group has no lag at these rates. It is null if there is no lag, or the lag would last 99 days or
+    /// more.</summary>
     public TimeSpan? CaughtUpIn =>
         Lag > 0 && Trend < 0 && -Lag / Trend < TimeSpan.FromDays(99).TotalSeconds ? TimeSpan.FromSeconds(-Lag / Trend) : null;
 }

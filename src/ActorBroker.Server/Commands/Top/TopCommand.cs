@@ -6,8 +6,8 @@ using Spectre.Console.Rendering;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>top</c>: a live view of the busiest topics and of the groups with the largest lags. If the output is no terminal, it is
-/// written once.</summary>
+/// <summary><c>top</c> shows a live view of the busiest topics and of the groups with the largest lags. If the output is not a terminal,
+/// the command writes the view once.</summary>
 internal static class TopCommand
 {
     private static readonly string[] TopicColumns = ["TOPIC", "PARTITIONS", "IN/s", "OUT/s", "SIZE"];
@@ -58,7 +58,7 @@ internal static class TopCommand
                     }
                     catch (Exception e) when (e is KafkaException or IOException or TimeoutException)
                     {
-                        view.UpdateTarget(new Text(e.Message)); // A broker may restart.
+                        view.UpdateTarget(new Text(e.Message)); // A broker may restart, so the view shows the error and continues.
                     }
                 }
             });
@@ -92,7 +92,7 @@ internal static class TopCommand
         Table(TopicColumns, activity.Topics.Select(Cells), rows), new Text(""), Table(GroupColumns, activity.Groups.Select(Cells), rows),
         new Text("q: end", new Style(decoration: Decoration.Dim)));
 
-    /// <summary>As many rows as the terminal has space for, and the number of the others.</summary>
+    /// <summary>Shows as many rows as the terminal has space for, and the number of the other rows.</summary>
     private static Rows Table(string[] columns, IEnumerable<string[]> cells, int max)
     {
         var all = cells.ToList();

@@ -7,7 +7,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Server.Commands;
 
 /// <summary>Offsets and sizes of all topics and groups at one time. Two samples give rates.</summary>
-/// <param name="Ends">Without partitions that have no leader, and without internal topics.</param>
+/// <param name="Ends">The log ends, without internal topics and without partitions that have no leader.</param>
 /// <param name="Sizes">Bytes of each topic, all replicas together.</param>
 /// <param name="Groups">The state and the committed offsets of each group.</param>
 internal sealed record TopSample(
@@ -21,7 +21,7 @@ internal sealed record TopSample(
     {
         var groups = new ConcurrentDictionary<string, (string, Dictionary<TopicPartition, Offset>)>();
         var admin = new GroupAdmin(client);
-        // Before the ends of the logs, so that no group seems to be ahead of them.
+        // The offsets are read before the ends of the logs, so that no group seems to be ahead of a log.
         await Parallel.ForEachAsync(
             await admin.ListAsync(cancellation),
             new ParallelOptions { MaxDegreeOfParallelism = MaxRequests, CancellationToken = cancellation },

@@ -24,7 +24,7 @@ internal sealed class Reassignments(CommandIo io, KafkaClient client)
         return throttle;
     }
 
-    /// <param name="bytesPerSecond">Null: no throttle.</param>
+    /// <param name="bytesPerSecond">The throttle, or null for no throttle.</param>
     public async Task<List<PartitionOutcome>> StartAsync(
         IReadOnlyList<ReplicaMove> moves, long? bytesPerSecond, CancellationToken cancellation)
     {
@@ -61,7 +61,7 @@ internal sealed class Reassignments(CommandIo io, KafkaClient client)
         [.. (await _admin.MovingAsync(cancellation)).SelectMany(t => t.Partitions, (t, p) => new TopicPartition(t.Name, p.Index))];
 
     /// <summary>The size of each replica on the running brokers.</summary>
-    /// <param name="topics">Null: all.</param>
+    /// <param name="topics">The topics, or null for all topics.</param>
     public async Task<ILookup<TopicPartition, (BrokerId Broker, long Bytes)>> SizesAsync(
         string[]? topics, CancellationToken cancellation) =>
         (from broker in await new LogDirsAdmin(client).DescribeAsync(null, topics, cancellation)
@@ -70,7 +70,8 @@ internal sealed class Reassignments(CommandIo io, KafkaClient client)
          select (Id: new TopicPartition(topic.Name, partition.PartitionIndex), Size: (broker.Broker, partition.PartitionSize)))
         .ToLookup(replica => replica.Id, replica => replica.Size);
 
-    /// <summary>The partitions that do not have these replicas, because their reassignments go on, or were cancelled or changed.</summary>
+    /// <summary>The moves whose partitions lack the target replicas, because their reassignments still run, or were cancelled or
+    /// changed.</summary>
     public async Task<List<ReplicaMove>> UndoneAsync(IReadOnlyList<ReplicaMove> moves, CancellationToken cancellation)
     {
         var now = await ReplicasAsync(cancellation);

@@ -8,7 +8,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>topics create</c></summary>
+/// <summary><c>topics create</c>.</summary>
 internal static class TopicsCreate
 {
     /// <summary>The usual delays of a queue, each with the suffix of its topic.</summary>

@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>topics describe</c></summary>
+/// <summary><c>topics describe</c>.</summary>
 internal static class TopicsDescribe
 {
     private static readonly string[] Columns = ["TOPIC", "PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "ELR"];

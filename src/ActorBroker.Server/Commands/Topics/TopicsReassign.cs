@@ -75,8 +75,8 @@ internal static class TopicsReassign
         });
     }
 
-    /// <param name="index">Null: all partitions.</param>
-    /// <param name="lists">Null: the partitions keep their replicas.</param>
+    /// <param name="index">The partition, or null for all partitions.</param>
+    /// <param name="lists">The new replicas of each partition, or null if the partitions keep their replicas.</param>
     private static async Task<List<ReplicaMove>> MovesAsync(
         KafkaClient client, string topic, int? index, BrokerId[][]? lists, CancellationToken cancellation)
     {
