@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using ActorBroker.Server.Commands;
 
-// The first signal stops the command cleanly. A later one kills the process, but not within a second, because some tools send both signals
-// at once, or one signal to the process and to its group.
+// The first signal stops the command cleanly. A later signal kills the process, but not within a second, because some tools send both
+// signals at once, or one signal to the process and to its group.
 using var stopping = new CancellationTokenSource();
 long? stoppedAt = null;
 using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);

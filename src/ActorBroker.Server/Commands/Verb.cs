@@ -59,7 +59,7 @@ internal class Verb(string name, string description) : Command(name, description
 /// <summary>An option of a <see cref="Verb"/>.</summary>
 internal sealed class Flag<T>(Verb verb, string[] names) : Option<T>(names[0], names[1..])
 {
-    /// <summary>Without the flag, an array is empty and any other type has its default.</summary>
+    /// <summary>The value. Without the flag, an array is empty and any other type has its default.</summary>
     public T Value => verb.Parsed.GetValue(this)!;
 
     public bool IsGiven => verb.Parsed.GetResult(this) is not null;

@@ -14,7 +14,8 @@ namespace ActorBroker.Server.Serving;
 /// often.</summary>
 internal sealed class OtlpExport : IAsyncDisposable
 {
-    /// <summary>For each metric. OpenTelemetry reserves memory for them, and keeps those of deleted topics and groups.</summary>
+    /// <summary>The most series of each metric. OpenTelemetry reserves memory for them, and keeps those of deleted topics and
+    /// groups.</summary>
     private const int MaxSeries = 10_000;
 
     /// <summary>A collector that does not answer must not delay the broker's stop.</summary>
@@ -46,7 +47,7 @@ internal sealed class OtlpExport : IAsyncDisposable
         _running = RunAsync(interval);
     }
 
-    /// <returns>Null, without loading OpenTelemetry: there is no collector.</returns>
+    /// <returns>Null if no collector is configured. OpenTelemetry is then not loaded.</returns>
     public static OtlpExport? Start(EmbeddedBroker broker, GroupMetrics groups, ILoggerFactory logging) =>
         Environment.GetEnvironmentVariable("OTEL_EXPORTER_OTLP_ENDPOINT") is { Length: > 0 }
             ? new OtlpExport(broker, groups, logging.CreateLogger<OtlpExport>())
@@ -61,7 +62,7 @@ internal sealed class OtlpExport : IAsyncDisposable
     private async Task StopAsync()
     {
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _provider.Dispose(); // Exports once more.
+        _provider.Dispose(); // The disposal exports once more.
         _failures.Dispose();
         _stopping.Dispose();
     }
@@ -74,11 +75,11 @@ internal sealed class OtlpExport : IAsyncDisposable
             try
             {
                 await _groups.RefreshAsync(_stopping.Token);
-                // On a thread of its own, which waits for the collector. The threads of the pool serve clients.
+                // The export waits for the collector on its own thread, because the threads of the pool serve clients.
                 await Task.Factory.StartNew(
                     () => _provider.ForceFlush(), _stopping.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             }
-            catch (Exception e) when (!_stopping.IsCancellationRequested) // Of any type: the next export may succeed.
+            catch (Exception e) when (!_stopping.IsCancellationRequested) // After an error of any type, the next export may succeed.
             {
                 _failures.Add(e.ToString());
             }
@@ -100,7 +101,8 @@ internal sealed class OtlpExport : IAsyncDisposable
 
         public void Add(string reason)
         {
-            if (_event.Occurred(out var count)) Log.NotExported(log, reason.Split('\n')[0].TrimEnd(), count); // Without the stack trace.
+            // The log omits the stack trace.
+            if (_event.Occurred(out var count)) Log.NotExported(log, reason.Split('\n')[0].TrimEnd(), count);
         }
     }
 }

@@ -23,7 +23,8 @@ internal static class StandardErrorLogging
             {
                 json.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ";
                 json.UseUtcTimestamp = true;
-                json.JsonWriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }; // It's, not It\u0027s.
+                // The log has It's, not It\u0027s.
+                json.JsonWriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
             });
         else
             logging.AddSimpleConsole(text =>

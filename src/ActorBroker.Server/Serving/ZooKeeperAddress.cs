@@ -5,8 +5,8 @@ using ActorBroker.Hosting.Options;
 
 namespace ActorBroker.Server.Serving;
 
-/// <summary>Kafka's brokers with one <c>zookeeper.connect</c> are one cluster. Here each would run alone, so only a single broker may start
-/// with that key and without voters.</summary>
+/// <summary>Checks <c>zookeeper.connect</c>. Kafka's brokers with the same address form one cluster. Here each broker would run alone, so
+/// only a single broker may start with that key and without voters.</summary>
 internal static class ZooKeeperAddress
 {
     private const string Key = "zookeeper.connect";
@@ -14,13 +14,13 @@ internal static class ZooKeeperAddress
     /// <summary>The first port of the suggested voters. Kafka's tutorials use the ports after 9092 for further brokers.</summary>
     private const int VoterPort = 4053;
 
-    /// <returns>A lock that keeps further brokers of this machine from using the address; null if the broker needs none.</returns>
+    /// <returns>A lock that keeps further brokers of this machine from using the address, or null if the broker needs none.</returns>
     /// <exception cref="BrokerConfigException">The broker is one of several.</exception>
     public static FileStream? Claim(BrokerOptions options)
     {
         if (options.Cluster.IsClustered || options.Settings[Key] is not { Length: > 0 } address) return null;
         var isLocal = ConfigRule.Elements(address.Split('/')[0]).All(server => OpenPorts.IsLoopback(HostOf(server)));
-        // Brokers on other machines can't be seen. Of three brokers, one has an id above 1, and a cluster has replicas.
+        // This broker can't see brokers on other machines. But one of three brokers has an id above 1, and a cluster has replicas.
         if (!isLocal && options.Id.Value > 1) throw Refusal(options, isLocal, $"broker {options.Id} seems to be one of several brokers");
         if (!isLocal && options.Settings.Given.Any(IsReplicated))
             throw Refusal(options, isLocal, "a replication factor needs several brokers");
@@ -28,7 +28,7 @@ internal static class ZooKeeperAddress
         var path = Path.Combine(Path.GetTempPath(), $"actorbroker-zookeeper-{name}.lock");
         try
         {
-            // Only for reading, because the file may belong to another user.
+            // The file is opened only for reading, because it may belong to another user.
             return new FileStream(path, File.Exists(path) ? FileMode.Open : FileMode.OpenOrCreate, FileAccess.Read, FileShare.None);
         }
         catch (IOException) when (File.Exists(path))

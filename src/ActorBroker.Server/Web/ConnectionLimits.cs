@@ -31,7 +31,7 @@ internal sealed class ConnectionLimits(EmbeddedBroker broker)
         }
     };
 
-    /// <summary>It can change while the broker runs.</summary>
+    /// <summary>Reads the limit for each connection, because it can change while the broker runs.</summary>
     private long MaxPerAddress() =>
         BrokerConfigs.MaxConnectionsPerIp.Of(broker.Host.Metadata.Current, broker.Host.Options.Id, broker.Host.Options.Settings);
 }

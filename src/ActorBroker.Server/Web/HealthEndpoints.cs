@@ -27,7 +27,7 @@ internal static class HealthEndpoints
                     "The broker serves clients.");
             return controller.IsNone ? NotNow("There is no controller.") : Results.Text(ready);
         });
-        // These need no login, and a check reads the metadata of all topics.
+        // The requests share one check, because they need no login, and a check reads the metadata of all topics.
         var checks = new SharedResult<StopCheck>(app.ServiceProvider.GetRequiredService<TimeProvider>());
         health.MapMethods("/can-stop", _methods, async (IServiceProvider services, CancellationToken cancellation) =>
         {

@@ -44,7 +44,7 @@ internal static class Problems
             context.RequestAborted = disconnected;
         }
         if (!context.Response.HasStarted) await problem.ExecuteAsync(context);
-        else if (!stopping.IsCancellationRequested) context.Abort(); // So the client knows that the answer is incomplete.
+        else if (!stopping.IsCancellationRequested) context.Abort(); // The abort shows the client that the answer is incomplete.
     }
 
     private static ProblemHttpResult? Known(Exception error) => error switch

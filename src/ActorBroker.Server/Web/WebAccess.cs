@@ -4,11 +4,11 @@ using Microsoft.AspNetCore.Http.HttpResults;
 
 namespace ActorBroker.Server.Web;
 
-/// <summary>Which requests are allowed. Without a login: all of them on this machine, but only reading ones from other machines, and only
-/// monitoring if HTTP should have a login.</summary>
+/// <summary>Decides which requests are allowed. Without a login, these are all requests from this machine and the reading requests from
+/// other machines; but if HTTP should have a login, only monitoring is allowed.</summary>
 /// <param name="host">The host at which the server listens.</param>
-/// <param name="login">Null: there is no login.</param>
-/// <param name="whyLogin">Why HTTP should have a login; null: it need not.</param>
+/// <param name="login">The login, or null if HTTP has none.</param>
+/// <param name="whyLogin">Why HTTP should have a login, or null if it needs none.</param>
 /// <param name="names">The hosts at which Kafka clients find this broker.</param>
 internal sealed class WebAccess(string host, WebLogin? login = null, string? whyLogin = null, IEnumerable<string>? names = null)
 {
@@ -40,7 +40,8 @@ internal sealed class WebAccess(string host, WebLogin? login = null, string? why
         return RefuseOtherSite(request);
     }
 
-    /// <summary>Browsers send the origin of the page with each request that is no GET.</summary>
+    /// <summary>Refuses changes by a page of another site. Browsers send the origin of the page with each request that is not a
+    /// GET.</summary>
     private static ProblemHttpResult? RefuseOtherSite(HttpRequest request)
     {
         if (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) return null;
@@ -49,8 +50,8 @@ internal sealed class WebAccess(string host, WebLogin? login = null, string? why
             : null;
     }
 
-    /// <summary>A Prometheus or a load balancer on another machine may know the broker by any name. Metrics and health checks have no
-    /// records.</summary>
+    /// <summary>True for metrics and health checks, which have no records. A Prometheus or a load balancer on another machine may know the
+    /// broker by any name.</summary>
     private static bool IsMonitoring(HttpRequest request) => request.Path == "/metrics" || request.Path.StartsWithSegments("/healthz");
 
     private bool ServesOtherMachines =>
@@ -59,8 +60,8 @@ internal sealed class WebAccess(string host, WebLogin? login = null, string? why
     private static bool IsAddress(string name) =>
         name.Equals("localhost", StringComparison.OrdinalIgnoreCase) || IPAddress.TryParse(name, out _);
 
-    /// <summary>A proxy on this machine forwards requests of others. Most proxies add one of these headers; nginx does so only if its
-    /// configuration says it, as <c>docs/how-to/security.md</c> explains.</summary>
+    /// <summary>True if the client is on this machine and is not a proxy that forwards requests of others. Most proxies add one of these
+    /// headers; nginx does so only if it is configured to, as <c>docs/how-to/security.md</c> explains.</summary>
     private static bool IsLocal(HttpRequest request) =>
         request.HttpContext.Connection.RemoteIpAddress is { } client && IPAddress.IsLoopback(client)
         && !request.Headers.ContainsKey("X-Forwarded-For") && !request.Headers.ContainsKey("Forwarded");

@@ -9,31 +9,32 @@ namespace ActorBroker.Server.Web;
 /// <summary>Clients of the server, in the broker's process.</summary>
 internal static class WebClients
 {
-    /// <param name="user">The client has the rights of this user. Null: it has all rights, so <see cref="WebAccess"/> must check each
+    /// <param name="user">The user whose rights the client has. With null it has all rights, so <see cref="WebAccess"/> must check each
     /// request.</param>
     public static KafkaClient Connect(EmbeddedBroker broker, WebUser? user = null)
     {
         var options = broker.Host.Options;
         if (user is null) return new(LocalClients.OptionsOf(options, broker.Gateway));
-        var login = LoginOf(broker, user); // To other brokers the user logs in with the own password.
+        var login = LoginOf(broker, user); // The client logs in to other brokers with the user's own password.
         var settings = LocalClients.SettingsOf(options, login, isBroker: false);
         return new(InProcessConnector.OptionsFor(
             broker.Gateway, settings, login is null ? Refuse : TlsTransport.ConnectorOf(settings), user.Name, user.Address));
     }
 
-    /// <returns>Null: other brokers have no login by password.</returns>
+    /// <returns>Null if other brokers have no login by password.</returns>
     private static SaslUser? LoginOf(EmbeddedBroker broker, WebUser user)
     {
         var options = broker.Host.Options;
         var mechanisms = options.Listeners.FirstOrDefault(listener => listener.Name == options.InterBroker.Listener)?.Sasl?.Mechanisms
             .Where(mechanism => mechanism != OAuthBearerClient.Mechanism).ToList() ?? [];
-        // The user may have a password for only one of them.
+        // The user may have a password for only one of the mechanisms.
         var credentials = broker.Host.Metadata.Current.Credentials;
         var mechanism = mechanisms.Find(m => credentials.ContainsKey((user.Name, ScramHash.Parse(m)))) ?? mechanisms.FirstOrDefault();
         return mechanism is null ? null : new(mechanism, user.Name, user.Password);
     }
 
-    /// <summary>Without a login, another broker would give the user the rights of any client, or of this broker.</summary>
+    /// <summary>Refuses a connection without a login, on which another broker would give the user the rights of any client, or of this
+    /// broker.</summary>
     private static Task<Protocol.Connections.DuplexStream> Refuse(HostAndPort address, CancellationToken cancellation) =>
         throw new KafkaException(
         ErrorCode.SecurityDisabled,

@@ -17,7 +17,7 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
 {
     private const string Scheme = "Basic ";
 
-    /// <summary>Checking a new password takes milliseconds. More requests wait, so that strangers can't take the broker's
+    /// <summary>Checking a new password takes milliseconds. Further requests wait, so that unauthenticated clients can't occupy the
     /// processors.</summary>
     private readonly SemaphoreSlim _checks = new(2);
 
@@ -73,8 +73,8 @@ internal sealed class WebLogin(SaslOptions options, UserDirectory users, AclPoli
         }
     }
 
-    /// <summary>Otherwise a deleted user could follow an open dashboard for any time. The browser connects again, with the
-    /// password.</summary>
+    /// <summary>Ends the request after the session time. Otherwise a deleted user could follow an open dashboard forever. The browser
+    /// connects again, with the password.</summary>
     private static void EndAfter(TimeSpan session, HttpContext context)
     {
         var limit = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);

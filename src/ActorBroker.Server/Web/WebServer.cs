@@ -26,7 +26,8 @@ internal sealed class WebServer : IAsyncDisposable
     /// <summary>More clients are disconnected at once, so that they can't use up the broker's memory.</summary>
     private const int MaxConnections = 2_000;
 
-    /// <summary>For requests in progress when the server stops. Those that wait for records, and open dashboards, end at once.</summary>
+    /// <summary>The time for requests in progress when the server stops. Requests that wait for records, and open dashboards, end at
+    /// once.</summary>
     private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(1);
 
     private readonly Task<WebApplication?> _started;
@@ -34,12 +35,12 @@ internal sealed class WebServer : IAsyncDisposable
     private WebServer(EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging) =>
         _started = Task.Run(() => StartAsync(broker, groups, address, logging));
 
-    /// <summary>Starts in the background, because the broker serves its clients already. Without its port the broker runs on, and the log
-    /// says why.</summary>
+    /// <summary>Starts in the background, because the broker already serves its clients. If the port can't be used, the broker keeps
+    /// running, and the log says why.</summary>
     public static WebServer Start(EmbeddedBroker broker, GroupMetrics groups, HostAndPort address, ILoggerFactory logging) =>
         new(broker, groups, address, logging);
 
-    /// <summary>The address of the dashboard; null if the port can't be used.</summary>
+    /// <summary>The address of the dashboard, or null if the port can't be used.</summary>
     public async Task<string?> UrlAsync() => (await _started)?.Urls.First();
 
     public async ValueTask DisposeAsync()
@@ -79,7 +80,7 @@ internal sealed class WebServer : IAsyncDisposable
             ? null
             : new TlsCertificates(tls.Settings, TimeProvider.System, e => Log.CertificatesNotRead(logging.CreateLogger<WebServer>(), e));
         var builder = WebApplication.CreateSlimBuilder();
-        // No line for each request.
+        // The level Warning avoids a log line for each request.
         builder.Logging.ClearProviders().AddProvider(new BrokerLogging(logging)).SetMinimumLevel(LogLevel.Warning)
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None); // StartAsync logs why it can't start.
         builder.WebHost.ConfigureKestrel(kestrel =>
@@ -105,7 +106,7 @@ internal sealed class WebServer : IAsyncDisposable
         builder.Services.AddDashboard();
 
         var app = builder.Build();
-        app.UseExceptionHandler(); // Logs the fault, and answers with problem details too.
+        app.UseExceptionHandler(); // The handler logs the fault, and also answers with problem details.
         app.UseStatusCodePages();
         var access = new WebAccess(
             address.Host, WebLogin.Of(broker, logging), WhyLogin(broker.Host.Options),
@@ -116,7 +117,7 @@ internal sealed class WebServer : IAsyncDisposable
         app.Use(Problems.HandleAsync);
         app.Use((context, next) =>
         {
-            // Only this character is still encoded. The names of groups may have it.
+            // Routing has decoded all characters except the slash, which the names of groups may contain.
             var values = context.Request.RouteValues;
             foreach (var (name, value) in values.ToList())
                 if (value is string text) values[name] = text.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
@@ -130,8 +131,9 @@ internal sealed class WebServer : IAsyncDisposable
         return app;
     }
 
-    /// <summary>Also for clients on this machine: a proxy here may forward the requests of others.</summary>
-    /// <returns>Null: HTTP needs no login.</returns>
+    /// <summary>Says why HTTP needs a login. That also holds for clients on this machine, because a proxy here may forward the requests of
+    /// others.</summary>
+    /// <returns>Null if HTTP needs no login.</returns>
     private static string? WhyLogin(BrokerOptions options) =>
         AclPolicy.From(options.Settings) is not null ? "ACLs are in use"
         : options.Http.Tls is { NeedsClient: true } ? null

@@ -7,7 +7,7 @@ namespace ActorBroker.Server.Web;
 /// <param name="Address">The address from which the requests come, without the port.</param>
 internal sealed record WebUser(string Name, string Password, string Address)
 {
-    public override string ToString() => $"{Name} at {Address}"; // Without the password.
+    public override string ToString() => $"{Name} at {Address}"; // The text omits the password.
 }
 
 /// <summary>Gives each user a scope of services: a client that acts as this user, and all services that use it. So the broker decides by
@@ -16,10 +16,10 @@ internal sealed class WebUsers : IAsyncDisposable
 {
     private const int MaxUsers = 100;
 
-    /// <summary>Of one user at a time, open dashboards included. So one user can't keep out others.</summary>
+    /// <summary>The most concurrent requests of one user, open dashboards included, so that one user can't keep out others.</summary>
     private const int MaxRequests = 50;
 
-    /// <summary>Longer than the services need: members of groups leave after a minute, and the dashboard's history ends after
+    /// <summary>An idle scope lives longer than its services need: members leave their groups after a minute, and the history ends after
     /// five.</summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(10);
 
@@ -27,7 +27,7 @@ internal sealed class WebUsers : IAsyncDisposable
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private readonly Session _shared;
-    private readonly Dictionary<WebUser, Session> _sessions = []; // Guards itself, and the fields of each session.
+    private readonly Dictionary<WebUser, Session> _sessions = []; // Its lock guards the dictionary and the fields of each session.
 
     public WebUsers(IServiceScopeFactory scopes, TimeProvider time)
     {
@@ -66,7 +66,7 @@ internal sealed class WebUsers : IAsyncDisposable
         await Task.WhenAll(all.Select(session => session.Scope.DisposeAsync().AsTask()));
     }
 
-    /// <returns>Null: there are too many users, or requests of this one.</returns>
+    /// <returns>Null if there are too many users, or too many requests of this user.</returns>
     private Session? Enter(WebUser? user)
     {
         lock (_sessions)
@@ -93,8 +93,8 @@ internal sealed class WebUsers : IAsyncDisposable
                 Remove(user);
     }
 
-    /// <summary>Otherwise one user with many addresses could keep out all others.</summary>
-    /// <returns><c>false</c>: all sessions have requests in progress.</returns>
+    /// <summary>Removes the oldest idle session. Otherwise one user with many addresses could keep out all others.</summary>
+    /// <returns>False if all sessions have requests in progress.</returns>
     private bool RemoveOldest()
     {
         var idle = _sessions.Where(s => s.Value.Requests == 0).ToList();
@@ -111,7 +111,7 @@ internal sealed class WebUsers : IAsyncDisposable
     /// <summary>The user of a scope.</summary>
     public sealed class Identity
     {
-        /// <summary>Null: it has all rights.</summary>
+        /// <summary>The user, or null if the scope has all rights.</summary>
         public WebUser? User { get; set; }
     }
 

@@ -75,7 +75,7 @@ internal static class TransactionsHanging
         });
     }
 
-    /// <exception cref="UsageException">There is no such transaction, or its coordinator knows it: other partitions could then commit
+    /// <exception cref="UsageException">There is no such transaction, or its coordinator knows it, so that other partitions could commit
     /// it.</exception>
     private static async Task<(long ProducerId, short Epoch, int CoordinatorEpoch)> HangingAtAsync(
         TransactionAdmin admin, TopicPartition partition, long offset, CancellationToken cancellation)

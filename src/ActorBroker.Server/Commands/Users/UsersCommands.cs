@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>users list</c>, <c>set</c> and <c>delete</c>: users who log in by a password.</summary>
+/// <summary><c>users list</c>, <c>set</c> and <c>delete</c> manage the users that log in with a password.</summary>
 internal static class UsersCommands
 {
     private static readonly string[] Columns = ["USER", "MECHANISM", "ITERATIONS"];
@@ -81,7 +81,7 @@ internal static class UsersCommands
         });
     }
 
-    /// <exception cref="UsageException">The text is not of this form. The message does not contain it.</exception>
+    /// <exception cref="UsageException">The text is not of this form. The message omits the text, which has a password.</exception>
     internal static IEnumerable<PasswordChange> ParseConfigs(string user, string text)
     {
         while (text.Length > 0)
@@ -114,7 +114,7 @@ internal static class UsersCommands
                 ? mechanism
                 : throw new UsageException($"There is no mechanism '{name}', only SCRAM-SHA-256 and SCRAM-SHA-512"));
 
-    /// <summary>Reads the first line. A terminal does not show it.</summary>
+    /// <summary>Reads the first line of the input. A terminal does not show what the user types.</summary>
     private static string ReadPassword(CommandIo io)
     {
         if (!io.InIsTerminal)

@@ -5,13 +5,13 @@ using ActorBroker.Server.Commands;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
-/// <summary>The state of the cluster and its last minutes. No clock, no requests; not thread-safe.</summary>
+/// <summary>The state of the cluster and its last minutes. This class has no clock, sends no requests, and is not thread-safe.</summary>
 internal sealed class ClusterHistory
 {
-    /// <summary>Null: no broker has answered yet.</summary>
+    /// <summary>The last health, or null if no broker has answered yet.</summary>
     public ClusterHealth? Health { get; private set; }
 
-    /// <summary>Why the last reading failed; null: it did not.</summary>
+    /// <summary>Why the last reading failed, or null if it succeeded.</summary>
     public string? Failure { get; set; }
 
     public DescribeClusterResponse.Broker[] Brokers { get; private set; } = [];
@@ -53,7 +53,7 @@ internal sealed class ClusterHistory
         }
     }
 
-    /// <param name="ends">The log ends; without partitions that have no leader.</param>
+    /// <param name="ends">The log ends of the partitions that have a leader.</param>
     public void AddEnds(long nowMs, IEnumerable<KeyValuePair<TopicPartition, ListOffsetsResponse.Partition>> ends)
     {
         foreach (var (id, end) in ends)
@@ -135,7 +135,7 @@ internal sealed class ClusterHistory
         var known = offsets.Where(o => LagOf(o.Key, o.Value.Offset) is not null).ToList();
         lag.Records.Add(nowMs, known.Sum(o => LagOf(o.Key, o.Value.Offset) ?? 0));
         var seconds = known.ConvertAll(o => SecondsOf(nowMs, o.Key, o.Value.Offset));
-        if (!seconds.Contains(null)) lag.Seconds.Add(nowMs, seconds.Max() ?? 0); // The others are known after the next reading.
+        if (!seconds.Contains(null)) lag.Seconds.Add(nowMs, seconds.Max() ?? 0); // A missing time becomes known after the next reading.
     }
 
     /// <summary>The records whose times would make the lags exact, those of the largest lags first.</summary>
@@ -151,17 +151,18 @@ internal sealed class ClusterHistory
         return wanted;
     }
 
-    /// <summary>Without a leader that answers, a request for a record is repeated until the whole reading has taken too long.</summary>
+    /// <summary>True if the partition's leader answers. Otherwise a request for a record is repeated until the whole reading times
+    /// out.</summary>
     private bool HasLeader(PartitionHistory partition) =>
         !partition.Metadata.LeaderId.IsNone && !Health!.UnreachableBrokers.Contains(partition.Metadata.LeaderId.Value);
 
     public PartitionHistory? Partition(TopicPartition id) =>
         Topics.TryGetValue(id.Topic, out var topic) && id.Partition < topic.Partitions.Count ? topic.Partitions[id.Partition] : null;
 
-    /// <summary>Null: the log end is unknown.</summary>
+    /// <summary>The lag in records, or null if the log end is unknown.</summary>
     public long? LagOf(TopicPartition id, long offset) => Partition(id)?.End is { } end ? Math.Max(0, end - offset) : null;
 
-    /// <summary>The age of the first record that is not consumed. Null: unknown.</summary>
+    /// <summary>The age of the first record that is not consumed, or null if it is unknown.</summary>
     public double? SecondsOf(long nowMs, TopicPartition id, long offset) => LagOf(id, offset) switch
     {
         null => null,

@@ -9,13 +9,15 @@ internal sealed class ClusterObserver : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The history survives a look at another page, and a short absence.</summary>
+    /// <summary>The observer reads for this long after the last look, so the history survives a visit to another page or a short
+    /// absence.</summary>
     private static readonly TimeSpan GoesOnFor = TimeSpan.FromMinutes(5);
 
     /// <summary>At most this part of the time is spent on reading a large cluster.</summary>
     private const double MaxLoad = 0.1;
 
-    /// <summary>A reading that took longer has waited for a broker that does not answer, which is no load.</summary>
+    /// <summary>The limit of the pause. A reading that asks for a longer pause has waited for a broker that does not answer, which is no
+    /// load.</summary>
     private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(20);
@@ -24,7 +26,7 @@ internal sealed class ClusterObserver : IAsyncDisposable
     private readonly ILogger _log;
     private readonly TimeProvider _time;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Lock _lock = new(); // Guards all fields below.
+    private readonly Lock _lock = new(); // The lock guards all fields below.
     private ClusterHistory _history = new();
     private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private ConcurrentDictionary<string, Lazy<Task<string>>> _rendered = new();
@@ -41,7 +43,7 @@ internal sealed class ClusterObserver : IAsyncDisposable
     }
 
     /// <summary>Waits for a state that the caller has not seen.</summary>
-    /// <param name="seen">The last result; 0: none.</param>
+    /// <param name="seen">The last result of this method, or 0 for the first call.</param>
     public async Task<long> NextAsync(long seen, CancellationToken cancellation)
     {
         while (true)
@@ -57,7 +59,8 @@ internal sealed class ClusterObserver : IAsyncDisposable
         }
     }
 
-    /// <summary>Reads from now on. Called when a browser loads the dashboard, so that the data are there when it asks for them.</summary>
+    /// <summary>Starts reading. The server calls this when a browser loads the dashboard, so that the data is there when the browser
+    /// asks.</summary>
     public void Start()
     {
         lock (_lock)
@@ -101,7 +104,7 @@ internal sealed class ClusterObserver : IAsyncDisposable
             {
                 await reader.ReadAsync(isFirst ? Publish : () => { }, either.Token);
             }
-            catch (Exception e) // Whatever it is, the next reading may succeed. The dashboards show it.
+            catch (Exception e) // After any error the next reading may succeed. The dashboards show the error.
             {
                 failure = e is OperationCanceledException ? "The brokers do not answer." : e.Message;
                 if (!_stopping.IsCancellationRequested) Log.NotRead(_log, failure);

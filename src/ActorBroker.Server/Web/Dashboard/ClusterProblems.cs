@@ -7,7 +7,7 @@ namespace ActorBroker.Server.Web.Dashboard;
 /// them.</summary>
 internal static class ClusterProblems
 {
-    /// <summary>A rebalance or a restart makes a shorter lag, which passes by itself.</summary>
+    /// <summary>The lag that counts as a problem. A rebalance or a restart causes a shorter lag, which passes by itself.</summary>
     private static readonly TimeSpan LongLag = TimeSpan.FromMinutes(5);
 
     /// <summary>Further groups or topics with the same problem are only counted.</summary>

@@ -17,7 +17,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
 
     private const int GroupsPerRequest = 1_000;
     private const int RecordsPerRound = 200;
-    /// <summary>So many topics are searched for the dead letters of programs in one slow turn.</summary>
+    /// <summary>The reader searches this many topics for the dead letters of programs in one slow turn.</summary>
     private const int SearchesPerTurn = 20;
 
     private static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(10);
@@ -33,10 +33,10 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
 
     private long NowMs => client.Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <param name="published">Called when the first part is there, so that a dashboard need not wait for the rest.</param>
+    /// <param name="published">The callback that runs when the first part is read, so that a dashboard need not wait for the rest.</param>
     public async Task ReadAsync(Action published, CancellationToken cancellation)
     {
-        // In parallel: thousands of groups take as long as all else that the first screen needs.
+        // The listing runs in parallel, because thousands of groups take as long as all else that the first screen needs.
         var listing = Task.Run(() => new GroupAdmin(client).ListAsync(cancellation), cancellation);
         var topics = await new TopicAdmin(client).AllAsync(cancellation);
         var described = await _cluster.DescribeAsync(cancellation);
@@ -85,7 +85,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
             }
             catch (KafkaException e) when (e.Code == ErrorCode.ClusterAuthorizationFailed)
             {
-                // The user sees no disks.
+                // A user without the right to describe the cluster sees no disks.
             }
             _slowAt = client.Options.Time.GetTimestamp();
         }

@@ -4,8 +4,8 @@ using ActorBroker.Server.Commands;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
-/// <summary>Runs a command line of <c>actorbroker</c>, which the dashboard has shown before. So a person learns the command, and there is
-/// only one implementation of each change.</summary>
+/// <summary>Runs a command line of <c>actorbroker</c> that the dashboard has shown. So a person gets to know the command, and each change
+/// has only one implementation.</summary>
 internal sealed class CommandRunner(KafkaClient client)
 {
     private static readonly HashSet<string> Verbs =
@@ -14,7 +14,7 @@ internal sealed class CommandRunner(KafkaClient client)
         "groups delete",
     ];
 
-    /// <summary>None of them reads a file of the broker's machine, or connects to another one.</summary>
+    /// <summary>The allowed flags. None of them reads a file of the broker's machine, or connects to another machine.</summary>
     private static readonly HashSet<string> Flags =
     [
         "--partitions", "--replication-factor", "--config", "--delete-config", "--partition", "--election-type", "--replica-assignment",
@@ -23,7 +23,7 @@ internal sealed class CommandRunner(KafkaClient client)
         "--shift-by", "--execute", "--dry-run",
     ];
 
-    /// <summary>Why the dashboard must not run the command; null: it may.</summary>
+    /// <summary>Why the dashboard must not run the command, or null if it may.</summary>
     public static string? Refuse(string[]? arguments)
     {
         if (arguments is not { Length: >= 2 } || !Verbs.Contains($"{arguments[0]} {arguments[1]}"))

@@ -16,7 +16,7 @@ internal static class DashboardEndpoints
     /// <summary>The path of the only requests that change the cluster's topics and groups.</summary>
     public const string Commands = "/api/dashboard/commands";
 
-    /// <summary>Dashboards and live views that are open at the same time.</summary>
+    /// <summary>The most dashboards and live views that may be open at the same time.</summary>
     private const int MaxStreams = 500;
 
     /// <summary>Only files of this server run, and no page of another site can contain the dashboard.</summary>

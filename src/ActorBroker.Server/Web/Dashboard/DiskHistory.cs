@@ -9,10 +9,11 @@ internal sealed class DiskHistory
 
     public DescribeLogDirsResponse.Result Latest { get; set; }
 
-    /// <summary>Of all programs, in the last hour.</summary>
+    /// <summary>The bytes that all programs have used on the disk, in the last hour.</summary>
     public Series UsedBytes { get; } = new(stepMs: 60_000);
 
-    /// <summary>When the disk is full if it fills on as in the last hour. Null: it does not fill, or it is too early to say.</summary>
+    /// <summary>The days until the disk is full at the rate of the last hour, or null if it does not fill or the history is too
+    /// short.</summary>
     public double? FullInDays => UsedBytes.Length >= MinHistory && IsFilling && UsedBytes.PerSecond(UsedBytes.Length) is > 0 and var rate
         ? Latest.UsableBytes / rate / TimeSpan.SecondsPerDay
         : null;

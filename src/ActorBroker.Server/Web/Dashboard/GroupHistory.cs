@@ -6,7 +6,7 @@ namespace ActorBroker.Server.Web.Dashboard;
 /// <summary>The progress of a group in the last minutes.</summary>
 internal sealed class GroupHistory(ListGroupsResponse.Group listed)
 {
-    /// <summary>Time over which the pace of a group is averaged.</summary>
+    /// <summary>The time over which the pace of a group is averaged.</summary>
     private const double PaceSeconds = 30;
 
     public ListGroupsResponse.Group Listed { get; set; } = listed;
@@ -19,7 +19,7 @@ internal sealed class GroupHistory(ListGroupsResponse.Group listed)
     /// <summary>The lag in each topic, if the group reads more than one.</summary>
     public Dictionary<string, LagHistory> Lags { get; } = [];
 
-    /// <param name="topic">Null: all topics.</param>
+    /// <param name="topic">The topic, or null for all topics.</param>
     public LagHistory LagIn(string? topic) => topic is not null && Lags.TryGetValue(topic, out var lag) ? lag : Lag;
 
     public void Commit(long nowMs, Dictionary<TopicPartition, long> committed)
@@ -42,14 +42,14 @@ internal sealed class GroupHistory(ListGroupsResponse.Group listed)
 /// <summary>How far a group was behind in the last minutes.</summary>
 internal sealed class LagHistory
 {
-    /// <summary>The sum over the partitions.</summary>
+    /// <summary>The lag in records, summed over the partitions.</summary>
     public Series Records { get; } = new();
 
-    /// <summary>The largest of all partitions.</summary>
+    /// <summary>The lag in seconds of the partition that is furthest behind.</summary>
     public Series Seconds { get; } = new();
 }
 
 /// <summary>The committed offset of a group in one partition.</summary>
-/// <param name="MovedMs">When it changed, or was first seen.</param>
-/// <param name="PerSecond">How fast it moves.</param>
+/// <param name="MovedMs">The time at which the offset last changed, or was first seen.</param>
+/// <param name="PerSecond">The records by which the offset advances in each second.</param>
 internal readonly record struct Progress(long Offset, long ReadMs, long MovedMs, double PerSecond);

@@ -8,7 +8,7 @@ namespace ActorBroker.Server.Web.Dashboard;
 /// <param name="Arriving">Records that are appended in each second.</param>
 internal sealed record PartitionPace(GroupLag Lag, TimeSpan StandsStill, double Arriving);
 
-/// <param name="Command">Null: no command of actorbroker helps.</param>
+/// <param name="Command">A command of actorbroker that helps, or null if there is none.</param>
 /// <param name="Record">The record that the advice is about, if it is about one.</param>
 internal sealed record Advice(string Text, string? Command = null, TopicPartition? Partition = null, long? Record = null);
 
@@ -21,10 +21,10 @@ internal static class LagAdvisor
     /// <summary>Much longer than the usual interval of automatic commits.</summary>
     private static readonly TimeSpan Stuck = TimeSpan.FromMinutes(1);
 
-    /// <summary>How many times more than the average of the others is much more.</summary>
+    /// <summary>A value is much larger than others if it exceeds them by this factor.</summary>
     private const int Much = 4;
 
-    /// <param name="isShare">A share group: each partition can have many members.</param>
+    /// <param name="isShare">True for a share group, in which each partition can have many members.</param>
     public static IEnumerable<Advice> For(string group, IReadOnlyList<PartitionPace> partitions, int members, bool isShare = false)
     {
         if (members == 0 && partitions.Any(p => p.Lag.Records > 0)) return [new("No member runs. Start the programs of this group.")];
@@ -62,14 +62,15 @@ internal static class LagAdvisor
             id, offset);
     }
 
-    /// <summary>One member has a much larger lag in each partition than the others.</summary>
+    /// <summary>Returns advice if one member's average lag per partition is much larger than that of the other members.</summary>
     private static Advice? SlowMember(List<PartitionPace> behind, IReadOnlyList<PartitionPace> all)
     {
         var members = all.Where(p => p.Lag.Member is not null).GroupBy(p => p.Lag.Member!.MemberId)
             .Select(m => (Member: m.First().Lag.Member!, Average: m.Average(p => p.Lag.Records ?? 0), Arriving: m.Average(p => p.Arriving)))
             .OrderByDescending(m => m.Average).ToList();
         if (members.Count < 2 || members[0].Average <= Much * members.Skip(1).Average(m => m.Average)) return null;
-        if (members[0].Arriving > Much * members.Skip(1).Average(m => m.Arriving)) return null; // It has more to do.
+        // The member only has more records to process.
+        if (members[0].Arriving > Much * members.Skip(1).Average(m => m.Arriving)) return null;
         var (slow, share) = (members[0].Member, behind.Count(p => p.Lag.Member?.MemberId == members[0].Member.MemberId));
         return new($"Member {slow.ClientId} at {slow.ClientHost.TrimStart('/')} is slower than the others: "
             + $"its {share} partitions have most of the lag. Check this program and its machine.");
@@ -95,7 +96,7 @@ internal static class LagAdvisor
             $"actorbroker topics alter {topic} --partitions {2 * count}");
     }
 
-    /// <summary>One argument of a command line, for a POSIX shell.</summary>
+    /// <summary>Quotes one argument of a command line for a POSIX shell.</summary>
     private static string Quote(string argument) =>
         argument.Length > 0 && argument.All(c => char.IsAsciiLetterOrDigit(c) || "-_.:=,/@%+".Contains(c))
             ? argument

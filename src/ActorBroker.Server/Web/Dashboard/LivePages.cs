@@ -15,7 +15,7 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
 {
     private long NowMs => client.Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    /// <returns>Null: there is no such page.</returns>
+    /// <returns>Null if there is no such page.</returns>
     public IAsyncEnumerable<string>? Follow(string page, HttpRequest request, CancellationToken cancellation)
     {
         var query = request.Query;

@@ -1,17 +1,17 @@
 namespace ActorBroker.Server.Web.Dashboard;
 
 /// <summary>Estimates when the records of one partition were appended, from the times that are known for some offsets.</summary>
-/// <remarks>So the lag of thousands of groups has a time, although only a few records are read.</remarks>
+/// <remarks>With the estimates, the lags of thousands of groups have a time, although only a few records are read.</remarks>
 internal sealed class OffsetTimes
 {
     private const int MaxPoints = 128;
 
-    /// <summary>The error of an estimate, as part of the record's age, that needs no better one.</summary>
+    /// <summary>The tolerated error of an estimate, as a fraction of the record's age.</summary>
     private const double Tolerance = 0.1;
 
     private readonly SortedList<long, long> _timesMs = [];
 
-    /// <param name="offset">A record that was appended at this time, or the log's end at this time.</param>
+    /// <param name="offset">The offset of a record that was appended at this time, or the log's end at this time.</param>
     public void Add(long offset, long timeMs)
     {
         _timesMs[offset] = timeMs;
@@ -19,7 +19,7 @@ internal sealed class OffsetTimes
         for (var i = (MaxPoints / 2) - 1; i > 0; i -= 2) _timesMs.RemoveAt(i); // Old times may be less exact.
     }
 
-    /// <returns>The time, and whether it is worth while to read the record for a better one. Null: no time is known.</returns>
+    /// <returns>The time, and whether the caller should read the record for a better time. Null if there is no estimate.</returns>
     public (long TimeMs, bool IsRough)? Find(long offset, long nowMs)
     {
         var next = FirstFrom(offset);

@@ -2,13 +2,13 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.Server.Web.Dashboard;
 
-/// <summary>What the dashboard's pages show, as JSON. Times are milliseconds since 1970; null: unknown.</summary>
+/// <summary>What the dashboard's pages show, as JSON. Times are milliseconds since 1970, and null means unknown.</summary>
 internal static class PageRows
 {
-    /// <param name="Failure">Why the state is old; null: it is not.</param>
+    /// <param name="Failure">Why the state is old, or null if it is current.</param>
     public sealed record Page<T>(T? Data, string? Failure, string? Missing = null);
 
-    /// <param name="Matches">Rows of all pages.</param>
+    /// <param name="Matches">The number of rows on all pages.</param>
     public sealed record List<T>(int Matches, T[] Rows);
 
     public sealed record Overview(
@@ -20,7 +20,7 @@ internal static class PageRows
 
     public sealed record Disk(string Directory, string? Error, long Logs, long Used, long Total, double? FullInDays);
 
-    /// <param name="Problem">Null: all is well.</param>
+    /// <param name="Problem">The worst problem of the partitions, or null if there is none.</param>
     /// <param name="LagSeconds">The largest lag that a group has in this topic.</param>
     /// <param name="Waiting">Delayed records that are not due yet.</param>
     /// <param name="DeadLetters">The records of a dead-letter topic that were not sent back.</param>
@@ -34,14 +34,14 @@ internal static class PageRows
         int Index, int? Leader, int Epoch, int[] Replicas, int[] InSync, long? Start, long? End, long Bytes, double PerSecond,
         long? LastRecord, string? Problem);
 
-    /// <param name="Topics">The first ones.</param>
-    /// <param name="Change">Records by which the lag grows in each second; negative: it shrinks.</param>
-    /// <param name="Lags">Seconds, oldest first.</param>
+    /// <param name="Topics">The first topics that the group reads.</param>
+    /// <param name="Change">The records by which the lag grows in each second. It is negative if the lag shrinks.</param>
+    /// <param name="Lags">The recent lags in seconds, oldest first.</param>
     public sealed record Group(
         string Name, string State, string Type, string[] Topics, long Lag, double? LagSeconds, double Change, double[] Lags);
 
-    /// <param name="Topics">All that the group reads.</param>
-    /// <param name="Members">The first ones.</param>
+    /// <param name="Topics">All topics that the group reads.</param>
+    /// <param name="Members">The first members of the group.</param>
     public sealed record GroupDetails(
         Group Group, string[] Topics, string Coordinator, string Assignor, Advice[] Advice, int MemberCount, Member[] Members,
         List<Reading> Partitions, Rebalance[] Rebalances);
@@ -50,20 +50,20 @@ internal static class PageRows
 
     public sealed record Member(string Id, string ClientId, string Host, string? Instance, int Partitions, long Lag);
 
-    /// <param name="Member">Its client id.</param>
+    /// <param name="Member">The client id of the member that reads the partition.</param>
     public sealed record Reading(
         string Topic, int Partition, long? Offset, long? End, long? Lag, double? LagSeconds, double PerSecond, string? Member);
 
     public sealed record Rebalance(long Time, int Generation, int Members, string[] Reasons);
 
-    /// <param name="Key">Base64, as all bytes.</param>
-    /// <param name="Size">Of the whole value, which may be cut.</param>
+    /// <param name="Key">The key in Base64, like all bytes.</param>
+    /// <param name="Size">The size of the whole value. The value itself may be shortened.</param>
     public sealed record Record(int Partition, long Offset, long Time, string? Key, string? Value, int Size, Header[] Headers);
 
     public sealed record Header(string Key, string? Value);
 
-    /// <param name="Next">Where the next page begins: <c>PARTITION:OFFSET,...</c></param>
-    /// <param name="IsEnd">There are no more records at the moment.</param>
+    /// <param name="Next">The start of the next page, as <c>PARTITION:OFFSET,...</c></param>
+    /// <param name="IsEnd">True if there are no more records at the moment.</param>
     /// <param name="Skipped">Records that a live view has left out, because they arrive faster than a person can read.</param>
     public sealed record Records(Record[] Rows, string Next, string Previous, bool IsEnd, long Skipped = 0);
 

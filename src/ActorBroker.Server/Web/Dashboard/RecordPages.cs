@@ -21,8 +21,8 @@ internal sealed class RecordPages(KafkaClient client)
     /// <summary>A search reads whole megabytes, a live view only some records.</summary>
     private const int FetchBytes = 1 << 20, TailFetchBytes = 1 << 16;
 
-    /// <summary>Of all keys, values and headers, so that many pages fit into the memory. Only the last record may pass this
-    /// limit.</summary>
+    /// <summary>The limit for all keys, values and headers of a page, so that many pages fit into memory. Only the last record may exceed
+    /// it.</summary>
     private const int MaxPageCharacters = 1 << 20;
 
     /// <summary>At most this part of the time is spent on all live views together, however many are open.</summary>
@@ -34,19 +34,19 @@ internal sealed class RecordPages(KafkaClient client)
     private static readonly TimeSpan TailInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan MaxTailInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>A search for a key ends after this time. Its result says where the next one continues.</summary>
+    /// <summary>A search for a key ends after this time. Its result says where the next search continues.</summary>
     private static readonly TimeSpan SearchTime = TimeSpan.FromSeconds(3);
 
-    /// <summary>All searches together use one thread, so that producers have the other ones.</summary>
+    /// <summary>All searches together use one thread, so that producers have the other threads.</summary>
     private static readonly SemaphoreSlim Decoding = new(1, 1);
 
     private static int _tails;
 
-    /// <param name="Partition">Null: all.</param>
+    /// <param name="Partition">The partition, or null for all partitions.</param>
     /// <param name="From"><c>earliest</c>, <c>latest</c>, an offset, a time, or <see cref="PageRows.Records.Next"/> of another
     /// page.</param>
-    /// <param name="Key">Only records with this key; null: all.</param>
-    /// <param name="MaxBytes">Longer values are cut.</param>
+    /// <param name="Key">The key of the records to show, or null for all records.</param>
+    /// <param name="MaxBytes">The size to which longer keys and values are shortened.</param>
     public sealed record Query(string Topic, int? Partition, string From, string? Key, int Take, int MaxBytes)
     {
         public byte[]? KeyBytes { get; } = Key is null ? null : Encoding.UTF8.GetBytes(Key);
@@ -81,7 +81,7 @@ internal sealed class RecordPages(KafkaClient client)
     {
         var ids = await PartitionsAsync(query, cancellation);
         var positions = await OffsetsAsync(ids, OffsetQueries.Latest, cancellation);
-        yield return Json([], 0); // Records from now on will be shown.
+        yield return Json([], 0); // The first event says that the view shows all records from now on.
         Interlocked.Increment(ref _tails);
         try
         {
@@ -147,7 +147,7 @@ internal sealed class RecordPages(KafkaClient client)
         return from;
     }
 
-    /// <returns>Null: the query has no key, or the topic has no key index.</returns>
+    /// <returns>Null if the query has no key, or the topic has no key index.</returns>
     private async Task<FetchedRecords?> FindKeyAsync(TopicPartition id, Offset from, Query query, Page page, CancellationToken cancellation)
     {
         if (query.KeyBytes is not { } key || page.LacksKeyIndex) return null;

@@ -16,7 +16,7 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
     private static readonly TimeSpan RateWindow = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan TrendWindow = TimeSpan.FromMinutes(1);
 
-    /// <param name="Sort">A column; null: the worst first.</param>
+    /// <param name="Sort">The column to sort by, or null for the worst rows first.</param>
     public sealed record Query(string? Sort, bool IsDescending, string? Filter, bool ShowsInternal, int Skip, int Take);
 
     public PageRows.Overview Overview() => new(
@@ -80,7 +80,7 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
         return Page(sorted, query, g => Group(g));
     }
 
-    /// <param name="topic">Show only the lag in this topic; null: in all.</param>
+    /// <param name="topic">The topic whose lag the row shows, or null for all topics.</param>
     public PageRows.Group Group(GroupHistory group, string? topic = null)
     {
         var offsets = group.Offsets.Where(o => topic is null || o.Key.Topic == topic).ToList();

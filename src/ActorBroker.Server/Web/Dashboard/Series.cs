@@ -1,7 +1,7 @@
 namespace ActorBroker.Server.Web.Dashboard;
 
 /// <summary>The last values: one in each step, and the newest one.</summary>
-/// <param name="stepMs">Normally the values of five minutes are kept.</param>
+/// <param name="stepMs">The time between two kept values. The default keeps the values of five minutes.</param>
 internal sealed class Series(int stepMs = 5_000)
 {
     public const int MaxPoints = 60;
@@ -12,14 +12,15 @@ internal sealed class Series(int stepMs = 5_000)
 
     public TimeSpan Length => _points.Count == 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(_points[^1].Ms - _points[0].Ms);
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>The values, oldest first.</summary>
     public double[] Values => [.. _points.Select(p => p.Value)];
 
-    /// <summary>For a value that counts up: how much it grew in each second, oldest first.</summary>
+    /// <summary>The growth per second between the values of a counter, oldest first.</summary>
     public double[] Rates =>
         [.. _points.Zip(_points.Skip(1), (a, b) => Math.Round(Math.Max(0, (b.Value - a.Value) * 1000 / (b.Ms - a.Ms)), 2))];
 
-    /// <param name="ms">Later than that of the value before; otherwise the clock was set back, and the value is ignored.</param>
+    /// <param name="ms">The time of the value. If it is not later than the last time, the clock was set back, and the value is
+    /// ignored.</param>
     public void Add(long ms, double value)
     {
         if (_points.Count > 0 && ms <= _points[^1].Ms) return;
@@ -29,10 +30,10 @@ internal sealed class Series(int stepMs = 5_000)
     }
 
     /// <summary>The change in each second, by the line that fits the values best.</summary>
-    /// <param name="over">Only values that are not older.</param>
+    /// <param name="over">The largest age of the values that count.</param>
     public double PerSecond(TimeSpan over) => Fit(over).PerSecond;
 
-    /// <summary>As <see cref="PerSecond"/>, but zero if the values only go up and down. A group's lag does so between its
+    /// <summary>Returns <see cref="PerSecond"/>, or zero if the values only go up and down, as a group's lag does between its
     /// commits.</summary>
     /// <param name="least">A smaller change within that time is no trend.</param>
     public double Trend(TimeSpan over, double least) =>

@@ -9,7 +9,7 @@ internal sealed class TopicHistory(MetadataResponse.Topic metadata)
 
     public int MinInSync { get; private set; }
 
-    /// <summary>By their index.</summary>
+    /// <summary>The partitions, by their index.</summary>
     public List<PartitionHistory> Partitions { get; } = [];
 
     /// <summary>The sum of the log ends.</summary>
@@ -40,7 +40,7 @@ internal sealed class PartitionHistory(MetadataResponse.Partition metadata)
     public long? End { get; set; }
     public long SizeBytes { get; set; }
 
-    /// <summary>Null: there is no record, or its time is unknown.</summary>
+    /// <summary>The time of the last record, or null if there is no record or its time is unknown.</summary>
     public long? LastRecordMs { get; set; }
     public Series Ends { get; } = new();
     public OffsetTimes Times { get; } = new();

@@ -14,10 +14,11 @@ namespace ActorBroker.Server.Web.Metrics;
 /// needs answers of actors and of other brokers.</summary>
 internal sealed class GroupMetrics : IAsyncDisposable
 {
-    /// <summary>A reader does not wait longer. Then it gets the values of the refresh before.</summary>
+    /// <summary>A reader waits at most this long, and then gets the values of the previous refresh.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(3);
 
-    /// <summary>For the answers of groups and of other brokers. What is missing then has no value.</summary>
+    /// <summary>The time limit for the answers of groups and of other brokers. A metric whose answer is still missing has no
+    /// value.</summary>
     private static readonly TimeSpan LongestRequests = TimeSpan.FromSeconds(2);
 
     private readonly EmbeddedBroker _broker;
@@ -33,11 +34,12 @@ internal sealed class GroupMetrics : IAsyncDisposable
     /// <summary>A group at one time.</summary>
     private sealed record Group(string Id, GroupState State, int Members, int Generation, Committed[] Offsets);
 
-    /// <param name="End">None: the partition has no leader that answers.</param>
-    /// <param name="AgeMs">The age of the first record after the offset; null: unknown.</param>
+    /// <param name="End">The end of the log, or none if the partition has no leader that answers.</param>
+    /// <param name="AgeMs">The age of the first record after the offset, or null if it is unknown.</param>
     private readonly record struct Committed(TopicPartition Partition, Offset Offset, Offset End, long? AgeMs)
     {
-        /// <summary>Null: unknown. An offset after the end was committed before an unclean election, or by hand.</summary>
+        /// <summary>The lag, or null if it is unknown. It is 0 for an offset after the end, which was committed before an unclean election
+        /// or by hand.</summary>
         public long? Lag => End.IsNone ? null : Math.Max(0, End - Offset);
     }
 
@@ -123,10 +125,11 @@ internal sealed class GroupMetrics : IAsyncDisposable
 
         long? AgeOf(in Committed offset) => offset.Lag == 0 ? 0
             : times.TryGetValue((offset.Partition, offset.Offset), out var writtenMs) && writtenMs >= 0 ? Math.Max(0, nowMs - writtenMs)
-            : null; // Not read, or a record without a timestamp.
+            : null; // The record was not read, or has no timestamp.
     }
 
-    /// <returns>Null: the group was just deleted. Or it has failed and started again, and has lost the request.</returns>
+    /// <returns>Null if the group was just deleted, or does not answer in time, for example because its restart has lost the
+    /// request.</returns>
     private async Task<Group?> ReadAsync(GroupListing listed, CancellationToken cancellation)
     {
         var id = listed.Group;
@@ -178,7 +181,7 @@ internal sealed class GroupMetrics : IAsyncDisposable
               select new Measurement<long>(sum.Value, new("consumergroup", read.Id), new("topic", topic.Key)),
         description: description);
 
-    /// <returns>Null if a value is unknown: without it, the sum would be too low.</returns>
+    /// <returns>Null if a value is unknown, because the sum would be too low without it.</returns>
     internal static long? SumOf(IEnumerable<long?> values) => values.Aggregate((long?)0, (sum, value) => sum + value);
 
     private void OfPartition<T>(string name, string description, Func<Committed, T?> value)

@@ -10,7 +10,7 @@ namespace ActorBroker.Server.Web.Metrics;
 /// each time.</summary>
 internal sealed class LagTimes(KafkaClient client, ScrapeErrors errors)
 {
-    /// <summary>Each record needs a request to its leader, so one search reads no more. It reads the most important ones first.</summary>
+    /// <summary>The most records that one search reads, because each record needs a request to its leader.</summary>
     private const int MaxReads = 500;
 
     private const int MaxParallel = 4;
@@ -43,7 +43,7 @@ internal sealed class LagTimes(KafkaClient client, ScrapeErrors errors)
         }
         catch (OperationCanceledException)
         {
-            // The next search reads the others.
+            // The time is over, and the next search reads the other records.
         }
         catch (Exception e) when (IsOfBroker(e))
         {

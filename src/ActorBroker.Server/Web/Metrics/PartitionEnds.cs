@@ -11,7 +11,7 @@ namespace ActorBroker.Server.Web.Metrics;
 /// leader.</summary>
 internal sealed class PartitionEnds(BrokerId self, Func<LocalReplicas> local, KafkaClient client, ScrapeErrors errors)
 {
-    /// <returns>Without partitions whose leader does not answer.</returns>
+    /// <returns>The end offsets, without the partitions whose leader does not answer.</returns>
     public async Task<Dictionary<TopicPartition, Offset>> FindAsync(
         IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
     {

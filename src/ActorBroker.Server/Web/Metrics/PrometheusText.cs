@@ -13,7 +13,7 @@ internal sealed class PrometheusText
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
-    /// <summary>Lines are collected until there are so many bytes, because writing each part to the response would take more time than all
+    /// <summary>The writer collects lines up to this many bytes, because writing each part to the response would take more time than all
     /// else.</summary>
     private const int BufferBytes = 32 << 10;
 
@@ -40,7 +40,8 @@ internal sealed class PrometheusText
         listener.SetMeasurementEventCallback<double>((instrument, value, tags, _) => text.Measured(instrument, value, tags));
         listener.Start();
         listener.RecordObservableInstruments();
-        foreach (var instrument in text._withoutValues.ToList()) text.Begin(instrument); // So that people find its name.
+        // A metric without values still gets its header, so that people find its name.
+        foreach (var instrument in text._withoutValues.ToList()) text.Begin(instrument);
         text.Flush();
     }
 

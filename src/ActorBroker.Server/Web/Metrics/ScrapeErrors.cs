@@ -3,8 +3,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Server.Web.Metrics;
 
-/// <summary>Counts and logs why metrics lack values. Thread-safe.</summary>
-/// <param name="stopped">From then on requests fail only because the broker stops.</param>
+/// <summary>Counts and logs why metrics lack values. This class is thread-safe.</summary>
+/// <param name="stopped">The token that says that the broker stops. Later failures are not counted.</param>
 internal sealed class ScrapeErrors(TimeProvider time, ILogger log, CancellationToken stopped)
 {
     /// <summary>A broker that has stopped causes an error with each scrape.</summary>

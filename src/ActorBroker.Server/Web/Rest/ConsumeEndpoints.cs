@@ -16,15 +16,15 @@ internal static class ConsumeEndpoints
 {
     private const int MaxRecords = 10_000;
 
-    /// <summary>Bytes that a reader has in advance. There may be a thousand readers.</summary>
+    /// <summary>The bytes that a reader fetches in advance. There may be a thousand readers.</summary>
     private const int FetchBytes = 1 << 20;
 
-    /// <summary>That of a program which is the only reader over HTTP in its group.</summary>
+    /// <summary>The member name of a program that is the only reader over HTTP in its group.</summary>
     public const string DefaultMember = "default";
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(60);
 
-    /// <summary>Of a reader without a group.</summary>
+    /// <summary>The options of a reader without a group.</summary>
     public static ConsumerOptions Options { get; } = new()
     {
         AutoCommit = false,

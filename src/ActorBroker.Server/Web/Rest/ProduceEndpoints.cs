@@ -9,16 +9,16 @@ using Microsoft.AspNetCore.Routing;
 
 namespace ActorBroker.Server.Web.Rest;
 
-/// <summary>The broker has a record, on all replicas that are in sync.</summary>
+/// <summary>The place of a record that all in-sync replicas have.</summary>
 internal sealed record StoredRecord(int Partition, long Offset);
 
 /// <summary>Sends records over HTTP: one or several as JSON, or one whose value is the body.</summary>
 internal static class ProduceEndpoints
 {
-    /// <summary>Prefix of HTTP headers that become headers of the record.</summary>
+    /// <summary>The prefix of HTTP headers that become headers of the record.</summary>
     private const string HeaderPrefix = "Record-";
 
-    /// <summary>Each one needs some memory until the broker has stored it.</summary>
+    /// <summary>The most records in one request, because each record needs memory until the broker has stored it.</summary>
     private const int MaxRecords = 10_000;
 
     private static readonly HashSet<string> _fields = RestJson.Default.RecordJson.Properties.Select(p => p.Name)
@@ -48,23 +48,24 @@ internal static class ProduceEndpoints
         if (json.GetArrayLength() > MaxRecords)
             throw new BadHttpRequestException(
                 $"There are more than {MaxRecords} records. Send some of them.", StatusCodes.Status413PayloadTooLarge);
-        var records = json.EnumerateArray().Select(record => Parse(record, topic)).ToList(); // All of them, before the first one is sent.
+        // All records are parsed before the first is sent.
+        var records = json.EnumerateArray().Select(record => Parse(record, topic)).ToList();
         return Results.Ok(await Task.WhenAll(records.ConvertAll(record => StoreAsync(record, producer, cancellation))));
     }
 
-    /// <exception cref="BadHttpRequestException">It is no record.</exception>
+    /// <exception cref="BadHttpRequestException">The JSON is not a record.</exception>
     private static ProducerRecord Parse(JsonElement json, string topic)
     {
         try
         {
             if (json.ValueKind != JsonValueKind.Object) throw new JsonException("A record is an object");
-            // Without its value, which may be mistyped, the record would delete its key.
+            // An unknown field may be a mistyped "value". Without its value, the record would delete its key.
             foreach (var field in json.EnumerateObject())
                 if (!_fields.Contains(field.Name))
                     throw new JsonException($"There is no field '{field.Name}', but {string.Join(", ", _fields)}");
             return json.Deserialize(RestJson.Default.RecordJson)!.ToProduce(topic);
         }
-        // Respectively: another JSON value, wrong Base64, a string with half of a surrogate pair.
+        // These types mean a JSON value of another type, wrong Base64, and a string with half of a surrogate pair.
         catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException)
         {
             var why = e is JsonException { Path: { } path }

@@ -13,7 +13,7 @@ namespace ActorBroker.Server.Web.Rest;
 internal static class ReadPosition
 {
     /// <summary>The first offset for each partition that is read.</summary>
-    /// <param name="partition">Null: all partitions, or those that <paramref name="from"/> names.</param>
+    /// <param name="partition">The partition, or null for all partitions or those that <paramref name="from"/> names.</param>
     /// <exception cref="BadHttpRequestException">The text is none of these, or it has no offset of
     /// <paramref name="partition"/>.</exception>
     /// <exception cref="Client.KafkaException">There is no such topic or partition.</exception>
@@ -32,7 +32,8 @@ internal static class ReadPosition
                 : throw new BadHttpRequestException($"from: '{from}' has no offset of partition {p.Partition}"));
         var found = await OffsetQueries.ListAsync(
             client, partitions.ToDictionary(p => p, _ => timestamp), cancellation, IsolationLevel.ReadCommitted);
-        var later = found.Where(f => f.Value.IsNone).ToDictionary(f => f.Key, _ => OffsetQueries.Latest); // No record is so new.
+        // These partitions have no record that is so new.
+        var later = found.Where(f => f.Value.IsNone).ToDictionary(f => f.Key, _ => OffsetQueries.Latest);
         foreach (var (end, offset) in await OffsetQueries.ListAsync(client, later, cancellation, IsolationLevel.ReadCommitted))
             found[end] = offset;
         return found;
@@ -46,7 +47,7 @@ internal static class ReadPosition
         _ => throw new BadHttpRequestException($"from: '{from}' is neither earliest nor latest nor a time nor offsets such as 0:15,1:7"),
     };
 
-    /// <summary>Continues after the records that were read.</summary>
+    /// <summary>Returns the value of <c>from</c> that continues at these positions.</summary>
     public static string Next(IEnumerable<KeyValuePair<TopicPartition, Offset>> positions) =>
         string.Join(',', positions.OrderBy(p => p.Key.Partition).Select(p => $"{p.Key.Partition}:{p.Value.Value}"));
 

@@ -7,17 +7,17 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Server.Web.Rest;
 
-/// <summary>A record as JSON, to send or received.</summary>
-/// <param name="Key">Text. Records with the same key go to the same partition.</param>
+/// <summary>A record as JSON, in a request or in a response.</summary>
+/// <param name="Key">The key as text. Records with the same key go to the same partition.</param>
 /// <param name="Value">A string is the text itself; objects, arrays, numbers and booleans are JSON text; null is a tombstone.</param>
 /// <param name="KeyBase64">A key that is not UTF-8.</param>
 /// <param name="ValueBase64">A value that is not UTF-8.</param>
-/// <param name="Headers">If each name occurs once, and all values are UTF-8 or null.</param>
-/// <param name="HeadersBase64">Other headers.</param>
-/// <param name="Partition">To send: absent if the key decides.</param>
-/// <param name="Timestamp">Milliseconds since 1970. To send: absent for the present time.</param>
-/// <param name="Offset">Only in received records.</param>
-/// <param name="DeliveryCount">Only in records of a share group: their deliveries, including this one.</param>
+/// <param name="Headers">The headers, if each name occurs once and all values are UTF-8 or null.</param>
+/// <param name="HeadersBase64">The headers in all other cases.</param>
+/// <param name="Partition">The partition. A sender omits it to let the key decide.</param>
+/// <param name="Timestamp">The time in milliseconds since 1970. A sender omits it for the present time.</param>
+/// <param name="Offset">The offset, which only received records have.</param>
+/// <param name="DeliveryCount">The number of deliveries, including this delivery. Only records of a share group have it.</param>
 internal sealed record RecordJson(
     string? Key = null, JsonElement? Value = null, string? KeyBase64 = null, string? ValueBase64 = null,
     Dictionary<string, string?>? Headers = null, HeaderBase64[]? HeadersBase64 = null, int? Partition = null, long? Timestamp = null,
@@ -56,7 +56,7 @@ internal sealed record RecordJson(
         ],
         Timestamp);
 
-    /// <summary>C# would convert null to empty bytes.</summary>
+    /// <summary>Keeps null, which C# would convert to empty bytes.</summary>
     private static ReadOnlyMemory<byte>? Optional(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes;
 
     private static byte[]? BytesOf(string? text) => text is null ? null : Encoding.UTF8.GetBytes(text);
@@ -80,7 +80,7 @@ internal sealed record RecordJson(
         }
     }
 
-    /// <summary>Null if the bytes are not UTF-8.</summary>
+    /// <summary>Returns null if the bytes are not UTF-8.</summary>
     private static string? TextOf(byte[]? bytes) => bytes is not null && Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : null;
 
     /// <summary>Objects and arrays are returned as they were sent. A number may have been text, so it is returned as text.</summary>
@@ -105,7 +105,7 @@ internal sealed record RecordJson(
         }
     }
 
-    /// <summary>Null if a name occurs twice, or a value is not UTF-8.</summary>
+    /// <summary>Returns null if a name occurs twice, or a value is not UTF-8.</summary>
     private static Dictionary<string, string?>? HeadersOf(RecordHeader[] headers)
     {
         var result = new Dictionary<string, string?>();
@@ -118,5 +118,5 @@ internal sealed record RecordJson(
     }
 }
 
-/// <param name="Value">Base64, or null.</param>
+/// <param name="Value">The value in Base64, or null.</param>
 internal sealed record HeaderBase64(string Key, string? Value = null);

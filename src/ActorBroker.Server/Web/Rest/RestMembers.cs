@@ -9,12 +9,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Server.Web.Rest;
 
-/// <param name="Name">Chosen by the program.</param>
-/// <param name="IsShare">The member has a <see cref="ShareReader"/>; otherwise a <see cref="RecordConsumer"/>.</param>
+/// <param name="Name">The name that the program has chosen.</param>
+/// <param name="IsShare">True if the member has a <see cref="ShareReader"/>, false if it has a <see cref="RecordConsumer"/>.</param>
 internal readonly record struct RestMember(string Group, string Name, bool IsShare = false);
 
-/// <summary>The members of groups by which a user reads over HTTP. They stay between the requests, and leave their groups when no more
-/// come.</summary>
+/// <summary>The group members with which a user reads over HTTP. They stay between requests, and leave their groups when the requests
+/// stop.</summary>
 internal sealed class RestMembers : IAsyncDisposable
 {
     /// <summary>Limits the members of all users. Above it, only a user with few members gets another one, up to twice the limit.</summary>
@@ -23,7 +23,7 @@ internal sealed class RestMembers : IAsyncDisposable
     private const int FewMembers = 10;
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
-    private static int _all; // Members of all users.
+    private static int _all; // This counts the members of all users.
 
     private readonly ConcurrentDictionary<RestMember, Session> _sessions = new();
     private readonly KafkaClient _client;
@@ -48,7 +48,7 @@ internal sealed class RestMembers : IAsyncDisposable
             {
                 var records = await consumer.PollAsync(wait, cancellation, max);
                 if (records.Count == 0) await RequireAsync(topic, cancellation);
-                session.HasLeft = records.Count > 0; // Until the answer is sent, in case that fails.
+                session.HasLeft = records.Count > 0; // The member counts as left until the answer is sent, in case the sending fails.
                 await answer([.. records.Select(RecordJson.Of)]);
                 cancellation.ThrowIfCancellationRequested(); // Writing to a closed connection does not fail.
                 session.HasLeft = false;
@@ -164,11 +164,11 @@ internal sealed class RestMembers : IAsyncDisposable
     {
         private readonly SemaphoreSlim _turn = new(1, 1);
         private readonly Lazy<IAsyncDisposable> _consumer = new(create);
-        private long _usedAt = time.GetTimestamp(); // The highest value while a request uses it.
+        private long _usedAt = time.GetTimestamp(); // The value is long.MaxValue while a request uses the session.
 
         public string Topic => topic;
 
-        /// <summary>The session serves no further request. Only the request that has the turn sets it.</summary>
+        /// <summary>True if the session serves no further request. Only the request that has the turn sets it.</summary>
         public bool HasLeft { get; set; }
 
         public TimeSpan Idle =>

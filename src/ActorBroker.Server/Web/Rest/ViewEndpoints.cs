@@ -13,8 +13,8 @@ internal sealed record BrokerView(int Id, string Host, int Port, bool IsControll
 
 internal sealed record TopicView(string Name, PartitionView[] Partitions);
 
-/// <param name="Leader">Null: the partition has none.</param>
-/// <param name="LogStart">Null without a leader, as <paramref name="LogEnd"/>.</param>
+/// <param name="Leader">The leader, or null if the partition has none.</param>
+/// <param name="LogStart">The log start offset. It is null without a leader, as is <paramref name="LogEnd"/>.</param>
 internal sealed record PartitionView(int Id, int? Leader, int[] Replicas, int[] Isr, long? LogStart, long? LogEnd);
 
 internal sealed record GroupView(string Name, string State, string[] Members, LagView[] Partitions);
