@@ -64,7 +64,7 @@ internal sealed record ShareConfigValues(
         }
         catch (Exception e) when (e is FormatException or OverflowException)
         {
-            return null;
+            return null; // The config rule reports the invalid duration.
         }
     }
 

@@ -27,7 +27,7 @@ internal enum ControllerSight : byte
 /// <item><term>another one has a lower id</term><description>after the election timeout, as that one may reach no
 /// majority</description></item> <item><term>another one campaigns</term><description>after <see cref="CandidateTimeouts"/> election
 /// timeouts</description></item> </list>
-/// These waits only avoid split votes. The voters' epochs keep the journal safe whoever campaigns.
+/// These waits only avoid split votes. The voters' epochs keep the journal safe with any number of candidates.
 /// </remarks>
 /// <param name="timeout">The time for which a report of another broker counts.</param>
 /// <param name="electionTimeout">The value of <c>controller.quorum.election.timeout.ms</c>.</param>

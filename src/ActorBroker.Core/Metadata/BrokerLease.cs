@@ -17,7 +17,7 @@ namespace ActorBroker.Core.Metadata;
 /// Fenced brokers count among all brokers: they may be on the other side of a network partition, together with the voters. The answer of a
 /// broker with a newer image does not renew the lease: that image may name another leader. An answer counts from the time of its request,
 /// since it may have waited while this process was paused. A controller on this node is paused together with it, so its answers count
-/// only together with answers of other brokers, none of which may have a newer image. Time is time since some start.
+/// only together with answers of other brokers, none of which may have a newer image. All times are since one fixed start.
 /// </remarks>
 /// <param name="limit">The time for which an answer counts.</param>
 /// <param name="voters">The voters, or empty if they are unknown. The voters of an image replace them. Without half of the voters, no other

@@ -22,7 +22,7 @@ namespace ActorBroker.Core.Replicas;
 /// not change any more.</para>
 /// <para>Invariants: LogStart &lt;= HighWatermark &lt;= LogEnd. The high watermark moves back only when the log is truncated
 /// below it.</para>
-/// <para>No clock, disk or sending here. The state changes in place, because each record batch passes through it. The caller
+/// <para>This type has no clock or I/O. The state changes in place, because each record batch passes through it. The caller
 /// carries out the effects (<see cref="TryTakeEffect"/>).</para>
 /// </remarks>
 internal abstract class ReplicaState

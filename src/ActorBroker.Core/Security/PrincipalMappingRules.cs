@@ -69,7 +69,7 @@ internal sealed class PrincipalMappingRules
         }
         catch (RegexMatchTimeoutException)
         {
-            return null;
+            return null; // A rule that takes too long counts as not matching.
         }
     }
 }

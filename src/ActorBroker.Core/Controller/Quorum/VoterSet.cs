@@ -51,8 +51,8 @@ internal readonly record struct VoterDisk(UInt128 Disk, bool IsFounding, VoterAd
 /// </para>
 /// <para>
 /// A disk that was put back to an older state (a restored backup) has forgotten votes and entries too. A leader that finds acknowledged
-/// entries missing tells the voter, whose disk then gets a new number and is treated as any new disk. A leader that was elected after the
-/// disk last acknowledged entries can't tell it from a voter that was only down, so a restore should leave the journal out.
+/// entries missing notifies the voter, whose disk then gets a new id and is treated as any new disk. A leader that was elected after the
+/// disk last acknowledged entries can't distinguish it from a voter that was only down, so a restore should omit the journal.
 /// </para>
 /// <para>
 /// A leader adds or removes one voter at a time, and only when the set before and an entry of its own epoch are committed. So each

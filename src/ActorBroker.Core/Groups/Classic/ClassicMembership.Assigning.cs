@@ -117,7 +117,7 @@ internal sealed partial class ClassicMembership
         }
         catch (WireException)
         {
-            return false;
+            return false; // The subscription has a format that only the clients know.
         }
     }
 

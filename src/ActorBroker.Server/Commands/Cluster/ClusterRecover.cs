@@ -101,7 +101,7 @@ internal static class ClusterRecover
         }
         catch (Exception e) when (e is SocketException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
-            return false;
+            return false; // A broker that refuses the connection, or does not answer in time, counts as stopped.
         }
     }
 }

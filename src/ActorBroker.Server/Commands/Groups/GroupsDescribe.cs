@@ -81,7 +81,7 @@ internal static class GroupsDescribe
             }
             catch (KafkaException e) when (areListed && e.Code == ErrorCode.GroupIdNotFound)
             {
-                return null;
+                return null; // The group was deleted after the broker listed it.
             }
         }
     }
