@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Xml.Linq;
 using PublicApiGenerator;
 
@@ -24,6 +25,8 @@ public class PublicApiTests
         var api = Assembly.Load(assembly).GeneratePublicApi(new()
         {
             IncludeAssemblyAttributes = false,
+            // This attribute names a generated type, whose number changes with each private member.
+            ExcludeAttributes = [typeof(AsyncIteratorStateMachineAttribute).FullName!],
             DenyNamespacePrefixes = [], // By default it omits extensions in the namespaces of .NET.
         });
         Approved.Verify($"tests/Unit/PublicApi/{assembly}.txt", api.TrimEnd() + "\n");

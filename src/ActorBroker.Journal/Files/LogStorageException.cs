@@ -90,15 +90,15 @@ public sealed class LogStorageException : IOException
 
     /// <summary>Returns whether the whole disk is unusable. A disk is unusable if it fails to read, write or flush, or is read-only. It is
     /// usable if it is full, a single file is missing or damaged, or the process has too many open files.</summary>
-    public static bool IsOfDisk(Exception failure) => IsStorageError(failure) && KindOf(failure) == LogStorageFailure.InputOutput;
+    internal static bool IsOfDisk(Exception failure) => IsStorageError(failure) && KindOf(failure) == LogStorageFailure.InputOutput;
 
     /// <summary>Returns whether an error with a file directly in a data directory makes the whole directory unusable. A directory is also
     /// unusable if it is missing or the broker has no access.</summary>
-    public static bool IsOfDirectory(Exception failure) =>
+    internal static bool IsOfDirectory(Exception failure) =>
         IsOfDisk(failure) || KindOf(failure) == LogStorageFailure.Inaccessible;
 
     internal static bool IsFull(Exception failure) => KindOf(failure) == LogStorageFailure.DiskFull;
 
     /// <summary>Returns whether the error comes from the operating system, and not from the broker's own logic.</summary>
-    public static bool IsStorageError(Exception exception) => exception is IOException or UnauthorizedAccessException;
+    internal static bool IsStorageError(Exception exception) => exception is IOException or UnauthorizedAccessException;
 }
