@@ -13,8 +13,8 @@ namespace ActorBroker.Client;
 /// <summary>The connections of a program to a cluster, and one producer for all its topics. A program needs one client.</summary>
 public sealed class ActorBrokerClient : IAsyncDisposable
 {
-    /// <summary>When a transaction of <see cref="TransformAsync"/> gets no further records, so that slow handlers neither delay the results
-    /// nor exceed <c>transaction.timeout.ms</c>.</summary>
+    /// <summary>A transaction of <see cref="TransformAsync"/> accepts records for this long, so that slow handlers neither delay the
+    /// results nor exceed <c>transaction.timeout.ms</c>.</summary>
     private static readonly TimeSpan TransformInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly KafkaClient _client;
@@ -22,7 +22,7 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     private readonly ProducerOptions _producing;
     private readonly ConsumerOptions _consumers;
 
-    /// <summary>Connects when it is first used, so it can be created while no broker runs.</summary>
+    /// <summary>Creates a client that connects on first use, so no broker has to run yet.</summary>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
     /// <exception cref="IOException">The folder <c>store.dir</c> can't be used.</exception>
     internal ActorBrokerClient(ClientOptions options)
@@ -38,17 +38,17 @@ public sealed class ActorBrokerClient : IAsyncDisposable
     /// <summary>Creates, describes and changes topics, configs, groups, exchanges and ACLs.</summary>
     public AdminClient Admin { get; }
 
-    /// <summary>The <c>LocalStore</c> of the package for store and forward; null: <c>store.dir</c> is not set.</summary>
+    /// <summary>The <c>LocalStore</c> of the store-and-forward package, or null if <c>store.dir</c> is not set.</summary>
     internal IAsyncDisposable? Store { get; }
 
-    /// <summary>For parts of the program that need connections of their own.</summary>
+    /// <summary>The options for parts of the program that need their own connections.</summary>
     internal ClientOptions Options => _client.Options;
 
     /// <summary>Connects a program that has no actors. Dispose the client at the end.</summary>
-    /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas.</param>
-    /// <param name="settings">Other configs; null: their defaults.</param>
-    /// <param name="logging">Gets the client's log; null: none.</param>
-    /// <exception cref="IOException">No broker answers, which does not matter if <c>store.dir</c> is set; or this folder can't be
+    /// <param name="bootstrapServers">The addresses of some brokers, as HOST:PORT separated by commas.</param>
+    /// <param name="settings">The other configs, or null for their defaults.</param>
+    /// <param name="logging">Receives the client's log. With null, the client does not log.</param>
+    /// <exception cref="IOException">No broker answers and <c>store.dir</c> is not set, or the folder <c>store.dir</c> can't be
     /// used.</exception>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
     public static async Task<ActorBrokerClient> ConnectAsync(
@@ -61,8 +61,8 @@ public sealed class ActorBrokerClient : IAsyncDisposable
 
     /// <summary>Connects to a broker in the same process, without a socket and without serialization. Dispose the client before the
     /// broker.</summary>
-    /// <param name="gateway"><c>EmbeddedBroker.Gateway</c>.</param>
-    /// <param name="settings">Configs; null: their defaults.</param>
+    /// <param name="gateway">The broker's <c>EmbeddedBroker.Gateway</c>.</param>
+    /// <param name="settings">The configs, or null for their defaults.</param>
     /// <exception cref="IOException">The broker does not answer.</exception>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
     public static async Task<ActorBrokerClient> ConnectAsync(
@@ -70,23 +70,23 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         await new ActorBrokerClient(InProcessConnector.OptionsFor(gateway, settings ?? new())).ConnectedAsync(cancellation)
             .ConfigureAwait(false);
 
-    /// <summary>The client of an actor system, which stops it at its own end. Its settings are the section <c>actorbroker.client</c> of the
-    /// system's configuration, and those of <c>WithActorBroker</c>.</summary>
+    /// <summary>Returns the client of an actor system. The system closes the client when it terminates. The settings come from the section
+    /// <c>actorbroker.client</c> of the system's configuration and from <c>WithActorBroker</c>.</summary>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
     public static ActorBrokerClient Get(ActorSystem system) => SystemClient.Get(system).Client;
 
-    /// <summary>A producer for values of one type. It needs no disposal, because all producers share the client's buffer.</summary>
+    /// <summary>Creates a producer for values of one type. It needs no disposal, because all producers share the client's buffer.</summary>
     public Producer<T> CreateProducer<T>(IAsyncSerializer<T>? serializer = null) => new(_producer, serializer ?? Serializers.Default<T>());
 
-    /// <summary>A producer for transactions. Dispose it before the client.</summary>
-    /// <param name="transactionalId">The same after each start of this instance, and another one for each other instance; null: that of the
-    /// client's settings.</param>
+    /// <summary>Creates a producer for transactions. Dispose it before the client.</summary>
+    /// <param name="transactionalId">An id that is unique to this instance of the program and stays the same across restarts. Null means
+    /// the <c>transactional.id</c> of the client's settings.</param>
     /// <exception cref="ClientConfigException">There is no id, or the settings exclude transactions, as <c>acks=1</c> does.</exception>
     public TransactionalProducer CreateTransactionalProducer(string? transactionalId = null) =>
         new(_client, _producing with { TransactionalId = transactionalId ?? _client.Options.Settings["transactional.id"] });
 
-    /// <summary>A new consumer for values of one type, as a member of a group.</summary>
-    /// <param name="group">Its name; null: that of the client's settings.</param>
+    /// <summary>Creates a consumer for values of one type, as a member of a group.</summary>
+    /// <param name="group">The name of the group, or null for the <c>group.id</c> of the client's settings.</param>
     /// <param name="configure">Changes the client's settings for this consumer.</param>
     public Consumer<T> CreateConsumer<T>(
         string? group, Func<ConsumerOptions, ConsumerOptions>? configure = null, IAsyncSerializer<T>? serializer = null)
@@ -95,20 +95,20 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         return CreateConsumer(configure?.Invoke(options) ?? options, serializer);
     }
 
-    /// <summary>A new consumer for values of one type, without the client's settings.</summary>
+    /// <summary>Creates a consumer for values of one type, with these options instead of the client's consumer settings.</summary>
     public Consumer<T> CreateConsumer<T>(ConsumerOptions options, IAsyncSerializer<T>? serializer = null) =>
         new(new KafkaClient(_client.Options), options, serializer ?? Serializers.Default<T>());
 
     /// <summary>Creates a member of a share group, which gets single records instead of partitions. Dispose it before the client.</summary>
-    /// <param name="group">The configs of the group decide how often it delivers a record.</param>
-    /// <param name="topics">They may be created later.</param>
-    /// <param name="serializer">Null stands for <see cref="Serializers.Default"/>.</param>
+    /// <param name="group">The name of the share group. Its configs decide how often a record is delivered.</param>
+    /// <param name="topics">The topics to read. They may be created later.</param>
+    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
     public ShareConsumer<T> CreateShareConsumer<T>(
         string group, IReadOnlyCollection<string> topics, IAsyncSerializer<T>? serializer = null) =>
         new(new KafkaClient(_client.Options), _consumers with { GroupId = group }, topics, serializer ?? Serializers.Default<T>());
 
     /// <summary>Creates a member of a share group for workers or a stream.</summary>
-    /// <param name="maxOpenTime">Null: <c>max.poll.interval.ms</c>.</param>
+    /// <param name="maxOpenTime">How long a record may stay unacknowledged, or null for <c>max.poll.interval.ms</c>.</param>
     internal ShareFlow CreateShareFlow(
         string group, string topic, int maxOpen, TimeSpan? maxOpenTime, Func<ConsumerOptions, ConsumerOptions>? configure, int maxAhead = 0)
     {
@@ -116,19 +116,19 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         return new(new KafkaClient(_client.Options), options, topic, maxOpen, maxOpenTime ?? options.MaxPollInterval, maxAhead);
     }
 
-    /// <summary>Reads a topic as a member of a group, and commits what the handler sends together with the offsets of the records
-    /// (KIP-447). So each record has its results exactly once for consumers with <c>read_committed</c>, whatever fails.</summary>
-    /// <remarks>Runs until <paramref name="cancellation"/> or an exception. Call it again after an exception: it continues after the last
-    /// transaction. Other effects of the handler may be repeated.</remarks>
-    /// <param name="topic">It may be created later.</param>
-    /// <param name="group">The members of a group share the topic's partitions.</param>
-    /// <param name="handler">Sends the results of a record by the transaction, which it does not end. Called for one record after the
-    /// other.</param>
+    /// <summary>Reads a topic as a member of a group, and commits the records that the handler sends together with the consumed offsets
+    /// (KIP-447). Consumers with <c>read_committed</c> see the results of each record exactly once, also after failures.</summary>
+    /// <remarks>The method runs until <paramref name="cancellation"/> or an exception. Call it again after an exception to continue after
+    /// the last committed transaction. Other side effects of the handler may be repeated.</remarks>
+    /// <param name="topic">The topic to read. It may be created later.</param>
+    /// <param name="group">The consumer group, whose members share the topic's partitions.</param>
+    /// <param name="handler">Sends the results of a record in the transaction, and must not end it. The handler gets one record at a
+    /// time.</param>
     /// <param name="transactionalId">See <see cref="CreateTransactionalProducer"/>.</param>
     /// <param name="configure">Changes the client's settings for the consumer.</param>
-    /// <param name="serializer">Of the topic that is read; null: <see cref="Serializers.Default"/>.</param>
-    /// <param name="cancellation">Ends the method by an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="Exception">What the handler has thrown. Its transaction is aborted.</exception>
+    /// <param name="serializer">The serializer of the topic that is read, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="cancellation">Ends the method with an <see cref="OperationCanceledException"/>.</param>
+    /// <exception cref="Exception">The handler threw this exception. Its transaction is aborted.</exception>
     /// <exception cref="KafkaException">For example, another instance with the same transactional id has taken over.</exception>
     public async Task TransformAsync<T>(
         string topic, string? group, Func<Record<T>, Transaction, Task> handler, string? transactionalId = null,
@@ -167,7 +167,8 @@ public sealed class ActorBrokerClient : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends what is buffered, then disconnects. What is not delivered after <c>delivery.timeout.ms</c> fails.</summary>
+    /// <summary>Sends the buffered records, then disconnects. Records that are not delivered within <c>delivery.timeout.ms</c>
+    /// fail.</summary>
     public async ValueTask DisposeAsync() => await CloseAsync(CancellationToken.None).ConfigureAwait(false);
 
     /// <summary>Returns when a broker answers.</summary>

@@ -10,7 +10,9 @@ public sealed partial class AdminClient
         (await _groups.ListAsync(cancellation).ConfigureAwait(false))
         .ConvertAll(group => new GroupSummary(group.GroupId, group.GroupType, group.GroupState));
 
-    /// <exception cref="KafkaException">GROUP_ID_NOT_FOUND: there is no such group.</exception>
+    /// <summary>Returns the type, state and members of a group.</summary>
+    /// <exception cref="KafkaException">There is no such group
+    /// (GROUP_ID_NOT_FOUND).</exception>
     public async Task<GroupInfo> DescribeGroupAsync(string group, CancellationToken cancellation = default)
     {
         var found = await _groups.DescribeAsync(group, cancellation).ConfigureAwait(false);
@@ -29,8 +31,9 @@ public sealed partial class AdminClient
         (await ShareGroupOffsets.FetchAsync(new(_client, group), null, cancellation).ConfigureAwait(false))
         .ToDictionary(offset => offset.Key, offset => offset.Value.Value);
 
-    /// <summary>Sets where a group without members continues. A group that does not exist becomes a consumer group.</summary>
-    /// <exception cref="KafkaException">NON_EMPTY_GROUP: the group has members.</exception>
+    /// <summary>Sets the offsets at which a group without members continues. A group that does not exist becomes a consumer
+    /// group.</summary>
+    /// <exception cref="KafkaException">The group has members (NON_EMPTY_GROUP).</exception>
     public async Task AlterGroupOffsetsAsync(
         string group, Dictionary<TopicPartition, long> offsets, CancellationToken cancellation = default)
     {
@@ -48,6 +51,6 @@ public sealed partial class AdminClient
     }
 
     /// <summary>Deletes a group with its offsets.</summary>
-    /// <exception cref="KafkaException">NON_EMPTY_GROUP: the group has members. GROUP_ID_NOT_FOUND: there is no such group.</exception>
+    /// <exception cref="KafkaException">The group has members (NON_EMPTY_GROUP), or does not exist (GROUP_ID_NOT_FOUND).</exception>
     public Task DeleteGroupAsync(string group, CancellationToken cancellation = default) => _groups.DeleteAsync(group, cancellation);
 }

@@ -7,7 +7,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Client;
 
 /// <summary>Creates, describes and changes topics, configs, groups, exchanges and ACLs. Any number of threads may use it.</summary>
-/// <remarks>Each method repeats its requests for up to <c>default.api.timeout.ms</c>. It throws an <see cref="IOException"/> if no broker
+/// <remarks>Each method retries its requests for up to <c>default.api.timeout.ms</c>. It throws an <see cref="IOException"/> if no broker
 /// answers, and a <see cref="KafkaException"/> if the broker refuses the request, for example because the user lacks a right.</remarks>
 public sealed partial class AdminClient
 {
@@ -29,13 +29,15 @@ public sealed partial class AdminClient
             .Where(topic => !topic.IsInternal).Select(topic => topic.Name).OfType<string>().Order(StringComparer.Ordinal),
     ];
 
-    /// <summary>Creates a topic, unless it exists. So each instance of a program may call this method at its start.</summary>
-    /// <param name="options">Null: the broker's defaults.</param>
-    /// <returns><c>false</c>: the topic exists, and stays as it is, whatever the options say.</returns>
+    /// <summary>Creates a topic unless it exists, so each instance of a program may call this method when it starts.</summary>
+    /// <param name="options">The partitions, replicas and configs, or null for the broker's defaults.</param>
+    /// <returns>False if the topic already exists. It then stays unchanged, even if the options differ.</returns>
     public Task<bool> CreateTopicAsync(string topic, TopicOptions? options = null, CancellationToken cancellation = default) =>
         IsNewAsync(_topics.CreateAsync((options ?? new()).RequestFor(topic), cancellation));
 
-    /// <exception cref="TopicNotFoundException">There is no such topic.</exception>
+    /// <summary>Returns the partitions of a topic with their leaders and replicas.</summary>
+    /// <exception cref="TopicNotFoundException">There
+    /// is no such topic.</exception>
     public async Task<TopicInfo> DescribeTopicAsync(string topic, CancellationToken cancellation = default)
     {
         var metadata = await _topics.ListAsync([topic], cancellation).ConfigureAwait(false);
@@ -55,15 +57,15 @@ public sealed partial class AdminClient
     /// <inheritdoc cref="DescribeTopicAsync"/>
     public Task DeleteTopicAsync(string topic, CancellationToken cancellation = default) => _topics.DeleteAsync(topic, cancellation);
 
-    /// <summary>All configs of a resource by their names, also those that have a default.</summary>
-    /// <param name="name">Of the topic or group, or the id of the broker. An empty id stands for the defaults of all brokers.</param>
+    /// <summary>Returns all configs of a resource by name, including those that have their default value.</summary>
+    /// <param name="name">The name of the topic or group, or the id of the broker. An empty id means the defaults of all brokers.</param>
     /// <inheritdoc cref="DescribeTopicAsync"/>
     public async Task<IReadOnlyDictionary<string, ConfigEntry>> DescribeConfigsAsync(
         ConfigResourceType type, string name, CancellationToken cancellation = default) =>
         (await _configs.DescribeAsync(type, name, cancellation).ConfigureAwait(false))
         .ToDictionary(config => config.Name, config => new ConfigEntry(config.Value, config.ConfigSource));
 
-    /// <summary>Changes some configs of a resource, either all or none. The other configs stay.</summary>
+    /// <summary>Changes the given configs of a resource, either all or none, and keeps the other configs.</summary>
     /// <param name="changes">The new values by their names. Null restores the default.</param>
     /// <inheritdoc cref="DescribeConfigsAsync"/>
     public Task AlterConfigsAsync(
@@ -78,9 +80,9 @@ public sealed partial class AdminClient
     public async Task<IReadOnlyDictionary<string, Exchange>> ListExchangesAsync(CancellationToken cancellation = default) =>
         await _exchanges.ListAsync(cancellation).ConfigureAwait(false);
 
-    /// <summary>Creates an exchange, unless it exists. That is a topic whose records the broker sends on to the bound topics.</summary>
-    /// <param name="alternate">The topic for records that match no binding; null: they go to no topic.</param>
-    /// <returns><c>false</c>: an exchange of this name and type exists, and stays as it is.</returns>
+    /// <summary>Creates an exchange unless it exists. An exchange is a topic whose records the broker forwards to bound topics.</summary>
+    /// <param name="alternate">The topic for records that match no binding. With null, such records are not forwarded.</param>
+    /// <returns>False if an exchange of this name and type already exists. It then stays unchanged.</returns>
     /// <exception cref="InvalidDataException">The name is that of a plain topic, or of an exchange of another type.</exception>
     public async Task<bool> CreateExchangeAsync(
         string exchange, ExchangeType type, string? alternate = null, TopicOptions? options = null,
@@ -92,17 +94,20 @@ public sealed partial class AdminClient
         return found.Type == type ? false : throw new InvalidDataException($"The exchange {exchange} has the type {found.Type}");
     }
 
-    /// <exception cref="InvalidDataException">There is no such exchange.</exception>
+    /// <summary>Returns the type and the bindings of an exchange.</summary>
+    /// <exception cref="InvalidDataException">There is no such
+    /// exchange.</exception>
     public Task<Exchange> DescribeExchangeAsync(string exchange, CancellationToken cancellation = default) =>
         _exchanges.DescribeAsync(exchange, cancellation);
 
-    /// <summary>Sends the records of an exchange that match to a topic: <c>new Binding("invoices", "orders.*.paid")</c>. A binding that
-    /// exists stays.</summary>
+    /// <summary>Makes an exchange forward matching records to a topic, for example with <c>new Binding("invoices", "orders.*.paid")</c>.
+    /// Does nothing if the binding exists.</summary>
     /// <inheritdoc cref="DescribeExchangeAsync"/>
     public Task BindAsync(string exchange, Binding binding, CancellationToken cancellation = default) =>
         ChangeAsync(exchange, binding, isBound: true, cancellation);
 
-    /// <returns><c>false</c>: the exchange has no such binding.</returns>
+    /// <summary>Removes a binding from an exchange.</summary>
+    /// <returns>False if the exchange has no such binding.</returns>
     /// <inheritdoc cref="DescribeExchangeAsync"/>
     public Task<bool> UnbindAsync(string exchange, Binding binding, CancellationToken cancellation = default) =>
         ChangeAsync(exchange, binding, isBound: false, cancellation);
@@ -112,15 +117,16 @@ public sealed partial class AdminClient
     public Task DeleteExchangeAsync(string exchange, CancellationToken cancellation = default) =>
         _exchanges.DeleteAsync(exchange, cancellation);
 
-    /// <param name="filter">Null: all ACLs.</param>
+    /// <summary>Returns the ACLs that match a filter.</summary>
+    /// <param name="filter">The filter, or null for all ACLs.</param>
     public async Task<IReadOnlyList<Acl>> ListAclsAsync(AclFilter? filter = null, CancellationToken cancellation = default) =>
         await _acls.ListAsync(filter ?? AclFilter.All, cancellation).ConfigureAwait(false);
 
-    /// <summary>ACLs that exist stay.</summary>
+    /// <summary>Creates the ACLs. Existing ACLs stay unchanged.</summary>
     public Task CreateAclsAsync(IReadOnlyCollection<Acl> acls, CancellationToken cancellation = default) =>
         _acls.CreateAsync(acls, cancellation);
 
-    /// <returns>The ACLs that have matched the filter, and are deleted.</returns>
+    /// <returns>Deletes the ACLs that match a filter, and returns them.</returns>
     public async Task<IReadOnlyList<Acl>> DeleteAclsAsync(AclFilter filter, CancellationToken cancellation = default) =>
         await _acls.DeleteAsync([filter], cancellation).ConfigureAwait(false);
 

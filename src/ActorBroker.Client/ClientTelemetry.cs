@@ -3,8 +3,8 @@ using System.Diagnostics.Metrics;
 
 namespace ActorBroker.Client;
 
-/// <summary>The client's metrics and traces, for OpenTelemetry and other listeners. Names are OpenTelemetry's conventions for messaging,
-/// otherwise those of Kafka's clients.</summary>
+/// <summary>The client's metrics and traces, for OpenTelemetry and other listeners. The names follow OpenTelemetry's conventions for
+/// messaging where those exist, and otherwise Kafka's clients.</summary>
 public static class ClientTelemetry
 {
     /// <summary>The name of the meter and of the source of activities.</summary>
@@ -14,7 +14,8 @@ public static class ClientTelemetry
 
     internal static readonly ActivitySource Activities = new(Name);
 
-    /// <summary>Duration of sending, receiving and so on; <c>messaging.operation.name</c> says which.</summary>
+    /// <summary>The duration of an operation such as send or receive. The tag <c>messaging.operation.name</c> names the
+    /// operation.</summary>
     internal static readonly Histogram<double> OperationDuration = Meter.CreateHistogram(
         "messaging.client.operation.duration", "s", "Duration of messaging operations of producers and consumers", tags: null,
         new InstrumentAdvice<double>

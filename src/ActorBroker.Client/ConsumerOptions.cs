@@ -15,20 +15,21 @@ public enum OffsetReset
 }
 
 /// <summary>The configs of a consumer, which hocon/client.conf explains.</summary>
-/// <param name="Settings">The values.</param>
+/// <param name="Settings">The settings that supply the initial values of the properties.</param>
 public sealed record ConsumerOptions(ClientSettings Settings)
 {
-    /// <summary>With the default of each config.</summary>
+    /// <summary>Creates options with the default of each config.</summary>
     public ConsumerOptions() : this(new ClientSettings())
     {
     }
 
-    /// <summary>Each record is processed at most once: its offset is committed before the application gets it. A crash loses the records of
-    /// one response, up to <c>max.partition.fetch.bytes</c>, unless another process finds them, such as a nightly comparison.</summary>
+    /// <summary>Options with which each record is processed at most once, because its offset is committed before the application gets it. A
+    /// crash loses the records of one response, up to <c>max.partition.fetch.bytes</c>, unless another process, such as a nightly
+    /// reconciliation, recovers them.</summary>
     /// <remarks>By default, records are committed after the application has processed them, so a crash repeats some.</remarks>
     public static ConsumerOptions AtMostOnce => new() { CommitsOnReceipt = true, AutoCommit = false };
 
-    /// <summary>Null: no group, so the consumer can neither subscribe nor commit.</summary>
+    /// <summary>The name of the group. With null, the consumer can neither subscribe nor commit.</summary>
     public string? GroupId { get; init; } = Settings["group.id"];
     internal bool IsClassic { get; init; } = IsClassicIn(Settings);
     internal TimeSpan SessionTimeout { get; init; } = Settings.Milliseconds("session.timeout.ms", min: 1);
@@ -39,7 +40,7 @@ public sealed record ConsumerOptions(ClientSettings Settings)
             ?? throw Settings.Problem("partition.assignment.strategy", "range, roundrobin, sticky, cooperative-sticky"));
     public string? GroupInstanceId { get; init; } = Settings["group.instance.id"];
 
-    /// <summary>How the broker assigns partitions. Null: as the broker's config says.</summary>
+    /// <summary>The assignor that the broker uses for the group, or null for the broker's default.</summary>
     public string? RemoteAssignor { get; init; } = Settings["group.remote.assignor"];
     public OffsetReset OffsetReset { get; init; } = Settings.OneOf(
         "auto.offset.reset",
@@ -49,29 +50,28 @@ public sealed record ConsumerOptions(ClientSettings Settings)
     public bool AutoCommit { get; init; } = Settings.Flag("enable.auto.commit");
     public TimeSpan AutoCommitInterval { get; init; } = Settings.Milliseconds("auto.commit.interval.ms");
 
-    /// <summary>See <see cref="AtMostOnce"/>.</summary>
+    /// <summary>Whether offsets are committed before the application gets the records. See <see cref="AtMostOnce"/>.</summary>
     public bool CommitsOnReceipt { get; init; }
 
-    /// <summary>A member is alive as long as it sends heartbeats, also while the application processes a record. But if that takes longer
-    /// than this time, the consumer logs a warning, leaves the group, and joins it again when the application asks for the next
-    /// record.</summary>
+    /// <summary>How long the application may process a record. The member sends heartbeats meanwhile. After this time, the consumer logs a
+    /// warning, leaves the group, and joins it again when the application asks for the next record.</summary>
     public TimeSpan MaxPollInterval { get; init; } = Settings.Milliseconds("max.poll.interval.ms", min: 1);
     public int FetchMinBytes { get; init; } = Settings.Number("fetch.min.bytes");
     public int FetchMaxBytes { get; init; } = Settings.Number("fetch.max.bytes");
     public int MaxPartitionFetchBytes { get; init; } = Settings.Number("max.partition.fetch.bytes", min: 1);
 
-    /// <summary>Fetched records that wait for the application, in all partitions together.</summary>
+    /// <summary>The limit in bytes for fetched records that wait for the application, in all partitions together.</summary>
     public int MaxBufferedBytes { get; init; } = Settings.Number("fetch.buffer.bytes", min: 1);
     public TimeSpan FetchMaxWait { get; init; } = Settings.Milliseconds("fetch.max.wait.ms");
     public IsolationLevel IsolationLevel { get; init; } = Settings.OneOf(
         "isolation.level", ("read_uncommitted", IsolationLevel.ReadUncommitted), ("read_committed", IsolationLevel.ReadCommitted));
 
-    /// <summary>Limit of the decompressed size of a batch, so that a damaged one can't use up the memory. A member of a share group
-    /// also keeps no more than about this of one response, and releases the other records.</summary>
+    /// <summary>The limit in bytes for a decompressed batch, so that a damaged batch can't exhaust the memory. A member of a share group
+    /// also keeps only about this many bytes of one response, and releases the other records.</summary>
     public int MaxDecompressedBytes { get; init; } = Settings.Number("fetch.max.decompressed.bytes");
 
-    /// <summary>With the newer protocol the broker has the settings of the session and the assignor, so a client that sets them means the
-    /// classic one.</summary>
+    /// <summary>With the KIP-848 protocol, the broker owns the session settings and the assignor. A client that sets them therefore means
+    /// the classic protocol.</summary>
     private static bool IsClassicIn(ClientSettings settings)
     {
         var classic = settings.Given.FirstOrDefault(

@@ -25,12 +25,13 @@ public sealed class Consumer<T> : IAsyncDisposable
     private readonly RecordConsumer _consumer;
     private readonly IAsyncSerializer<T> _serializer;
 
-    /// <summary>The same serializer if it is synchronous. Then it reads a value from the response without a copy.</summary>
+    /// <summary>The same serializer if it is synchronous, otherwise null. It reads a value from the response without a copy.</summary>
     private readonly ISerializer<T>? _plain;
     private readonly ConsumerOptions _options;
     private int _isReading;
 
-    /// <param name="client">Disposed with the consumer, which has connections of its own because its requests wait for records.</param>
+    /// <param name="client">The consumer's own connections, which it disposes. They are not shared, because fetches wait for
+    /// records.</param>
     internal Consumer(KafkaClient client, ConsumerOptions options, IAsyncSerializer<T> serializer)
     {
         (_client, _consumer, _options) = (client, new(client, options), options);
@@ -48,8 +49,8 @@ public sealed class Consumer<T> : IAsyncDisposable
 
     /// <summary>Called when the group has assigned partitions to this member, before it reads them. The callback may set their
     /// positions.</summary>
-    /// <remarks>Callbacks are called one at a time by a thread of the consumer, while heartbeats go on. The reading loop gets their
-    /// exceptions, and a <see cref="TimeoutException"/> if one does not return within <c>max.poll.interval.ms</c>.</remarks>
+    /// <remarks>The consumer calls one callback at a time on its own thread, while heartbeats continue. The reading loop gets their
+    /// exceptions, and a <see cref="TimeoutException"/> if a callback does not return within <c>max.poll.interval.ms</c>.</remarks>
     public Func<IReadOnlyCollection<TopicPartition>, Task>? OnAssigned { get => _consumer.OnAssigned; set => _consumer.OnAssigned = value; }
 
     /// <inheritdoc cref="RecordConsumer.OnRevoking"/>
@@ -63,12 +64,13 @@ public sealed class Consumer<T> : IAsyncDisposable
     /// the partitions already, and read again what was not committed.</summary>
     public Func<IReadOnlyCollection<TopicPartition>, Task>? OnLost { get => _consumer.OnLost; set => _consumer.OnLost = value; }
 
-    /// <summary>Reads the topics as a member of the group. They may be created later.</summary>
+    /// <summary>Subscribes to topics as a member of the group. The topics may be created later.</summary>
     /// <exception cref="InvalidOperationException">The consumer has no group, or has a subscription or partitions already.</exception>
     public void Subscribe(params IReadOnlyCollection<string> topics) => _consumer.Subscribe(topics);
 
-    /// <summary>Reads all topics whose whole names match, also those that are created later.</summary>
-    /// <param name="expression">In the syntax of RE2, for example <c>orders-.*</c>. The broker evaluates it.</param>
+    /// <summary>Subscribes to all topics whose whole names match, including topics that are created later.</summary>
+    /// <param name="expression">A regular expression in RE2 syntax, for example <c>orders-.*</c>. The broker evaluates it, except with the
+    /// classic protocol, where the client does.</param>
     /// <exception cref="InvalidOperationException">The consumer has no group, or has a subscription or partitions already.</exception>
     public void SubscribePattern(string expression) => _consumer.Subscribe(new Subscription([], expression));
 
@@ -90,8 +92,7 @@ public sealed class Consumer<T> : IAsyncDisposable
         _consumer.Seek(partition, new(offset));
     }
 
-    /// <summary>Continues in all assigned partitions at the first record with this timestamp or a later one; at the end if there is
-    /// none.</summary>
+    /// <summary>Seeks in all assigned partitions to the first record at or after this time, or to the end if there is none.</summary>
     public async Task SeekAsync(DateTimeOffset time, CancellationToken cancellation = default)
     {
         var partitions = Assigned;
@@ -102,32 +103,32 @@ public sealed class Consumer<T> : IAsyncDisposable
             if (!offset.IsNone) _consumer.Seek(partition, offset);
     }
 
-    /// <summary>Continues in all assigned partitions at the oldest record.</summary>
+    /// <summary>Seeks in all assigned partitions to the oldest record.</summary>
     public Task SeekToBeginningAsync(CancellationToken cancellation = default) => SeekAsync(Assigned, OffsetQueries.Earliest, cancellation);
 
-    /// <summary>Continues in all assigned partitions after the newest record.</summary>
+    /// <summary>Seeks in all assigned partitions to the position after the newest record.</summary>
     public Task SeekToEndAsync(CancellationToken cancellation = default) => SeekAsync(Assigned, OffsetQueries.Latest, cancellation);
 
-    /// <summary>The loop gets no further records of these partitions, until <see cref="Resume"/>. The consumer keeps them.</summary>
+    /// <summary>Stops the delivery of records of these partitions until <see cref="Resume"/>. The partitions stay assigned.</summary>
     /// <exception cref="InvalidOperationException">A partition is not assigned to this consumer.</exception>
     public void Pause(params IEnumerable<TopicPartition> partitions)
     {
         foreach (var partition in partitions) _consumer.Partitions.Change(partition, p => p.Pause(true));
     }
 
-    /// <summary>Ends <see cref="Pause"/>.</summary>
+    /// <summary>Resumes the delivery of records after <see cref="Pause"/>.</summary>
     /// <exception cref="InvalidOperationException">A partition is not assigned to this consumer.</exception>
     public void Resume(params IEnumerable<TopicPartition> partitions)
     {
         foreach (var partition in partitions) _consumer.Partitions.Change(partition, p => p.Pause(false));
     }
 
-    /// <summary>The offset of the next record that the loop gets; null: the start is not known yet.</summary>
+    /// <summary>Returns the offset of the next record that the loop gets, or null if the start is not known yet.</summary>
     /// <exception cref="InvalidOperationException">The partition is not assigned to this consumer.</exception>
     public long? Position(TopicPartition partition) =>
         _consumer.Partitions.Get(partition, p => p.Position) is { IsNone: false } offset ? offset.Value : null;
 
-    /// <summary>The number of records after the position, at the time of the last fetch; null: nothing was fetched yet.</summary>
+    /// <summary>Returns the number of records after the position as of the last fetch, or null if nothing was fetched yet.</summary>
     /// <exception cref="InvalidOperationException">The partition is not assigned to this consumer.</exception>
     public long? Lag(TopicPartition partition) => _consumer.Partitions.Get(partition, p => p.Lag);
 
@@ -136,12 +137,12 @@ public sealed class Consumer<T> : IAsyncDisposable
         IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation = default) =>
         (await _consumer.CommittedAsync(partitions, cancellation)).ToDictionary(p => p.Key, p => p.Value.Value);
 
-    /// <summary>Commits all records that the loop has received, with the present one. Inside of <see cref="ProcessAsync"/>: those before
-    /// the first unfinished one.</summary>
-    /// <exception cref="KafkaException">The broker refused it, for example because the group has removed this member.</exception>
+    /// <summary>Commits all records that the loop has received, including the current record. During <see cref="ProcessAsync"/>, it commits
+    /// only the records before the first unfinished record.</summary>
+    /// <exception cref="KafkaException">The broker refused the commit, for example because the group has removed this member.</exception>
     public Task CommitAsync(CancellationToken cancellation = default) => _consumer.CommitAsync(cancellation);
 
-    /// <summary>Commits a record and all before it in its partition. Does nothing if a later one is committed.</summary>
+    /// <summary>Commits a record and all records before it in its partition. Does nothing if a later record is committed.</summary>
     /// <exception cref="KafkaException">The partition no longer belongs to this member, or the broker refused the commit.</exception>
     public Task CommitAsync(Record<T> record, CancellationToken cancellation = default)
     {
@@ -152,10 +153,10 @@ public sealed class Consumer<T> : IAsyncDisposable
         return _consumer.CommitAsync(p => p.Id == partition ? RecordConsumer.Newer(p, new(record.Offset + 1)) : Offset.None, cancellation);
     }
 
-    /// <summary>Records as they arrive, until <paramref name="cancellation"/>.</summary>
-    /// <exception cref="DeserializationException">A record can't be read. The exception says how to go past it.</exception>
-    /// <exception cref="CorruptRecordException">Records of a partition are damaged. The exception says how to go past them.</exception>
-    /// <exception cref="KafkaException">A broker returned an error that can't be repeated. Another loop tries again.</exception>
+    /// <summary>Returns records as they arrive, until <paramref name="cancellation"/>.</summary>
+    /// <exception cref="DeserializationException">A record can't be deserialized. The exception says how to skip it.</exception>
+    /// <exception cref="CorruptRecordException">Records of a partition are damaged. The exception says how to skip them.</exception>
+    /// <exception cref="KafkaException">A broker returned an error that is not retriable. A new loop tries again.</exception>
     public async IAsyncEnumerable<Record<T>> ReadAsync([EnumeratorCancellation] CancellationToken cancellation = default)
     {
         using var reading = BeginReading();
@@ -170,8 +171,9 @@ public sealed class Consumer<T> : IAsyncDisposable
         }
     }
 
-    /// <summary>Records in lists, each from one partition. The next list follows when the loop has finished the last one.</summary>
-    /// <param name="maxRecords">The limit of a list.</param>
+    /// <summary>Returns records in lists, each from one partition. A list counts as finished when the loop asks for the next
+    /// list.</summary>
+    /// <param name="maxRecords">The maximum number of records in a list.</param>
     /// <inheritdoc cref="ReadAsync"/>
     public async IAsyncEnumerable<IReadOnlyList<Record<T>>> ReadBatchesAsync(
         int maxRecords = 500, [EnumeratorCancellation] CancellationToken cancellation = default)
@@ -187,14 +189,14 @@ public sealed class Consumer<T> : IAsyncDisposable
 
     /// <summary>Calls a handler for several records at the same time, until <paramref name="cancellation"/> or an exception of the
     /// handler.</summary>
-    /// <remarks>Records with the same key are processed one after the other, in their order; with <see cref="ProcessingOrder.Partition"/>
-    /// all records of a partition. The committed offset is that of the first unfinished record, so a crash repeats records but loses none.
-    /// When this method ends, unfinished records are received again by the next loop.</remarks>
-    /// <param name="handler">Its token is cancelled when the method is about to end.</param>
+    /// <remarks>Records with the same key are processed one at a time, in order. With <see cref="ProcessingOrder.Partition"/>, this holds
+    /// for all records of a partition. The committed offset is that of the first unfinished record, so a crash repeats records but loses
+    /// none. When this method ends, the next loop receives the unfinished records again.</remarks>
+    /// <param name="handler">Processes one record. Its token is cancelled when the method is about to end.</param>
     /// <param name="concurrency">The number of records that are processed at the same time.</param>
     /// <param name="order">Which records wait for each other.</param>
     /// <param name="cancellation">Ends the processing. The method then throws an <see cref="OperationCanceledException"/>.</param>
-    /// <exception cref="Exception">What the handler has thrown.</exception>
+    /// <exception cref="Exception">The handler threw this exception.</exception>
     public async Task ProcessAsync(
         Func<Record<T>, CancellationToken, Task> handler, int concurrency, ProcessingOrder order = ProcessingOrder.Key,
         CancellationToken cancellation = default)
@@ -212,22 +214,22 @@ public sealed class Consumer<T> : IAsyncDisposable
 
     /// <summary>Commits finished records if <c>enable.auto.commit</c> is true, calls <see cref="OnRevoked"/>, and leaves the
     /// group.</summary>
-    /// <remarks>It waits for callbacks no longer than <c>default.api.timeout.ms</c>.</remarks>
+    /// <remarks>The method waits for callbacks no longer than <c>default.api.timeout.ms</c>.</remarks>
     public async ValueTask DisposeAsync()
     {
         await _consumer.DisposeAsync();
         await _client.DisposeAsync();
     }
 
-    /// <summary>Commits a record of the list that the loop over <see cref="ReadBatchesAsync"/> has received last, and all before it, with a
-    /// transaction.</summary>
+    /// <summary>Commits a record and all earlier records as part of a transaction. The record must be in the last list that
+    /// <see cref="ReadBatchesAsync"/> returned.</summary>
     /// <inheritdoc cref="RecordConsumer.CommitAsync(Transaction, IReadOnlyDictionary{AssignedPartition, Offset}, CancellationToken)"/>
     internal Task CommitAsync(Transaction transaction, Record<T> record, CancellationToken cancellation) =>
         _consumer.CommitAsync(
             transaction, new Dictionary<AssignedPartition, Offset> { [_consumer.Reading!] = new(record.Offset + 1) }, cancellation);
 
-    /// <summary>Records that the caller finishes in any order, by <see cref="Begin"/> and <see cref="Finish"/>. At the end, it calls
-    /// <see cref="EndTracking"/>.</summary>
+    /// <summary>Returns records that the caller finishes in any order, with <see cref="Begin"/> and <see cref="Finish"/>. The caller must
+    /// call <see cref="EndTracking"/> at the end.</summary>
     internal async IAsyncEnumerable<Record<T>> TrackAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
         using var reading = BeginReading();
@@ -243,11 +245,11 @@ public sealed class Consumer<T> : IAsyncDisposable
         }
     }
 
-    /// <summary>The next loop gets all records again that are not finished.</summary>
+    /// <summary>Ends the tracking, so that the next loop receives all unfinished records again.</summary>
     internal void EndTracking() => _consumer.Partitions.EndTracking();
 
     /// <summary>The caller of <see cref="TrackAsync"/> is about to process a record.</summary>
-    /// <returns><c>false</c>: it must drop the record, because another member gets the partition.</returns>
+    /// <returns>False if the caller must drop the record, because another member gets the partition.</returns>
     internal bool Begin(Record<T> record) => _consumer.Partitions.Begin(PartitionOf(record), new(record.Offset));
 
     /// <summary>The caller of <see cref="TrackAsync"/> has processed a record, so that its offset may be committed.</summary>

@@ -3,15 +3,13 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
 
-/// <summary>
-/// Records of one partition are damaged, on the broker's disk or on the way. The consumer requests them again, and reads the other
-/// partitions meanwhile. To go past them, call <c>consumer.Seek(e.Partition, e.NextOffset)</c> and read on.
-/// </summary>
+/// <summary>Records of one partition are damaged, on the broker's disk or in transit. The consumer requests them again, and reads the other
+/// partitions meanwhile. To skip them, call <c>consumer.Seek(e.Partition, e.NextOffset)</c> and continue to read.</summary>
 /// <param name="partition">The partition.</param>
-/// <param name="offset">The first record that can't be read.</param>
+/// <param name="offset">The offset of the first record that can't be read.</param>
 /// <param name="nextOffset">The offset after the damaged batch.</param>
-/// <param name="problem">What is wrong.</param>
-/// <param name="cause">The exception of the decoder; null: there was none.</param>
+/// <param name="problem">A description of the damage.</param>
+/// <param name="cause">The exception of the decoder, if any.</param>
 public sealed class CorruptRecordException(TopicPartition partition, long offset, long nextOffset, string problem, Exception? cause = null)
     : RecordFormatException(
         ErrorCode.CorruptMessage,

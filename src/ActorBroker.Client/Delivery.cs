@@ -11,16 +11,16 @@ public readonly struct Delivery
 
     internal Delivery(ProducerBatch batch, int index) => (_batch, _index) = (batch, index);
 
-    /// <summary>The partition of the record; -1: an interceptor dropped the record.</summary>
+    /// <summary>The partition of the record. Its number is -1 if an interceptor dropped the record.</summary>
     public TopicPartition Partition => _batch?.Partition ?? new("", -1);
 
-    /// <summary>Ends when all records of the batch have a result.</summary>
+    /// <summary>A task that completes when all records of the batch have a result.</summary>
     internal Task<ProducedBatch> Batch => _batch!.Answer;
 
     /// <summary>Returns when the broker has the record.</summary>
-    /// <exception cref="KafkaException">The broker refused the record, or <c>delivery.timeout.ms</c> is over. In the second case the broker
-    /// may have it.</exception>
-    /// <exception cref="ObjectDisposedException">The client was closed before.</exception>
+    /// <exception cref="KafkaException">The broker refused the record, or <c>delivery.timeout.ms</c> has elapsed. After a timeout, the
+    /// broker may have the record.</exception>
+    /// <exception cref="ObjectDisposedException">The client was closed before the record was delivered.</exception>
     public async Task<Stored> StoredAsync() =>
         new(Partition.Topic, Partition.Partition, _batch is null ? -1 : (await OffsetAsync().ConfigureAwait(false)).Value);
 

@@ -2,15 +2,13 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>
-/// The deserializer of a consumer does not accept a record. The consumer stays at this record: to go past it, call
-/// <c>consumer.Seek(e.Partition, e.Offset + 1)</c> and read on.
-/// </summary>
+/// <summary>The deserializer of a consumer refused a record. The consumer stays at this record. To skip it, call
+/// <c>consumer.Seek(e.Partition, e.Offset + 1)</c> and continue to read.</summary>
 /// <param name="partition">The record's partition.</param>
 /// <param name="offset">The record's offset.</param>
-/// <param name="key">The record's key; null: it has none.</param>
+/// <param name="key">The record's key, or null if it has none.</param>
 /// <param name="value">The record's value.</param>
-/// <param name="cause">What the deserializer has thrown.</param>
+/// <param name="cause">The exception of the deserializer.</param>
 public sealed class DeserializationException(TopicPartition partition, long offset, byte[]? key, byte[] value, Exception cause)
     : Exception($"The record of {partition} at offset {offset} can't be deserialized: {cause.Message.TrimEnd('.')}. To go past it, "
         + $"seek to offset {offset + 1}", cause)

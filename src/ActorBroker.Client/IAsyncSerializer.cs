@@ -11,7 +11,7 @@ public interface IAsyncSerializer<T>
 {
     /// <remarks>The records of a topic keep their order, even if a later call ends first. A call that needs longer than
     /// <c>max.block.ms</c> fails its record.</remarks>
-    /// <param name="headers">The headers that the record gets. The serializer may change the list.</param>
+    /// <param name="headers">The headers of the record. The serializer may change the list.</param>
     ValueTask SerializeAsync(
         T value, IBufferWriter<byte> output, string topic, IList<RecordHeader> headers, CancellationToken cancellation);
 

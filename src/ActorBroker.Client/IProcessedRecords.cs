@@ -8,7 +8,7 @@ namespace ActorBroker.Client;
 /// in one transaction prevents that.</remarks>
 public interface IProcessedRecords
 {
-    /// <summary>Has <see cref="AddAsync"/> stored this id?</summary>
+    /// <summary>Returns whether <see cref="AddAsync"/> has stored this id.</summary>
     ValueTask<bool> ContainsAsync(string id, CancellationToken cancellation);
 
     /// <summary>Stores an id. It may expire when the record can no longer arrive again.</summary>
@@ -19,11 +19,11 @@ public interface IProcessedRecords
 public static class ProcessedRecordsExtensions
 {
     /// <summary>Processes a record, unless it was processed before.</summary>
-    /// <param name="records">The ids of earlier ones.</param>
-    /// <param name="id">What makes the record unique: best an id that its producer gave it, as of an order. Topic, partition and offset do
-    /// not show that a producer has sent the same order twice.</param>
-    /// <param name="process">If it fails, the id is not stored.</param>
-    /// <returns><c>false</c>: it was processed before.</returns>
+    /// <param name="records">The ids of the records that were processed before.</param>
+    /// <param name="id">The unique id of the record. Prefer an id from its producer, such as an order number, because topic, partition and
+    /// offset do not show that a producer has sent the same order twice.</param>
+    /// <param name="process">Processes the record. If it fails, the id is not stored.</param>
+    /// <returns>False if the record was processed before.</returns>
     public static async Task<bool> ProcessOnceAsync(
         this IProcessedRecords records, string id, Func<Task> process, CancellationToken cancellation = default)
     {

@@ -2,16 +2,16 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>Sees all records of a producer before they are sent and after they are acknowledged: for filters, common headers, statistics.
-/// Called by several threads. If a method throws, the producer logs the exception and sends the record unchanged.</summary>
+/// <summary>Sees all records of a producer before they are sent and after they are acknowledged, for example to filter them, add headers or
+/// keep statistics. Several threads call it. If a method throws, the producer logs the exception and continues without that call.</summary>
 public interface IProducerInterceptor
 {
     /// <summary>Called before the serializer and the partitioner.</summary>
-    /// <returns>The record to send, or null: it is not sent. <see cref="Stored.Partition"/> is then -1.</returns>
+    /// <returns>The record to send, or null to drop it. <see cref="Stored.Partition"/> is then -1.</returns>
     Record<T>? OnSend<T>(Record<T> record) => record;
 
-    /// <summary>The broker has a record, or the record has failed.</summary>
-    /// <param name="offset">-1 with an error, or with <c>acks=0</c>.</param>
+    /// <summary>Called when the broker has stored a record, or the record has failed.</summary>
+    /// <param name="offset">The offset of the record, or -1 after an error or with <c>acks=0</c>.</param>
     void OnAcknowledged(TopicPartition partition, long offset, Exception? error)
     {
     }

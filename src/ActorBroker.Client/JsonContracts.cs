@@ -54,7 +54,7 @@ internal static class JsonContracts
         new($"A {type.Name} would not read back from JSON with all its data, because {reason}, or pass a serializer of your own.");
 
     /// <summary>Gives each member that a reader could not set a setter, which writes the member's field.</summary>
-    /// <returns>The reason why the data of a field is lost; null if each field has a member.</returns>
+    /// <returns>The reason why the data of a field would be lost, or null if each field has a member.</returns>
     private static string? ConnectFields(JsonTypeInfo contract)
     {
         foreach (var member in contract.Properties)

@@ -3,13 +3,13 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client;
 
-/// <summary>A broker returned an error. The message has Kafka's name and number of the error, and an explanation.</summary>
+/// <summary>A broker returned an error. The message has Kafka's name and number for the error, and an explanation.</summary>
 public sealed class KafkaException(ErrorCode code, string? detail = null, Exception? cause = null)
     : Exception($"{ErrorTexts.NameOf(code)} ({(short)code}): {detail ?? ErrorTexts.SentenceOf(code)}", cause)
 {
     public ErrorCode Code { get; } = code;
 
-    /// <summary>The same request may succeed later or at another broker.</summary>
+    /// <summary>Whether the same request may succeed later or at another broker.</summary>
     public bool IsRetriable => ErrorTexts.IsRetriable(Code);
 
     /// <exception cref="KafkaException">The code is not <see cref="ErrorCode.None"/>.</exception>
@@ -22,7 +22,7 @@ public sealed class KafkaException(ErrorCode code, string? detail = null, Except
 /// <summary>Names and explanations of Kafka's error codes, and which of them can be retried.</summary>
 internal static class ErrorTexts
 {
-    /// <summary>Kafka's name: <c>UNKNOWN_TOPIC_OR_PARTITION</c>.</summary>
+    /// <summary>Returns Kafka's name of the error, such as <c>UNKNOWN_TOPIC_OR_PARTITION</c>.</summary>
     public static string NameOf(ErrorCode code)
     {
         if (!Enum.IsDefined(code)) return "UNKNOWN_ERROR_CODE";

@@ -4,10 +4,11 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
 
-/// <summary>A serializer for a topic with values of several types: <c>new MessageTypes&lt;IOrderEvent&gt;().With&lt;Paid&gt;("paid")</c>.
-/// The header <c>message-type</c> has the name of a value's type, as UTF-8.</summary>
+/// <summary>A serializer for a topic with values of several types, for example <c>new
+/// MessageTypes&lt;IOrderEvent&gt;().With&lt;Paid&gt;("paid")</c>. The header <c>message-type</c> has the name of a value's type in
+/// UTF-8.</summary>
 /// <remarks>Only the listed types are written and read. No record can make the program load a type.</remarks>
-/// <typeparam name="T">What the types have in common: an interface, a base class, or <see cref="object"/>.</typeparam>
+/// <typeparam name="T">The common type of the values: an interface, a base class, or <see cref="object"/>.</typeparam>
 public sealed class MessageTypes<T> : IAsyncSerializer<T>
     where T : class
 {
@@ -19,7 +20,7 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>
     private readonly Entry[] _entries;
     private readonly IAsyncSerializer<T>? _others;
 
-    /// <summary>A list without types.</summary>
+    /// <summary>Creates a list without types.</summary>
     public MessageTypes() : this([], null)
     {
     }
@@ -27,9 +28,9 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>
     private MessageTypes(Entry[] entries, IAsyncSerializer<T>? others) => (_entries, _others) = (entries, others);
 
     /// <summary>Returns a list with one more type. Types that derive from it need entries of their own.</summary>
-    /// <param name="name">Records keep the name, so it must stay when the class is renamed. If a type has several names, all are read and
-    /// the first one is written.</param>
-    /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
+    /// <param name="name">The name that records store, so it must not change when the class is renamed. If a type has several names, all
+    /// are read and the first is written.</param>
+    /// <param name="serializer">The serializer of this type, or null for <see cref="Serializers.Default"/>.</param>
     /// <exception cref="ArgumentException">The name is empty, or in the list already.</exception>
     public MessageTypes<T> With<TMessage>(string name, IAsyncSerializer<TMessage>? serializer = null)
         where TMessage : T
@@ -42,8 +43,8 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>
     }
 
     /// <summary>Returns a list that also reads records with an unknown name or without the header. Otherwise such a record fails.</summary>
-    /// <param name="serializer">It may read the older records of a topic that had one type, or return a value that the program
-    /// skips.</param>
+    /// <param name="serializer">Reads such records. It may read the older records of a topic that had one type, or return a value that the
+    /// program skips.</param>
     public MessageTypes<T> WithOthers<TMessage>(IAsyncSerializer<TMessage> serializer)
         where TMessage : T => new(_entries, new Derived<TMessage>(serializer));
 
@@ -55,12 +56,12 @@ public sealed class MessageTypes<T> : IAsyncSerializer<T>
         var entry = Array.Find(_entries, each => each.Type == type)
             ?? throw new NotSupportedException($"{type.Name} is none of the message types. Add it by With<{type.Name}>(name).");
         for (var i = headers.Count - 1; i >= 0; i--)
-            if (headers[i].Key == Header) headers.RemoveAt(i); // A record that was made of another one has that one's headers.
+            if (headers[i].Key == Header) headers.RemoveAt(i); // A record that was derived from another record has that record's headers.
         headers.Add(new(Header, [.. entry.Name]));
         return entry.Serializer.SerializeAsync(value, output, topic, headers, cancellation);
     }
 
-    /// <exception cref="InvalidDataException">The record has no name of the list.</exception>
+    /// <exception cref="InvalidDataException">The record's type name is missing or not in the list.</exception>
     public ValueTask<T> DeserializeAsync(
         ReadOnlyMemory<byte> bytes, string topic, IReadOnlyList<RecordHeader> headers, CancellationToken cancellation)
     {

@@ -3,9 +3,9 @@ namespace ActorBroker.Client;
 /// <summary>Which records <see cref="Consumer{T}.ProcessAsync"/> processes one after the other.</summary>
 public enum ProcessingOrder
 {
-    /// <summary>Those with the same key. Records without a key have no order.</summary>
+    /// <summary>Records with the same key are processed in order. Records without a key have no order.</summary>
     Key,
 
-    /// <summary>Those of a partition.</summary>
+    /// <summary>All records of a partition are processed in order.</summary>
     Partition,
 }

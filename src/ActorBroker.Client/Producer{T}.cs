@@ -14,9 +14,9 @@ public sealed class Producer<T>
     internal Producer(RecordProducer producer, IAsyncSerializer<T> serializer) => (_producer, _serializer) = (producer, serializer);
 
     /// <summary>Sends a record, and returns when the broker has it as <c>acks</c> demands.</summary>
-    /// <param name="cancellation">Ends the wait. The record may be delivered nevertheless.</param>
+    /// <param name="cancellation">Ends the wait. The record may still be delivered.</param>
     /// <exception cref="KafkaException">The record is too large, the broker refused it, or <c>max.block.ms</c> or
-    /// <c>delivery.timeout.ms</c> is over.</exception>
+    /// <c>delivery.timeout.ms</c> has elapsed.</exception>
     /// <exception cref="ObjectDisposedException">The client was closed.</exception>
     /// <remarks>An exception of the serializer or partitioner reaches the caller unchanged, and the record is not sent.</remarks>
     public async Task<Stored> SendAsync(Record<T> record, CancellationToken cancellation = default)
@@ -25,10 +25,10 @@ public sealed class Producer<T>
         return await delivery.StoredAsync().WaitAsync(cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Adds a record to a batch. Waits only while <c>buffer.memory</c> is full, so that a fast program does not outrun the
-    /// broker.</summary>
-    /// <returns>The delivery, which ends when the broker has the record.</returns>
-    /// <exception cref="KafkaException">The record is too large, or <c>max.block.ms</c> is over.</exception>
+    /// <summary>Adds a record to a batch without waiting for its delivery. The method waits while the topic's metadata are unknown, and
+    /// while <c>buffer.memory</c> is full, so that a fast program does not outrun the broker.</summary>
+    /// <returns>The delivery, with which the caller can wait until the broker has the record.</returns>
+    /// <exception cref="KafkaException">The record is too large, or <c>max.block.ms</c> has elapsed.</exception>
     /// <exception cref="ObjectDisposedException">The client was closed.</exception>
     public ValueTask<Delivery> EnqueueAsync(Record<T> record, CancellationToken cancellation = default) =>
         EnqueueAsync(_producer, _serializer, record, cancellation);
@@ -83,7 +83,7 @@ public sealed class Producer<T>
     }
 }
 
-/// <summary>A buffer of each thread for the bytes of one record.</summary>
+/// <summary>A per-thread buffer for the bytes of one record.</summary>
 internal static class Scratch
 {
     private const int KeptBytes = 1 << 20;
@@ -91,7 +91,7 @@ internal static class Scratch
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _free;
 
-    /// <summary>A new buffer if the thread's one is in use, because a serializer itself sends a record.</summary>
+    /// <summary>Returns the thread's buffer, or a new buffer if that is in use because a serializer itself sends a record.</summary>
     public static ArrayBufferWriter<byte> Take()
     {
         var buffer = _free ?? new(1024);

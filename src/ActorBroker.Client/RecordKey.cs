@@ -13,7 +13,7 @@ public sealed class RecordKey : IEquatable<RecordKey>
     [DataMember(Name = "bytes")]
     private readonly byte[] _bytes;
 
-    /// <param name="bytes">The key keeps a copy of them.</param>
+    /// <param name="bytes">The bytes, which the key copies.</param>
     public RecordKey(byte[] bytes) : this((bytes ?? throw new ArgumentNullException(nameof(bytes))).AsSpan())
     {
     }
@@ -38,7 +38,7 @@ public sealed class RecordKey : IEquatable<RecordKey>
 
     public static bool operator !=(RecordKey? left, RecordKey? right) => !Equals(left, right);
 
-    /// <summary>Serializes a key, for example by <see cref="Serializers.BigEndianInt32"/>.</summary>
+    /// <summary>Creates a key with a serializer, such as <see cref="Serializers.BigEndianInt32"/>.</summary>
     public static RecordKey Of<TKey>(TKey key, ISerializer<TKey> serializer)
     {
         var bytes = new ArrayBufferWriter<byte>();

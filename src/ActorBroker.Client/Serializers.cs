@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace ActorBroker.Client;
 
-/// <summary>The serializers that need no choice: text as UTF-8, bytes as they are, any other type as JSON.</summary>
+/// <summary>The built-in serializers. By default, text is UTF-8, bytes stay unchanged, and any other type is JSON.</summary>
 public static class Serializers
 {
     /// <summary>This encoding throws where the usual one replaces bytes or characters, which would damage a record that is
@@ -20,7 +20,8 @@ public static class Serializers
     /// <summary>Writes eight bytes, as Kafka's <c>LongSerializer</c> does.</summary>
     public static ISerializer<long> BigEndianInt64 { get; } = new BigEndianSerializer<long>();
 
-    /// <summary>The serializer for a type without another one.</summary>
+    /// <summary>Returns the default serializer of a type: UTF-8 for strings, the bytes themselves for byte arrays, otherwise
+    /// JSON.</summary>
     public static ISerializer<T> Default<T>() =>
         typeof(T) == typeof(string) ? (ISerializer<T>)(object)new Utf8Serializer()
         : typeof(T) == typeof(byte[]) ? (ISerializer<T>)(object)new BytesSerializer()
@@ -76,9 +77,9 @@ public static class Serializers
     }
 }
 
-/// <summary>JSON by System.Text.Json. It refuses a value that would not read back with all its data.</summary>
+/// <summary>Serializes values as JSON with System.Text.Json. It refuses a value that would not read back with all its data.</summary>
 /// <typeparam name="T">The type of the values.</typeparam>
-/// <param name="options">For example with a source-generated context.</param>
+/// <param name="options">The options, for example with a source-generated context.</param>
 public sealed class JsonSerializer<T>(JsonSerializerOptions options) : ISerializer<T>
 {
     private readonly JsonSerializerOptions _options = JsonContracts.Lossless(options);
@@ -90,7 +91,7 @@ public sealed class JsonSerializer<T>(JsonSerializerOptions options) : ISerializ
         JsonSerializer.Serialize(json, value, _options);
     }
 
-    /// <exception cref="JsonException">The bytes are not JSON of this type, or null.</exception>
+    /// <exception cref="JsonException">The bytes are not JSON of this type, or are the JSON value null.</exception>
     public T Deserialize(ReadOnlySpan<byte> bytes) =>
         JsonSerializer.Deserialize<T>(bytes, _options) ?? throw new JsonException($"null is not a {typeof(T).Name}");
 }

@@ -12,15 +12,16 @@ public sealed class ShareConsumer<T> : IAsyncDisposable
     private readonly ShareReader _reader;
     private readonly IAsyncSerializer<T> _serializer;
 
-    /// <param name="client">The consumer disposes it. It has connections of its own, because its requests wait for records.</param>
+    /// <param name="client">The consumer's own connections, which it disposes. They are not shared, because fetches wait for
+    /// records.</param>
     internal ShareConsumer(
         KafkaClient client, ConsumerOptions options, IReadOnlyCollection<string> topics, IAsyncSerializer<T> serializer) =>
         (_client, _reader, _serializer) = (client, new(client, options, topics), serializer);
 
     /// <summary>Sends the answers for the last records, and waits for at least one further record. If a broker refuses an answer, the
     /// consumer logs a warning and the group delivers the record again.</summary>
-    /// <param name="maxRecords">The program must answer this many records within the group's <c>share.record.lock.duration.ms</c>. Kafka
-    /// 4.1 may return more, up to the end of a batch.</param>
+    /// <param name="maxRecords">The maximum number of records. The program must answer them within the group's
+    /// <c>share.record.lock.duration.ms</c>. Kafka 4.1 may return more, up to the end of a batch.</param>
     /// <exception cref="InvalidOperationException">One of the last records has no answer.</exception>
     /// <exception cref="KafkaException">A broker returned an error that can't be retried.</exception>
     public async Task<IReadOnlyList<SharedRecord<T>>> ReceiveAsync(int maxRecords = 100, CancellationToken cancellation = default)
@@ -31,7 +32,8 @@ public sealed class ShareConsumer<T> : IAsyncDisposable
         foreach (var range in acquired)
             records.Add(await SharedRecord<T>.OfAsync(range, flow: null, _serializer, cancellation).ConfigureAwait(false));
         if (_serializer is ISerializer<T> || !cancellation.IsCancellationRequested) return records;
-        foreach (var record in records) record.Release(); // The cancellation may have failed their serializer, which is not their fault.
+        // The cancellation may have interrupted the serializer, so the records may be valid.
+        foreach (var record in records) record.Release();
         throw new OperationCanceledException(cancellation);
     }
 
@@ -40,7 +42,7 @@ public sealed class ShareConsumer<T> : IAsyncDisposable
     /// <exception cref="IOException">The connection broke, so the group may deliver the records again.</exception>
     public Task CommitAsync(CancellationToken cancellation = default) => _reader.AcknowledgeAsync(cancellation);
 
-    /// <summary>Sends the last answers and leaves the group. Other members get the records without an answer.</summary>
+    /// <summary>Sends the last answers and leaves the group. Unanswered records go to other members.</summary>
     public async ValueTask DisposeAsync()
     {
         await _reader.DisposeAsync().ConfigureAwait(false);

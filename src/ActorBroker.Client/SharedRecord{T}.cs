@@ -16,7 +16,7 @@ public sealed class SharedRecord<T>
     private SharedRecord(AcquiredRange acquired, ShareFlow? flow, Record<T>? record, Exception? unreadable) =>
         (_acquired, _flow, _record, _unreadable) = (acquired, flow, record, unreadable);
 
-    /// <summary>A wrong value fails only its own record, at this access.</summary>
+    /// <summary>The deserialized record. An invalid value fails only this record, when the program reads this property.</summary>
     /// <exception cref="InvalidDataException">The serializer refuses the value. The program can still reject the record.</exception>
     public Record<T> Record => _record ?? throw new InvalidDataException(
         $"The record of {_acquired.Record!.Partition} at offset {_acquired.First} can't be deserialized: {_unreadable!.Message}",
@@ -25,20 +25,20 @@ public sealed class SharedRecord<T>
     /// <summary>The number of deliveries of the record to the group, including this one.</summary>
     public int DeliveryCount => _acquired.DeliveryCount;
 
-    /// <summary>States that the record is processed.</summary>
+    /// <summary>Marks the record as processed.</summary>
     public void Accept() => Answer(AcknowledgeType.Accept);
 
     /// <summary>Returns the record to the group, which delivers it again until <c>share.delivery.count.limit</c>.</summary>
     public void Release() => Answer(AcknowledgeType.Release);
 
-    /// <summary>States that no member can process the record. It goes to the group's dead-letter topic, if there is one.</summary>
+    /// <summary>Marks the record as impossible to process. It goes to the group's dead-letter topic, if there is one.</summary>
     public void Reject() => Answer(AcknowledgeType.Reject);
 
     /// <summary>Lets the next commit restart the record's lock (KIP-1222). The record still needs an answer. A stream renews locks
     /// itself.</summary>
     public void Renew() => Answer(AcknowledgeType.Renew);
 
-    /// <param name="flow">Gets the answer; null: the reader of the record finds it there.</param>
+    /// <param name="flow">The flow that gets the answer. With null, the answer is stored in the acquired range for the reader.</param>
     internal static async ValueTask<SharedRecord<T>> OfAsync(
         AcquiredRange acquired, ShareFlow? flow, IAsyncSerializer<T> serializer, CancellationToken cancellation)
     {

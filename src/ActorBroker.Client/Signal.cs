@@ -13,7 +13,7 @@ internal sealed class Signal
     /// <summary>Ends the loop, which first sees the last <see cref="Set"/>.</summary>
     public void Complete() => _channel.Writer.TryComplete();
 
-    /// <returns><c>false</c>: <see cref="Complete"/> was called.</returns>
+    /// <returns>False if <see cref="Complete"/> was called.</returns>
     public async ValueTask<bool> WaitAsync(CancellationToken cancellation = default) =>
         await _channel.Reader.WaitToReadAsync(cancellation) && _channel.Reader.TryRead(out _);
 

@@ -3,8 +3,8 @@ using ActorBroker.Client.Connections;
 
 namespace ActorBroker.Client;
 
-/// <summary>Store and forward needs the broker's journal, so it is a package of its own. The client finds it by name, as Akka.NET finds a
-/// plugin, because the records of the last run must be forwarded also if the program stores no new ones.</summary>
+/// <summary>Loads the store-and-forward package, which is separate because it needs the broker's journal. The client finds it by name, as
+/// Akka.NET finds a plugin, because the records of the last run must be forwarded even if the program stores no new ones.</summary>
 internal static class StorePackage
 {
     private const string Name = "ActorBroker.Client.StoreAndForward";

@@ -5,19 +5,20 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client;
 
-/// <summary>Records that consumers with <c>read_committed</c> get all or not at all. Without <see cref="CommitAsync"/>, its disposal aborts
-/// it.</summary>
-/// <remarks>Several threads may send. None of them may still do so at the commit.</remarks>
+/// <summary>A set of records of which consumers with <c>read_committed</c> get all or none. Disposing the transaction without
+/// <see cref="CommitAsync"/> aborts it.</summary>
+/// <remarks>Several threads may send, but all must have finished before the commit.</remarks>
 public sealed class Transaction : IAsyncDisposable
 {
     private readonly TransactionalProducer _producer;
     private readonly RecordProducer _records;
     private readonly ProducerIdentity _identity;
 
-    /// <summary>The broker knows the transaction, or will before the commit. It refuses to commit an empty one.</summary>
+    /// <summary>Whether the broker knows the transaction, or will before the commit. The broker refuses to commit an empty
+    /// transaction.</summary>
     private volatile bool _isUsed;
 
-    /// <summary>A record may have been added. The caller need not have waited until then, so an abort must also stop
+    /// <summary>Whether a record may have been added. The caller may not have awaited the send, so an abort must also stop
     /// <see cref="_records"/>.</summary>
     private volatile bool _mayHaveRecords;
     private int _isEnded;
@@ -25,9 +26,9 @@ public sealed class Transaction : IAsyncDisposable
     internal Transaction(TransactionalProducer producer, RecordProducer records, ProducerIdentity identity) =>
         (_producer, _records, _identity) = (producer, records, identity);
 
-    /// <summary>Adds a record. It need not be stored when this method returns: <see cref="CommitAsync"/> waits for all records. Waits only
-    /// while <c>buffer.memory</c> is full.</summary>
-    /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
+    /// <summary>Adds a record. The method does not wait until the record is stored, because <see cref="CommitAsync"/> waits for all
+    /// records. It waits while <c>buffer.memory</c> is full or the topic's metadata are unknown.</summary>
+    /// <param name="serializer">The serializer of the value, or null for <see cref="Serializers.Default"/>.</param>
     /// <exception cref="KafkaException">The record is too large, or an earlier one was not delivered, so that the transaction can't be
     /// committed.</exception>
     /// <exception cref="ObjectDisposedException">The transaction has ended.</exception>
@@ -38,13 +39,13 @@ public sealed class Transaction : IAsyncDisposable
         _mayHaveRecords = true;
         var delivery = await Producer<T>.EnqueueAsync(_records, serializer ?? SharedSerializer<T>.Value, record, cancellation)
             .ConfigureAwait(false);
-        if (delivery.Partition.Partition >= 0) _isUsed = true; // Not |=, which could undo that of another thread.
+        if (delivery.Partition.Partition >= 0) _isUsed = true; // The operator |= could overwrite the true of another thread.
     }
 
     /// <summary>Commits the transaction when all its records are stored.</summary>
     /// <param name="cancellation">Ends the wait for the records. When they are stored, the commit can't be cancelled.</param>
-    /// <exception cref="KafkaException">The transaction is not committed: a record was not delivered, or another producer with the same id
-    /// has taken over.</exception>
+    /// <exception cref="KafkaException">The transaction is not committed, because a record was not delivered or another producer with the
+    /// same id has taken over.</exception>
     /// <exception cref="IOException">No broker has confirmed the commit within <c>default.api.timeout.ms</c>, so it is unknown whether the
     /// transaction is committed.</exception>
     /// <exception cref="ObjectDisposedException">The transaction has ended.</exception>
@@ -81,7 +82,7 @@ public sealed class Transaction : IAsyncDisposable
     /// <inheritdoc cref="AbortAsync"/>
     public async ValueTask DisposeAsync() => await AbortAsync().ConfigureAwait(false);
 
-    /// <summary>The group gets these offsets with the commit (KIP-447).</summary>
+    /// <summary>Adds a group's offsets to the transaction, so that they take effect with its commit (KIP-447).</summary>
     /// <exception cref="KafkaException">The coordinator has refused the member.</exception>
     internal async Task CommitOffsetsAsync(
         GroupCoordinator coordinator, Committer committer, IReadOnlyDictionary<TopicPartition, Offset> offsets,

@@ -8,8 +8,8 @@ namespace ActorBroker.Client;
 
 /// <summary>Sends records in transactions, one after the other (KIP-98). Consumers with <c>isolation.level=read_committed</c> get all
 /// records of a transaction or none, whatever fails.</summary>
-/// <remarks>A new producer with the same transactional id takes over: the broker aborts the open transaction of the last one, and refuses
-/// it from then on. So a program that is started again after a crash can continue at once.</remarks>
+/// <remarks>A new producer with the same transactional id takes over. The broker aborts the open transaction of the previous producer and
+/// fences it, so a program that restarts after a crash can continue at once.</remarks>
 public sealed class TransactionalProducer : IAsyncDisposable
 {
     /// <summary>From this version on, each transaction has its own epoch, and needs no requests that announce its partitions
@@ -41,7 +41,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
 
     internal string TransactionalId => _options.TransactionalId!;
 
-    /// <summary>Begins a transaction. Waits for up to <c>max.block.ms</c> while another one of this producer is open.</summary>
+    /// <summary>Begins a transaction. Waits for up to <c>max.block.ms</c> while another transaction of this producer is open.</summary>
     /// <exception cref="KafkaException">Another producer with the same id has taken over, or the last transaction is still
     /// open.</exception>
     public async Task<Transaction> BeginAsync(CancellationToken cancellation = default)
@@ -64,7 +64,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
         }
         catch
         {
-            _one.Release(); // No transaction has begun, so the caller has none to dispose, which would release it.
+            _one.Release(); // The caller gets no transaction whose disposal would release the semaphore.
             throw;
         }
     }
@@ -76,7 +76,7 @@ public sealed class TransactionalProducer : IAsyncDisposable
         if (_records is { } records) await records.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Stores the decision. The broker then completes it in all partitions.</summary>
+    /// <summary>Commits or aborts at the coordinator, which then completes the transaction in all partitions.</summary>
     internal async Task EndAsync(bool commits)
     {
         _isIdentified = false;

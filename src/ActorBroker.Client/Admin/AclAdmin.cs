@@ -16,7 +16,7 @@ internal sealed class AclAdmin(KafkaClient client)
                 r.ResourceType, r.ResourceName, r.PatternType, a.Principal, a.Host, a.Operation, a.PermissionType))).ToList();
         }, cancellation);
 
-    /// <summary>ACLs that exist already stay.</summary>
+    /// <summary>Creates the ACLs. Existing ACLs stay unchanged.</summary>
     /// <inheritdoc cref="ListAsync"/>
     public Task CreateAsync(IEnumerable<Acl> acls, CancellationToken cancellation) => client.SendAsync(
         client.ControllerAsync, new CreateAclsRequest([.. acls]),

@@ -4,7 +4,7 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Admin;
 
-/// <summary>Sends one request, and repeats it after the errors that <see cref="Retry"/> knows.</summary>
+/// <summary>Sends one request, and retries it after the errors that <see cref="Retry"/> treats as retriable.</summary>
 internal static class AdminRequests
 {
     public static Task<TResponse> SendToAnyAsync<TRequest, TResponse>(
@@ -19,7 +19,7 @@ internal static class AdminRequests
         client.SendAsync(token => client.BrokerAsync(broker, Purpose.General, token), request, _ => { }, cancellation);
 
     /// <param name="connect">Chooses the broker, again for each attempt.</param>
-    /// <param name="check">Throws the errors of a response, so that a retriable one repeats the request.</param>
+    /// <param name="check">Throws the error of a response, so that a retriable error repeats the request.</param>
     public static Task<TResponse> SendAsync<TRequest, TResponse>(
         this KafkaClient client, Func<CancellationToken, Task<BrokerConnection>> connect, IRequest<TRequest, TResponse> request,
         Action<TResponse> check, CancellationToken cancellation)

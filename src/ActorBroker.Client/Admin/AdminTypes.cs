@@ -3,13 +3,13 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client;
 
-/// <summary>The shape of a new topic or exchange.</summary>
+/// <summary>The partitions, replicas and configs of a new topic or exchange.</summary>
 public sealed record TopicOptions
 {
-    /// <summary>Null: the broker's <c>num.partitions</c>.</summary>
+    /// <summary>The number of partitions, or null for the broker's <c>num.partitions</c>.</summary>
     public int? Partitions { get; init; }
 
-    /// <summary>Null: the broker's <c>default.replication.factor</c>.</summary>
+    /// <summary>The number of replicas of each partition, or null for the broker's <c>default.replication.factor</c>.</summary>
     public short? ReplicationFactor { get; init; }
 
     /// <summary>The configs of the topic by their Kafka names, such as <c>retention.ms</c>.</summary>
@@ -24,25 +24,35 @@ public sealed record TopicOptions
     };
 }
 
-/// <param name="Partitions">In the order of their numbers.</param>
+/// <summary>A topic and its partitions.</summary>
+/// <param name="Partitions">The partitions, ordered by number.</param>
 public sealed record TopicInfo(string Name, TopicId Id, IReadOnlyList<PartitionInfo> Partitions);
 
-/// <param name="Leader">The id of a broker; null: the partition has no leader at the moment.</param>
+/// <summary>A partition with its leader and replicas.</summary>
+/// <param name="Leader">The broker id of the leader, or null if the partition
+/// has no leader at the moment.</param>
 /// <param name="Replicas">The ids of the brokers that have the partition.</param>
 public sealed record PartitionInfo(int Partition, int? Leader, IReadOnlyList<int> Replicas, IReadOnlyList<int> InSyncReplicas);
 
-/// <param name="Value">Null: the config has no value, or is a secret.</param>
+/// <summary>The value of a config and its source.</summary>
+/// <param name="Value">The value, or null if the config has no value or is a
+/// secret.</param>
 /// <param name="Source">Whether the resource itself has the value, or from which default it comes.</param>
 public sealed record ConfigEntry(string? Value, ConfigSource Source);
 
-/// <param name="Type"><c>classic</c>, <c>consumer</c> (KIP-848) or <c>share</c>.</param>
-/// <param name="State">Kafka's name, such as <c>Stable</c> or <c>Empty</c>.</param>
+/// <summary>The name, type and state of a group.</summary>
+/// <param name="Type">The type: <c>classic</c>, <c>consumer</c> (KIP-848) or
+/// <c>share</c>.</param>
+/// <param name="State">The state by its Kafka name, such as <c>Stable</c> or <c>Empty</c>.</param>
 public sealed record GroupSummary(string Name, string Type, string State);
 
+/// <summary>A group and its members.</summary>
 /// <inheritdoc cref="GroupSummary"/>
 public sealed record GroupInfo(string Name, string Type, string State, IReadOnlyList<GroupMemberInfo> Members);
 
-/// <param name="InstanceId">Null: the member is not static.</param>
+/// <summary>A member of a group and its assigned partitions.</summary>
+/// <param name="InstanceId">The <c>group.instance.id</c> of a static
+/// member, otherwise null.</param>
 public sealed record GroupMemberInfo(string Id, string? InstanceId, string ClientId, string Host, IReadOnlyList<TopicPartition> Partitions);
 
 /// <summary>There is no topic of this name.</summary>

@@ -9,7 +9,7 @@ namespace ActorBroker.Client.Admin;
 /// <param name="Message">The broker's explanation of the error, if any.</param>
 internal sealed record PartitionOutcome(TopicPartition Partition, ErrorCode Error, string? Message);
 
-/// <summary>Requests about brokers, replicas and leaders. Any broker takes them and forwards them to the controller.</summary>
+/// <summary>Sends requests about brokers, replicas and leaders. Any broker accepts them and forwards them to the controller.</summary>
 internal sealed class ClusterAdmin(KafkaClient client)
 {
     public const string MinInSyncKey = "min.insync.replicas";
@@ -20,7 +20,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
 
     private int TimeoutMs => (int)client.Options.RequestTimeout.TotalMilliseconds;
 
-    /// <summary>All brokers, also fenced ones if the asked broker supports that.</summary>
+    /// <summary>Returns all brokers, including fenced brokers if the answering broker supports that.</summary>
     public async Task<DescribeClusterResponse> DescribeAsync(CancellationToken cancellation)
     {
         var response = await client.SendToAnyAsync(new DescribeClusterRequest { IncludeFencedBrokers = true }, cancellation);
@@ -47,8 +47,8 @@ internal sealed class ClusterAdmin(KafkaClient client)
         return [.. brokers.Where((_, i) => !answers[i]).Select(b => b.BrokerId).OrderBy(b => b.Value)];
     }
 
-    /// <summary>Partitions with their eligible leader replicas. Empty if the broker does not support DescribeTopicPartitions.</summary>
-    /// <param name="topics">Empty: all topics.</param>
+    /// <summary>Returns partitions with their eligible leader replicas, or none if the broker lacks DescribeTopicPartitions.</summary>
+    /// <param name="topics">The topics to describe. An empty list means all topics.</param>
     public async Task<Dictionary<TopicPartition, DescribeTopicPartitionsResponse.Partition>> PartitionsAsync(
         IEnumerable<string> topics, CancellationToken cancellation)
     {
@@ -77,7 +77,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
             r => int.Parse(r.Configs.Single(c => c.Name == MinInSyncKey).Value!, CultureInfo.InvariantCulture));
     }
 
-    /// <param name="partitions">Null: all partitions; then the result has only those that need an election.</param>
+    /// <param name="partitions">Null means all partitions. The result then contains only the partitions that need an election.</param>
     public async Task<List<PartitionOutcome>> ElectAsync(
         sbyte type, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken cancellation)
     {
@@ -89,7 +89,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
             new PartitionOutcome(new TopicPartition(t.Name, p.Index), p.ErrorCode, p.ErrorMessage)))];
     }
 
-    /// <param name="moves">The new replicas of each partition; null: cancel its reassignment.</param>
+    /// <param name="moves">The new replicas of each partition, or null to cancel its reassignment.</param>
     public async Task<List<PartitionOutcome>> ReassignAsync(
         IEnumerable<KeyValuePair<TopicPartition, BrokerId[]?>> moves, CancellationToken cancellation)
     {
@@ -111,7 +111,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
         return response.Topics;
     }
 
-    /// <param name="cancel">Cancel the decommission.</param>
+    /// <param name="cancel">True to cancel the decommission.</param>
     /// <returns>The number of replicas that are moving away from the broker.</returns>
     public async Task<int> DecommissionAsync(BrokerId broker, bool cancel, CancellationToken cancellation)
     {
@@ -120,7 +120,7 @@ internal sealed class ClusterAdmin(KafkaClient client)
         return response.Moving;
     }
 
-    /// <summary>Removes a broker that is gone for good.</summary>
+    /// <summary>Removes a broker that is permanently gone.</summary>
     public async Task UnregisterAsync(BrokerId broker, CancellationToken cancellation)
     {
         var response = await client.SendToAnyAsync(new UnregisterBrokerRequest(broker), cancellation);

@@ -10,7 +10,7 @@ namespace ActorBroker.Client.Admin;
 internal sealed class ConfigAdmin(KafkaClient client)
 {
     /// <summary>All configs of the resource, with defaults and sources.</summary>
-    /// <param name="name">Of the topic or group, or the broker's id; empty: the defaults of all brokers.</param>
+    /// <param name="name">The name of the topic or group, or the broker's id. An empty id means the defaults of all brokers.</param>
     /// <exception cref="KafkaException">There is no such resource.</exception>
     public async Task<DescribeConfigsResponse.Config[]> DescribeAsync(
         ConfigResourceType type, string name, CancellationToken cancellation) => (await client.SendAsync(
@@ -36,8 +36,8 @@ internal sealed class ConfigAdmin(KafkaClient client)
             r => r.ResourceName, r => r.Configs.Where(c => c.ConfigSource == own).ToList());
     }
 
-    /// <summary>Changes single configs; the others stay.</summary>
-    /// <exception cref="KafkaException">A change was refused. Then none is made.</exception>
+    /// <summary>Changes the given configs and keeps the others.</summary>
+    /// <exception cref="KafkaException">The broker refused a change, so it made none.</exception>
     public Task AlterAsync(
         ConfigResourceType type, string name, IncrementalAlterConfigsRequest.Config[] changes, CancellationToken cancellation) =>
         client.SendAsync(

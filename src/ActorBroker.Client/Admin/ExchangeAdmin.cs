@@ -12,11 +12,11 @@ internal sealed class ExchangeAdmin(KafkaClient client)
 
     public Task CreateAsync(string name, ExchangeType type, string? alternate, TopicOptions options, CancellationToken cancellation)
     {
-        // The records that the exchange has sent on need no second place.
+        // The exchange does not need to keep records that it has forwarded.
         var configs = new Dictionary<string, string> { [RetentionConsumed] = "true", [Exchange.TypeKey] = Exchange.TypeNames[(int)type] };
         if (alternate is not null) configs[Exchange.AlternateKey] = alternate;
         foreach (var (key, value) in options.Configs) configs[key] = value;
-        // Otherwise records with old timestamps, as those of a replay, could be deleted before they are sent on.
+        // Time retention could delete records with old timestamps, such as replayed records, before they are forwarded.
         if (configs[RetentionConsumed] == "true") configs.TryAdd("retention.ms", "-1");
         return new TopicAdmin(client).CreateAsync((options with { Configs = configs }).RequestFor(name), cancellation);
     }
@@ -31,7 +31,7 @@ internal sealed class ExchangeAdmin(KafkaClient client)
         return exchanges;
     }
 
-    /// <exception cref="InvalidDataException">There is no such topic, or it is no exchange.</exception>
+    /// <exception cref="InvalidDataException">There is no such topic, or it is not an exchange.</exception>
     public async Task<Exchange> DescribeAsync(string name, CancellationToken cancellation)
     {
         try
@@ -47,12 +47,12 @@ internal sealed class ExchangeAdmin(KafkaClient client)
         InvalidDataException Missing(Exception? cause) => new($"There is no exchange {name}", cause);
     }
 
-    /// <summary>Adds or removes one binding, so that changes of other clients at the same time stay.</summary>
+    /// <summary>Adds or removes one binding, so that concurrent changes of other clients are kept.</summary>
     /// <param name="found">The exchange, from <see cref="DescribeAsync"/>.</param>
-    /// <returns><c>false</c>: the binding to remove does not exist.</returns>
+    /// <returns>False if the binding to remove does not exist.</returns>
     public async Task<bool> ChangeAsync(string name, Exchange found, Binding binding, bool isBound, CancellationToken cancellation)
     {
-        // The text of a binding has either a key or headers, so the other part would vanish.
+        // The text of a binding has either a key or headers, so the other part would be lost silently.
         if (found.Type == ExchangeType.Headers ? binding.Key.Length > 0 : !binding.Headers.IsEmpty)
             throw new KafkaException(ErrorCode.InvalidConfig, $"{name} has the type {Exchange.TypeNames[(int)found.Type]}, "
                 + $"so its bindings have no {(found.Type == ExchangeType.Headers ? "key" : "headers")}");

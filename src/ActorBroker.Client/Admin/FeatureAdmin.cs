@@ -7,7 +7,7 @@ namespace ActorBroker.Client.Admin;
 /// <param name="Min">The lowest level that the broker's release supports.</param>
 /// <param name="Max">The highest level that the broker's release supports.</param>
 /// <param name="Level">The level of the cluster.</param>
-/// <param name="Epoch">Rises when a level changes.</param>
+/// <param name="Epoch">A number that increases when a level changes.</param>
 internal sealed record Feature(string Name, short Min, short Max, short Level, long Epoch);
 
 /// <summary>Reads and raises the levels of features, such as metadata.version.</summary>
@@ -26,7 +26,7 @@ internal sealed class FeatureAdmin(KafkaClient client)
         ];
     }
 
-    /// <returns>Null: the broker runs a release without metadata.version.</returns>
+    /// <returns>The feature, or null if the broker runs a release without metadata.version.</returns>
     public async Task<Feature?> MetadataVersionAsync(CancellationToken cancellation) =>
         Array.Find(await DescribeAsync(cancellation), f => f.Name == ApiVersionsResponse.MetadataVersion);
 

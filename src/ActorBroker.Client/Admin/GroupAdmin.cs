@@ -56,7 +56,7 @@ internal sealed class GroupAdmin(KafkaClient client)
         }
     }
 
-    /// <summary>The last rebalances of the group, oldest first. Only ActorBroker has them.</summary>
+    /// <summary>Returns the last rebalances of the group, oldest first. Kafka's brokers do not have this API.</summary>
     public async Task<DescribeGroupHistoryResponse.Rebalance[]> HistoryAsync(string group, CancellationToken cancellation) =>
         (await new GroupCoordinator(client, group)
             .SendAsync(new DescribeGroupHistoryRequest(group), r => r.ErrorCode, cancellation)).Rebalances;
@@ -136,7 +136,7 @@ internal sealed class GroupAdmin(KafkaClient client)
 internal sealed record GroupDescription(
     DescribeGroupsResponse.Group Group, HostAndPort Coordinator, IReadOnlyDictionary<string, List<TopicPartition>> Assignments)
 {
-    /// <summary>What only the consumer protocol has (KIP-848); null for a group with the classic protocol.</summary>
+    /// <summary>The details of a group with the consumer protocol (KIP-848), or null for other groups.</summary>
     public DescribedGroup<ConsumerGroupDescribeResponse.Member>? Consumers { get; init; }
 
     /// <summary>Older brokers return this state, and no error, for a group that does not exist.</summary>

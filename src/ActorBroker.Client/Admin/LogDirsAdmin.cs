@@ -28,7 +28,7 @@ internal sealed class LogDirsAdmin(KafkaClient client)
         return full;
     }
 
-    /// <summary>Asks a broker to move its replicas to other data directories. It does not wait for the moves.</summary>
+    /// <summary>Asks a broker to move its replicas to other data directories, and does not wait for the moves.</summary>
     public async Task<List<PartitionOutcome>> MoveAsync(
         BrokerId broker, IEnumerable<(TopicPartition Partition, string Directory)> moves, CancellationToken cancellation)
     {
@@ -48,7 +48,7 @@ internal sealed class LogDirsAdmin(KafkaClient client)
         }))];
     }
 
-    /// <summary>As <see cref="DescribeWithFuturesAsync"/>, but each replica is listed only in the directory from which it serves.</summary>
+    /// <summary>Works like <see cref="DescribeWithFuturesAsync"/>, but lists each replica only in its current directory.</summary>
     public async Task<List<(BrokerId Broker, DescribeLogDirsResponse.Result[] Directories)>> DescribeAsync(
         BrokerId[]? brokers, string[]? topics, CancellationToken cancellation) =>
         (await DescribeWithFuturesAsync(brokers, topics, cancellation))
@@ -58,9 +58,9 @@ internal sealed class LogDirsAdmin(KafkaClient client)
             })));
 
     /// <summary>The data directories with their replicas, and with the copies of replicas that move there.</summary>
-    /// <param name="brokers">Null: all brokers of the metadata.</param>
-    /// <param name="topics">Null: all.</param>
-    /// <exception cref="KafkaException"><see cref="ErrorCode.BrokerNotAvailable"/>: one of the brokers does not run.</exception>
+    /// <param name="brokers">The brokers to ask, or null for all brokers in the metadata.</param>
+    /// <param name="topics">The topics to describe, or null for all topics.</param>
+    /// <exception cref="KafkaException">A broker is not running (<see cref="ErrorCode.BrokerNotAvailable"/>).</exception>
     public async Task<List<(BrokerId Broker, DescribeLogDirsResponse.Result[] Directories)>> DescribeWithFuturesAsync(
         BrokerId[]? brokers, string[]? topics, CancellationToken cancellation)
     {

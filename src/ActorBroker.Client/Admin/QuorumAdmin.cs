@@ -12,12 +12,12 @@ internal sealed record Quorum(DescribeQuorumResponse.Partition Journal, Describe
     /// <summary>The voters that do not answer the controller, or whose votes do not count.</summary>
     public BrokerId[] NotCounting => [.. Journal.CurrentVoters.Where(voter => voter.LastCaughtUpTimestamp < 0).Select(voter => voter.Id)];
 
-    /// <returns>Null: the broker has no such address.</returns>
+    /// <returns>The voter's HOST:PORT, or null if the response has no listener for it.</returns>
     public string? AddressOf(BrokerId voter) =>
         Nodes.Where(node => node.Id == voter).SelectMany(node => node.Listeners).Select(l => $"{l.Host}:{l.Port}").FirstOrDefault();
 }
 
-/// <summary>Requests about the voters. Any broker takes them and forwards them to the controller.</summary>
+/// <summary>Sends requests about the voters. Any broker accepts them and forwards them to the controller.</summary>
 internal sealed class QuorumAdmin(KafkaClient client)
 {
     public async Task<Quorum> DescribeAsync(CancellationToken cancellation)
@@ -29,8 +29,9 @@ internal sealed class QuorumAdmin(KafkaClient client)
         return new Quorum(journal, response.Nodes);
     }
 
-    /// <summary>For checks that go on without the voters.</summary>
-    /// <returns>No quorum: the cluster is too old to describe it, the user lacks the right, or the controller does not answer.</returns>
+    /// <summary>Describes the quorum for checks that can continue without it.</summary>
+    /// <returns>A null quorum if the cluster is too old to describe it, the user lacks the right, or the controller does not
+    /// answer.</returns>
     public async Task<(Quorum? Quorum, bool ControllerIsSilent)> TryDescribeAsync(CancellationToken cancellation)
     {
         var connection = await Retry.RunAsync(client.Options, client.AnyAsync, cancellation);
@@ -46,7 +47,7 @@ internal sealed class QuorumAdmin(KafkaClient client)
         }
     }
 
-    /// <summary>Ends when the broker has the journal and the new voters are committed.</summary>
+    /// <summary>Adds a voter. Completes when the broker has the journal and the new voter set is committed.</summary>
     public async Task AddAsync(BrokerId broker, CancellationToken cancellation)
     {
         var response = await client.SendToAnyAsync(
@@ -54,7 +55,7 @@ internal sealed class QuorumAdmin(KafkaClient client)
         KafkaException.ThrowIfError(response.ErrorCode, response.ErrorMessage);
     }
 
-    /// <param name="directory">Of the voter; none: any.</param>
+    /// <param name="directory">The directory id of the voter. <see cref="TopicId.None"/> matches any directory.</param>
     public async Task RemoveAsync(BrokerId broker, TopicId directory, CancellationToken cancellation)
     {
         var response = await client.SendToAnyAsync(new RemoveRaftVoterRequest(null, broker, directory), cancellation);

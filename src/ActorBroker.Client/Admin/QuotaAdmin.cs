@@ -12,7 +12,7 @@ internal sealed class QuotaAdmin(KafkaClient client)
         client.AnyAsync, new DescribeClientQuotasRequest(components), r => KafkaException.ThrowIfError(r.ErrorCode, r.ErrorMessage),
         cancellation)).Entries ?? [];
 
-    /// <exception cref="KafkaException">A quota is refused. Then none is changed.</exception>
+    /// <exception cref="KafkaException">The broker refused a quota, so it changed none.</exception>
     public Task AlterAsync(QuotaEntityPart[] entity, AlterClientQuotasRequest.Op[] changes, CancellationToken cancellation) =>
         client.SendAsync(
             client.ControllerAsync, new AlterClientQuotasRequest([new(entity, changes)]),

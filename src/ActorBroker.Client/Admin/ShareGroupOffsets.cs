@@ -26,8 +26,8 @@ internal static class ShareGroupOffsets
     }
 
     /// <summary>Reads the offsets of many share groups with one request.</summary>
-    /// <param name="coordinator">That of all these groups.</param>
-    /// <returns>Without groups that have an error.</returns>
+    /// <param name="coordinator">The coordinator of all these groups.</param>
+    /// <returns>The offsets of each group. Groups with an error are left out.</returns>
     public static async Task<Dictionary<string, Dictionary<TopicPartition, Offset>>> FetchAllAsync(
         BrokerConnection coordinator, IEnumerable<string> groups, CancellationToken cancellation)
     {
@@ -37,8 +37,8 @@ internal static class ShareGroupOffsets
         return response.Groups.Where(group => group.ErrorCode == ErrorCode.None).ToDictionary(group => group.GroupId, OffsetsOf);
     }
 
-    /// <summary>The group has no members.</summary>
-    /// <exception cref="KafkaException">The change failed for some partitions. Has the first error.</exception>
+    /// <summary>Sets the offsets of a group, which must have no members.</summary>
+    /// <exception cref="KafkaException">The change failed for some partitions. The exception has the first error.</exception>
     public static async Task ChangeAsync(
         GroupCoordinator coordinator, IReadOnlyDictionary<TopicPartition, Offset> offsets, CancellationToken cancellation)
     {
@@ -55,7 +55,7 @@ internal static class ShareGroupOffsets
             cancellation);
     }
 
-    /// <summary>A share group forgets whole topics.</summary>
+    /// <summary>Deletes offsets. A share group deletes the offsets of whole topics.</summary>
     /// <inheritdoc cref="GroupOffsets.DeleteAsync"/>
     public static async Task<Dictionary<TopicPartition, ErrorCode>> DeleteAsync(
         GroupCoordinator coordinator, IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
@@ -71,7 +71,7 @@ internal static class ShareGroupOffsets
         return partitions.ToDictionary(p => p, p => results[p.Topic]);
     }
 
-    /// <returns>Null if this is no share group.</returns>
+    /// <returns>The group, or null if it is not a share group.</returns>
     public static async Task<DescribedGroup<ShareGroupDescribeResponse.Member>?> DescribeAsync(
         GroupCoordinator coordinator, CancellationToken cancellation)
     {

@@ -9,7 +9,7 @@ internal sealed class TopicAdmin(KafkaClient client)
 {
     private int TimeoutMs => (int)client.Options.RequestTimeout.TotalMilliseconds;
 
-    /// <param name="names">Null: all topics.</param>
+    /// <param name="names">The topics to list, or null for all topics.</param>
     public Task<ClusterMetadata> ListAsync(IReadOnlyCollection<string>? names, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, token => client.RefreshAsync(names, token), cancellation);
 
@@ -35,7 +35,7 @@ internal sealed class TopicAdmin(KafkaClient client)
         client.ControllerAsync, new CreatePartitionsRequest([new(name, count, null)], TimeoutMs),
         r => ThrowIfError(name, r.Results[0].ErrorCode, r.Results[0].ErrorMessage), cancellation);
 
-    /// <summary>An unknown topic is a retriable error elsewhere, because the topic may be new. Here no retry helps.</summary>
+    /// <summary>Throws the error. An unknown topic is retriable elsewhere, because the topic may be new, but here no retry helps.</summary>
     public static void ThrowIfError(string topic, ErrorCode error, string? message)
     {
         if (error == ErrorCode.UnknownTopicOrPartition) throw new TopicNotFoundException(topic);

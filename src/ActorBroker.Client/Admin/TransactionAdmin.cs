@@ -8,7 +8,7 @@ namespace ActorBroker.Client.Admin;
 internal sealed class TransactionAdmin(KafkaClient client)
 {
     /// <summary>The transactional ids of all brokers, each with its coordinator.</summary>
-    /// <param name="filter">Brokers before Kafka 3.8 ignore the duration, those before 4.1 the pattern.</param>
+    /// <param name="filter">Brokers before Kafka 3.8 ignore the filter's duration, and brokers before 4.1 ignore its pattern.</param>
     public Task<List<(BrokerId Coordinator, ListTransactionsResponse.Transaction Transaction)>> ListAsync(
         ListTransactionsRequest filter, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, async token =>
@@ -46,8 +46,8 @@ internal sealed class TransactionAdmin(KafkaClient client)
             return described.ActiveProducers;
         }, cancellation);
 
-    /// <summary>Open transactions that no coordinator knows, so they never end. Consumers with read_committed wait for them.</summary>
-    /// <param name="openBefore">Only transactions whose last record is older.</param>
+    /// <summary>Finds open transactions that no coordinator knows. They never end, and block consumers with read_committed.</summary>
+    /// <param name="openBefore">Only transactions whose last record is not newer than this time are reported.</param>
     public async Task<List<OpenTransaction>> FindHangingAsync(
         IEnumerable<TopicPartition> partitions, DateTimeOffset openBefore, CancellationToken cancellation)
     {
@@ -70,7 +70,7 @@ internal sealed class TransactionAdmin(KafkaClient client)
     }
 
     /// <summary>Ends a hanging transaction in one partition, without its coordinator.</summary>
-    /// <param name="coordinatorEpoch">Of the last marker of this producer; -1: there is none.</param>
+    /// <param name="coordinatorEpoch">The coordinator epoch of this producer's last marker, or -1 if there is no marker.</param>
     public Task AbortHangingAsync(
         TopicPartition partition, long producerId, short producerEpoch, int coordinatorEpoch, CancellationToken cancellation) =>
         AtLeaderAsync(partition, async (leader, token) =>
@@ -85,7 +85,7 @@ internal sealed class TransactionAdmin(KafkaClient client)
     /// <summary>Aborts the open transaction of a transactional id, if any, and fences its producer.</summary>
     public async Task FenceAsync(string transactionalId, CancellationToken cancellation)
     {
-        await DescribeAsync(transactionalId, cancellation); // Without this, a misspelt id would be created.
+        await DescribeAsync(transactionalId, cancellation); // InitProducerId would create a misspelt id.
         await CoordinatorOf(transactionalId).SendAsync(
             new InitProducerIdRequest(transactionalId, TransactionTimeoutMs: 1), response => response.ErrorCode, cancellation);
     }

@@ -7,13 +7,13 @@ using ActorBroker.Protocol.Sasl;
 namespace ActorBroker.Client.Admin;
 
 /// <summary>A new password of a user for one mechanism.</summary>
-/// <param name="Password">Null: the user can't log in by the mechanism any more.</param>
+/// <param name="Password">The new password, or null to delete the user's credential for the mechanism.</param>
 internal sealed record PasswordChange(string User, ScramMechanism Mechanism, string? Password, int Iterations = ScramHash.MinIterations);
 
-/// <summary>Lists, creates and deletes users who log in by SCRAM.</summary>
+/// <summary>Lists, creates and deletes SCRAM users.</summary>
 internal sealed class UserAdmin(KafkaClient client)
 {
-    /// <param name="users">Empty: all.</param>
+    /// <param name="users">The users to list. An empty list means all users.</param>
     /// <exception cref="KafkaException">A user does not exist, or the client lacks the right.</exception>
     public Task<List<DescribeUserScramCredentialsResponse.Result>> ListAsync(IEnumerable<string> users, CancellationToken cancellation) =>
         Retry.RunAsync(client.Options, async token =>

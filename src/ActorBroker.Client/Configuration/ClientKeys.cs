@@ -36,7 +36,7 @@ internal static class ClientKeys
         ["fetch.message.max.bytes"] = "max.partition.fetch.bytes",
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    /// <summary>Starts of Kafka's keys that have no counterpart here, so that a file for Kafka's tools works unchanged.</summary>
+    /// <summary>The prefixes of Kafka's keys that this client ignores, so that a file for Kafka's tools works unchanged.</summary>
     private static readonly string[] Foreign =
     [
         "key.", "value.", "metric", "enable.metrics.push", "interceptor.classes", "socket.", "send.buffer.bytes", "receive.buffer.bytes",
@@ -53,7 +53,7 @@ internal static class ClientKeys
     /// <summary>The default of each key.</summary>
     public static FrozenDictionary<string, string?> Defaults { get; } = ReadDefaults();
 
-    /// <summary>Kafka's name of a key that has several.</summary>
+    /// <summary>Returns Kafka's name for a key or for one of its aliases.</summary>
     /// <exception cref="ClientConfigException">There is no such key.</exception>
     public static string Known(string key)
     {
@@ -65,7 +65,7 @@ internal static class ClientKeys
             $"There is no config {key}. {SimilarNames.Suggest(key, Defaults.Keys) ?? "hocon/client.conf has all keys."}");
     }
 
-    /// <summary>Is this a config of Kafka's clients that has no effect here?</summary>
+    /// <summary>Whether the key is a config of Kafka's clients that has no effect here.</summary>
     public static bool IsForeign(string key) =>
         !Defaults.ContainsKey(key) && Array.Exists(Foreign, start => key.StartsWith(start, StringComparison.Ordinal));
 

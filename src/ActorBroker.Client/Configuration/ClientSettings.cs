@@ -10,20 +10,22 @@ public sealed class ClientSettings
 {
     private readonly Dictionary<string, string?> _given = new(StringComparer.Ordinal);
 
-    /// <summary>A record is sent only after the one before it was stored or has failed. (Also by default, records of a partition keep their
-    /// order.)</summary>
+    /// <summary>Settings with one request in flight per connection, so a batch is sent only after the previous batch was stored or has
+    /// failed. The default settings also keep the order of a partition's records.</summary>
     public static ClientSettings StrictOrder => new() { ["max.in.flight.requests.per.connection"] = "1" };
 
-    /// <summary>A record is sent once and never repeated, and the broker does not answer. Records may be lost without an error.</summary>
+    /// <summary>Settings with which a record is sent only once and the broker does not answer. Records may be lost without an
+    /// error.</summary>
     public static ClientSettings AtMostOnce => new() { ["acks"] = "0", ["retries"] = "0" };
 
-    /// <summary>Chooses partitions instead of the one that <c>partitioner.class</c> names.</summary>
+    /// <summary>A partitioner that replaces the partitioner named by <c>partitioner.class</c>.</summary>
     public IPartitioner? Partitioner { get; set; }
 
-    /// <summary>Interceptors of the producer, in the order of their calls.</summary>
+    /// <summary>The interceptors of the producer, in the order in which it calls them.</summary>
     public IList<IProducerInterceptor> Interceptors { get; } = [];
 
-    /// <summary>A value as text; null: the key is not set. Setting null restores the default.</summary>
+    /// <summary>The value of a key as text, or null if the key has neither a value nor a default. Setting null restores the
+    /// default.</summary>
     /// <exception cref="ClientConfigException">There is no such key.</exception>
     public string? this[string key]
     {
@@ -40,19 +42,20 @@ public sealed class ClientSettings
         }
     }
 
-    /// <summary>Returns the token (JWT) for a login with <c>sasl.mechanism=OAUTHBEARER</c>. Null: the client gets it from
-    /// <c>sasl.oauthbearer.token.endpoint.url</c>.</summary>
-    /// <remarks>Called for each login of a connection, and again before the token ends. If it throws, the client tries again.</remarks>
+    /// <summary>Returns the token (JWT) for a login with <c>sasl.mechanism=OAUTHBEARER</c>. If this property is null, the client requests
+    /// the token from <c>sasl.oauthbearer.token.endpoint.url</c>.</summary>
+    /// <remarks>The client calls it for each login of a connection, and again before the token expires. If it throws, the client
+    /// retries.</remarks>
     public Func<CancellationToken, Task<string>>? TokenProvider { get; set; }
 
-    /// <summary>These addresses with other settings, which may be null.</summary>
+    /// <summary>Returns a copy of the other settings, if any, with these bootstrap servers.</summary>
     internal static ClientSettings For(string bootstrapServers, ClientSettings? others) =>
         (others ?? new()).With([new("bootstrap.servers", bootstrapServers)]);
 
     /// <summary>The values that are set.</summary>
     internal IEnumerable<KeyValuePair<string, string?>> Given => _given;
 
-    /// <summary>A copy with further values, which replace these.</summary>
+    /// <summary>Returns a copy in which the given values replace the existing values.</summary>
     /// <exception cref="ClientConfigException">There is no such key.</exception>
     internal ClientSettings With(IEnumerable<KeyValuePair<string, string?>> values)
     {
@@ -81,7 +84,7 @@ public sealed class ClientSettings
 
     internal TimeSpan Milliseconds(string key, int min = 0) => TimeSpan.FromMilliseconds(Number(key, min));
 
-    /// <summary>One of several values, by its name in the configuration.</summary>
+    /// <summary>Returns the allowed value whose name the key is set to.</summary>
     internal T OneOf<T>(string key, params ReadOnlySpan<(string Name, T Value)> allowed)
     {
         var names = new List<string>();

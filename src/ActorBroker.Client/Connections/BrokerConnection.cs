@@ -19,10 +19,10 @@ internal sealed class BrokerConnection : IAsyncDisposable
 
     private const int MaxResponseBytes = 512 << 20;
 
-    /// <summary>Larger responses get an array of their own.</summary>
+    /// <summary>The size of the receive buffer. A larger response gets its own array.</summary>
     private const int ReceiveBytes = 16 << 10;
 
-    /// <summary>When less is left of a session, the client no longer waits for a token.</summary>
+    /// <summary>The client stops retrying to get a token when less than this time is left of a session.</summary>
     private static readonly TimeSpan MinSession = TimeSpan.FromSeconds(10);
 
     /// <summary>A timer can't wait for more than 49 days, but a token may be valid for years.</summary>
@@ -33,19 +33,19 @@ internal sealed class BrokerConnection : IAsyncDisposable
     private readonly DuplexStream _transport;
     private readonly ClientOptions _options;
     private readonly SemaphoreSlim _sending = new(1, 1);
-    private readonly WireWriter _writer = new(); // guarded by _sending
+    private readonly WireWriter _writer = new(); // The semaphore _sending guards this field.
     private readonly ConcurrentDictionary<int, IResponseHandler> _inFlight = new();
     private readonly Task _receiving;
     private BrokerVersions? _versions;
     private volatile Exception? _failure;
-    private int _correlationId; // guarded by _sending
+    private int _correlationId; // The semaphore _sending guards this field.
 
     private BrokerConnection(HostAndPort address, DuplexStream transport, ClientOptions options)
     {
         Address = address;
         _transport = transport;
         _options = options;
-        // Task.Run, because the thread may be an actor's or a window's, and the loop must not depend on it.
+        // The caller may be on an actor's thread or a UI thread, and the receive loop must not depend on that thread.
         _receiving = Task.Run(ReceiveAsync);
     }
 
@@ -110,11 +110,11 @@ internal sealed class BrokerConnection : IAsyncDisposable
     }
 
     /// <summary>Sends a request in the highest version that both sides support, and waits for the response.</summary>
-    /// <param name="timeout">Null: <see cref="ClientOptions.RequestTimeout"/>.</param>
+    /// <param name="timeout">The time limit, or null for <see cref="ClientOptions.RequestTimeout"/>.</param>
     /// <exception cref="IOException">The connection broke.</exception>
-    /// <exception cref="InvalidDataException">The response is not of Kafka's protocol.</exception>
+    /// <exception cref="InvalidDataException">The response does not follow Kafka's protocol.</exception>
     /// <exception cref="TimeoutException">The broker did not answer in time.</exception>
-    /// <exception cref="KafkaException">Broker and program support no common version.</exception>
+    /// <exception cref="KafkaException">The broker and this program support no common version.</exception>
     public async Task<TResponse> SendAsync<TRequest, TResponse>(
         IRequest<TRequest, TResponse> request,
         CancellationToken cancellation,
@@ -137,9 +137,9 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends a request whose response goes to <paramref name="handler"/>: no task, timer or thread for it. Requests arrive at the
-    /// broker in the order of the calls.</summary>
-    /// <param name="hasResponse">False: Produce with acks=0.</param>
+    /// <summary>Sends a request whose response goes to <paramref name="handler"/>, without a task, timer or thread per request. Requests
+    /// arrive at the broker in the order of the calls.</summary>
+    /// <param name="hasResponse">False for a Produce request with acks=0.</param>
     /// <returns>A task that ends when the request is written or has failed. It never fails itself.</returns>
     public ValueTask SendAsync<TRequest, TResponse>(
         IRequest<TRequest, TResponse> request, short version, IResponseHandler handler, bool hasResponse = true)
@@ -236,7 +236,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         var answer = new AwaitedResponse();
         try
         {
-            // A cancelled caller waits too, because it may reuse the memory of the request afterwards.
+            // A cancelled caller also waits for the write, because it may reuse the memory of the request afterwards.
             await WriteAsync(key, version, body, answer, hasResponse: true, cancellation).AsTask()
                 .WaitAsync(timeout, _options.Time, CancellationToken.None).ConfigureAwait(false);
             return await answer.Task.WaitAsync(timeout, _options.Time, cancellation).ConfigureAwait(false);
@@ -272,7 +272,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
                 if (_inFlight.TryRemove(id, out _)) handler.Failed(failure);
                 return;
             }
-            // Without the caller's token: after half a frame, the broker could not read further requests.
+            // The write is not cancellable, because the broker could not read further requests after half a frame.
             await _transport.SendAsync(_writer.WrittenMemory).ConfigureAwait(false);
             if (!hasResponse && _inFlight.TryRemove(id, out _)) handler.Received(default);
         }
@@ -286,7 +286,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         }
     }
 
-    /// <summary>Receives all available bytes at a time, so that small responses need one call or less.</summary>
+    /// <summary>Reads all available bytes at once, so that a small response needs at most one read.</summary>
     private async Task ReceiveAsync()
     {
         var buffer = new byte[ReceiveBytes];
@@ -326,7 +326,7 @@ internal sealed class BrokerConnection : IAsyncDisposable
         {
             // NotKafka has failed all requests in flight.
         }
-        catch (Exception e) // Otherwise the requests in flight would wait forever.
+        catch (Exception e) // Any error must fail the requests in flight, or they would wait forever.
         {
             Fail(Broken(e));
         }
@@ -399,20 +399,20 @@ internal sealed class BrokerConnection : IAsyncDisposable
         public void Failed(Exception error)
         {
             _frame.TrySetException(error is IOException ? new IOException(error.Message, error) : error);
-            _ = _frame.Task.Exception; // Marks it as observed, for a caller that has stopped waiting.
+            _ = _frame.Task.Exception; // This marks the exception as observed, in case the caller has stopped waiting.
         }
     }
 }
 
-/// <summary>Gets the response to one request. The connection calls one of the methods, once, and waits meanwhile: a handler must neither
-/// block nor run a user's code.</summary>
+/// <summary>Receives the response to one request. The connection calls one of the methods once, inline, so a handler must neither block nor
+/// run a user's code.</summary>
 internal interface IResponseHandler
 {
-    /// <param name="frame">The response with its header; valid only during the call. Empty: the request has no response.</param>
-    /// <exception cref="WireException">The bytes are no response to the request. Ends the connection, and <see cref="Failed"/> is called
-    /// too.</exception>
+    /// <param name="frame">The response with its header, valid only during the call. It is empty if the request has no response.</param>
+    /// <exception cref="WireException">The bytes are not a valid response. The connection then ends and also calls
+    /// <see cref="Failed"/>.</exception>
     void Received(ReadOnlyMemory<byte> frame);
 
-    /// <summary>There will be no response. The broker may have processed the request.</summary>
+    /// <summary>Reports that no response will arrive. The broker may have processed the request.</summary>
     void Failed(Exception error);
 }

@@ -14,7 +14,7 @@ internal sealed class BrokerVersions
     }
 
     /// <summary>The highest version that the broker, this program and the caller support.</summary>
-    /// <exception cref="KafkaException"><see cref="ErrorCode.UnsupportedVersion"/>: there is no such version.</exception>
+    /// <exception cref="KafkaException">There is no such version (<see cref="ErrorCode.UnsupportedVersion"/>).</exception>
     public short Pick(ApiKey key, short maxVersion = short.MaxValue)
     {
         if (!ApiVersionTable.TryGet(key, out var ours))

@@ -8,7 +8,7 @@ internal static class ClientLogin
     private static readonly TimeSpan TokenTimeout = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc cref="ClientOptions.Login"/>
-    /// <exception cref="ClientConfigException">User or password are missing.</exception>
+    /// <exception cref="ClientConfigException">The user name or the password is missing.</exception>
     public static Func<CancellationToken, Task<SaslUser>>? From(ClientSettings settings)
     {
         if (!settings.OneOf("security.protocol", ("PLAINTEXT", false), ("SSL", false), ("SASL_PLAINTEXT", true), ("SASL_SSL", true)))
@@ -28,7 +28,7 @@ internal static class ClientLogin
         return _ => user;
     }
 
-    /// <returns>After this time the login must be repeated; null: never.</returns>
+    /// <returns>The time after which the login must be repeated, or null if it never expires.</returns>
     /// <exception cref="KafkaException">The broker refuses the login.</exception>
     public static async Task<TimeSpan?> LogInAsync(this BrokerConnection connection, SaslUser user, CancellationToken cancellation)
     {
@@ -52,7 +52,7 @@ internal static class ClientLogin
         {
             return await provider(either.Token).WaitAsync(either.Token).ConfigureAwait(false);
         }
-        // It is the program's code, so any exception is possible.
+        // The provider is the application's code, so any exception is possible.
         catch (Exception e) when (e is not KafkaException && !cancellation.IsCancellationRequested)
         {
             throw new TokenException(limit.IsCancellationRequested ? "no answer" : e.Message, e);

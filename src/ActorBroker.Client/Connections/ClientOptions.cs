@@ -6,32 +6,32 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActorBroker.Client.Connections;
 
 /// <summary>The configs of all connections, which hocon/client.conf explains.</summary>
-/// <param name="Settings">The values.</param>
+/// <param name="Settings">The settings from which the properties are read.</param>
 internal sealed record ClientOptions(ClientSettings Settings)
 {
-    /// <summary>With the default of each other config.</summary>
+    /// <summary>Creates options with the default of every other config.</summary>
     public ClientOptions(IReadOnlyList<HostAndPort> bootstrapServers) : this(new ClientSettings()) => BootstrapServers = bootstrapServers;
 
     public IReadOnlyList<HostAndPort> BootstrapServers { get; init; } = ServersOf(Settings);
     public string ClientId { get; init; } = Settings.Text("client.id");
 
-    /// <summary>Returns the user for a login; null: brokers need none.</summary>
+    /// <summary>Returns the user for a login. The property is null if the brokers need no login.</summary>
     public Func<CancellationToken, Task<SaslUser>>? Login { get; init; } = ClientLogin.From(Settings);
 
-    /// <summary>The client logs in as a broker, and then acts for this user; null: it acts for itself.</summary>
+    /// <summary>The user that the client acts for after it has logged in as a broker, or null if it acts for itself.</summary>
     public ActForUserRequest? ActsFor { get; init; }
 
     public TimeSpan ConnectTimeout { get; init; } = Settings.Milliseconds("socket.connection.setup.timeout.ms", min: 1);
 
-    /// <summary>Time limit of one request.</summary>
+    /// <summary>The time limit of one request.</summary>
     public TimeSpan RequestTimeout { get; init; } = Settings.Milliseconds("request.timeout.ms", min: 1);
 
-    /// <summary>Time limit of an operation with all its retries.</summary>
+    /// <summary>The time limit of an operation with all its retries.</summary>
     public TimeSpan RetryTimeout { get; init; } = Settings.Milliseconds("default.api.timeout.ms");
     public TimeSpan RetryBackoff { get; init; } = Settings.Milliseconds("retry.backoff.ms", min: 1);
     public TimeSpan MaxRetryBackoff { get; init; } = Settings.Milliseconds("retry.backoff.max.ms", min: 1);
 
-    /// <summary>Age at which metadata are requested again.</summary>
+    /// <summary>The age at which the client requests metadata again.</summary>
     public TimeSpan MaxMetadataAge { get; init; } = Settings.Milliseconds("metadata.max.age.ms");
     public TimeProvider Time { get; init; } = TimeProvider.System;
     public ILoggerFactory Logging { get; init; } = NullLoggerFactory.Instance;
@@ -40,7 +40,7 @@ internal sealed record ClientOptions(ClientSettings Settings)
     /// broker.</summary>
     public bool IsCommand { get; init; }
 
-    /// <summary>How connections are opened.</summary>
+    /// <summary>Opens the connections.</summary>
     public Connect Connect { get; init; } = TlsTransport.ConnectorOf(Settings);
 
     private static IReadOnlyList<HostAndPort> ServersOf(ClientSettings settings)

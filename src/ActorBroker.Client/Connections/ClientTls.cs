@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Tls;
 
 namespace ActorBroker.Client.Connections;
 
-/// <summary>Encrypts connections to brokers, by the <c>ssl.</c> keys of a client.</summary>
+/// <summary>Encrypts connections to brokers, as the <c>ssl.</c> keys of a client specify.</summary>
 internal sealed class ClientTls
 {
     private readonly TlsCertificates _certificates;
@@ -35,7 +35,7 @@ internal sealed class ClientTls
     }
 
     /// <param name="host">The name or address that the broker's certificate must have.</param>
-    /// <returns>The encrypted stream, which owns the other one.</returns>
+    /// <returns>The encrypted stream, which owns the inner stream.</returns>
     /// <exception cref="IOException">One side refuses the other's certificate, or the listener has no TLS.</exception>
     public async Task<Stream> EncryptAsync(Stream stream, string host, CancellationToken cancellation)
     {

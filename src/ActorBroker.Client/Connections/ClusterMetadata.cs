@@ -6,7 +6,8 @@ namespace ActorBroker.Client.Connections;
 /// <summary>Brokers, topics and leaders, from the Metadata response of a broker.</summary>
 internal sealed class ClusterMetadata
 {
-    /// <summary>Beyond this many topics, older errors are dropped. A server's client requests any name that its own clients send.</summary>
+    /// <summary>Beyond this many topics, older entries for missing topics are dropped. A client inside a server requests any name that the
+    /// server's own clients send.</summary>
     private const int MaxWithMissingTopics = 1000;
 
     public static readonly ClusterMetadata Empty = new(new MetadataResponse());
@@ -14,7 +15,7 @@ internal sealed class ClusterMetadata
     private readonly Dictionary<BrokerId, HostAndPort> _brokers;
     private readonly Dictionary<string, MetadataResponse.Topic> _topics;
 
-    /// <param name="older">Metadata of the topics that the response does not contain.</param>
+    /// <param name="older">The previous metadata, which supply the topics that the response does not contain.</param>
     public ClusterMetadata(MetadataResponse response, ClusterMetadata? older = null)
     {
         Response = response;
@@ -31,10 +32,10 @@ internal sealed class ClusterMetadata
 
     public HostAndPort? AddressOf(BrokerId broker) => _brokers.TryGetValue(broker, out var address) ? address : null;
 
-    /// <summary>Null if the topic was never requested.</summary>
+    /// <summary>Returns the topic, or null if it was never requested.</summary>
     public MetadataResponse.Topic? Topic(string name) => _topics.GetValueOrDefault(name);
 
-    /// <summary>Null if the id is unknown.</summary>
+    /// <summary>Returns the name of the topic, or null if the id is unknown.</summary>
     public string? NameOf(TopicId topic)
     {
         foreach (var known in _topics.Values)
@@ -55,6 +56,6 @@ internal sealed class ClusterMetadata
     public MetadataResponse.Partition? Partition(TopicPartition partition) =>
         Topic(partition.Topic) is { } topic ? Array.Find(topic.Partitions, p => p.Index == partition.Partition) : null;
 
-    /// <summary><see cref="BrokerId.None"/>: the partition has no leader or is unknown.</summary>
+    /// <summary>Returns the leader, or <see cref="BrokerId.None"/> if the partition has no leader or is unknown.</summary>
     public BrokerId LeaderOf(TopicPartition partition) => Partition(partition)?.LeaderId ?? BrokerId.None;
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.Client.Connections;
 /// <summary>Finds the coordinator of a group or of a transactional id, and sends requests to it. Any thread may use it.</summary>
 internal class Coordinator(KafkaClient client, CoordinatorType type, string key)
 {
-    /// <summary>Boxed, so that heartbeats can forget it while a commit reads it.</summary>
+    /// <summary>The address is boxed, so that the heartbeat loop can clear it while a commit reads it.</summary>
     private volatile StrongBox<HostAndPort>? _address;
     private bool _hasSearched;
 
@@ -31,7 +31,7 @@ internal class Coordinator(KafkaClient client, CoordinatorType type, string key)
         }
     }
 
-    /// <summary>The next request finds the coordinator again.</summary>
+    /// <summary>Clears the address, so that the next request looks up the coordinator again.</summary>
     public void Forget() => _address = null;
 
     /// <summary>Sends a request to the coordinator, and retries while there is none or it is loading.</summary>
@@ -54,8 +54,8 @@ internal class Coordinator(KafkaClient client, CoordinatorType type, string key)
 
     private async Task<HostAndPort> FindAsync(CancellationToken cancellation)
     {
-        // A broker that is cut off from its cluster would name no coordinator, or an old one, for as long as that lasts. At a request
-        // for metadata it closes the connection, and the client turns to another broker.
+        // A broker that is partitioned from its cluster would keep returning no coordinator or an old one. Such a broker closes the
+        // connection on a metadata request, which moves the client to another broker.
         if (_hasSearched) await Client.RefreshAsync([], cancellation);
         _hasSearched = true;
         var connection = await Client.AnyAsync(cancellation);

@@ -3,18 +3,18 @@ using System.Globalization;
 
 namespace ActorBroker.Client.Connections;
 
-/// <summary>Address of a broker. As text HOST:PORT, with an IPv6 address in brackets.</summary>
+/// <summary>The address of a broker. Its text is HOST:PORT, with an IPv6 address in brackets.</summary>
 internal readonly record struct HostAndPort(string Host, int Port)
 {
     public const int DefaultPort = 9092;
 
-    /// <summary>Parses an address. A port without a host is one of this machine.</summary>
+    /// <summary>Parses an address. A port without a host means 127.0.0.1.</summary>
     public static bool TryParse([NotNullWhen(true)] string? text, out HostAndPort address, int defaultPort = DefaultPort)
     {
         address = default;
         text = text?.Trim();
         if (string.IsNullOrEmpty(text)) return false;
-        // As in advertised.listeners, and in the line that a broker prints when it is ready.
+        // A scheme is accepted because advertised.listeners and the broker's ready message contain one.
         var schemeEnd = text.IndexOf("://", StringComparison.Ordinal);
         if (schemeEnd >= 0) text = text[(schemeEnd + 3)..];
         if (text.All(char.IsAsciiDigit)) text = $"127.0.0.1:{text}";

@@ -5,7 +5,7 @@ using Akka.Actor;
 namespace ActorBroker.Client.Connections;
 
 /// <summary>Connects to the broker in this process by its gateway, and to the other brokers of its cluster over TCP.</summary>
-/// <param name="user">The broker gives the client the rights of this user; null: it is anonymous.</param>
+/// <param name="user">The user whose rights the broker gives the client, or null for an anonymous client.</param>
 /// <param name="address">The address of the user, if it is not this process.</param>
 internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOthers, string? user = null, string? address = null)
 {
@@ -20,20 +20,20 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
     private IActorRef _gateway = firstGateway;
     private HostAndPort _inMetadata = Address;
 
-    /// <summary>Asks the gateway for a connection. Answered by <see cref="Opened"/> or <see cref="Refused"/>.</summary>
+    /// <summary>Asks the gateway for a connection. The reply is <see cref="Opened"/> or <see cref="Refused"/>.</summary>
     /// <param name="Stream">The broker's end of the connection.</param>
-    /// <param name="User">The user that the client acts for; null: it is anonymous.</param>
-    /// <param name="Address">The address of this user without the port; null: it is this process.</param>
+    /// <param name="User">The user that the client acts for, or null for an anonymous client.</param>
+    /// <param name="Address">The address of this user without the port, or null for this process.</param>
     public sealed record Open(DuplexStream Stream, string? User = null, string? Address = null) : INoSerializationVerificationNeeded;
 
     /// <summary>The broker serves the connection.</summary>
-    /// <param name="Host">With <paramref name="Port"/>: how the broker names itself in Metadata responses on this connection.</param>
+    /// <param name="Host">The host that, with <paramref name="Port"/>, names this broker in Metadata responses on this connection.</param>
     public sealed record Opened(string Host, int Port) : INoSerializationVerificationNeeded;
 
     /// <param name="Reason">A sentence for the client's error.</param>
     public sealed record Refused(string Reason) : INoSerializationVerificationNeeded;
 
-    /// <summary>The broker has a new actor system. Clients of its old gateway use the new one from now on.</summary>
+    /// <summary>Redirects the clients of an old gateway to the gateway of the broker's new actor system.</summary>
     public static void Replace(IActorRef old, IActorRef gateway)
     {
         if (!old.IsNobody()) Successors.AddOrUpdate(old, gateway);
@@ -71,7 +71,7 @@ internal sealed class InProcessConnector(IActorRef firstGateway, Connect toOther
         }
         catch // The caller gets the exception, and no connection.
         {
-            client.Dispose(); // The gateway may serve the other end.
+            client.Dispose(); // The gateway may already serve the other end.
             throw;
         }
     }

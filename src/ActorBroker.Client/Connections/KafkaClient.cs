@@ -14,7 +14,7 @@ internal enum Purpose
     Produce,
 }
 
-/// <summary>Metadata of a cluster, and connections to its brokers.</summary>
+/// <summary>The metadata of a cluster, and the connections to its brokers.</summary>
 internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposable
 {
     private readonly Lock _lock = new();
@@ -33,15 +33,15 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
     /// <summary>The result of the last <see cref="RefreshAsync(IReadOnlyCollection{string}?, CancellationToken, bool)"/>.</summary>
     public ClusterMetadata Metadata => Volatile.Read(ref _metadata);
 
-    /// <summary>Why no broker has answered at the last attempt; null: one did.</summary>
+    /// <summary>The error of the last attempt to reach any broker, or null if a broker answered.</summary>
     public NoBrokerException? Outage => Volatile.Read(ref _outage);
 
-    /// <summary>A broker has announced other leaders, topics or brokers. Called on the thread of a connection, so it must not block. Only
-    /// in the broker's process.</summary>
+    /// <summary>Occurs when a broker in this process announces changed leaders, topics or brokers. Handlers run on the thread of a
+    /// connection, so they must not block.</summary>
     public event Action? MetadataChanged;
 
     /// <summary>Requests metadata of topics from any broker and updates <see cref="Metadata"/>.</summary>
-    /// <param name="topics">Null: all.</param>
+    /// <param name="topics">The topics, or null for all topics.</param>
     public Task<ClusterMetadata> RefreshAsync(
         IReadOnlyCollection<string>? topics, CancellationToken cancellation, bool allowAutoTopicCreation = false) =>
         RefreshAsync(topics?.Select(t => new MetadataRequest.Topic(t)).ToArray(), allowAutoTopicCreation, cancellation);
@@ -62,7 +62,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
             },
             cancellation);
         KafkaException.ThrowIfError(response.ErrorCode);
-        lock (_lock) // Another response at the same time may have other topics.
+        lock (_lock) // A concurrent response may contain other topics, which must not be lost.
         {
             var metadata = new ClusterMetadata(response, older: topics is null ? null : Metadata);
             Volatile.Write(ref _metadata, metadata);
@@ -70,7 +70,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
         }
     }
 
-    /// <summary>A connection to the broker with the fewest requests: of the metadata, else of the bootstrap servers.</summary>
+    /// <summary>Returns a connection to the least loaded broker. On a tie, brokers of the metadata precede the bootstrap servers.</summary>
     /// <exception cref="NoBrokerException">No broker answers.</exception>
     public async Task<BrokerConnection> AnyAsync(CancellationToken cancellation)
     {
@@ -88,7 +88,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
             {
                 failed.Add(e);
             }
-            // This client may use only some of the brokers. Those of an earlier release can't act for a user.
+            // This client may be able to use only some brokers. For example, brokers of an earlier release can't act for a user.
             catch (KafkaException e)
                 when (e.Code == ErrorCode.SecurityDisabled || (e.Code == ErrorCode.UnsupportedVersion && Options.ActsFor is not null))
             {
@@ -100,7 +100,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
         throw error;
     }
 
-    /// <exception cref="KafkaException"><see cref="ErrorCode.BrokerNotAvailable"/>: the metadata does not contain this broker.</exception>
+    /// <exception cref="KafkaException">The metadata do not contain this broker (<see cref="ErrorCode.BrokerNotAvailable"/>).</exception>
     public Task<BrokerConnection> BrokerAsync(BrokerId broker, Purpose purpose, CancellationToken cancellation) =>
         Metadata.AddressOf(broker) is { } address
             ? ConnectionAsync(address, purpose, cancellation)
@@ -112,7 +112,7 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
         var metadata = await RefreshAsync([], cancellation);
         if (metadata.Response.ControllerId.IsNone)
             throw new KafkaException(ErrorCode.BrokerNotAvailable, "The cluster has no controller at the moment");
-        // Each broker forwards to the controller, and answers when it has the change itself. So the next command to this broker finds it.
+        // Any broker forwards to the controller and answers after it has applied the change, so the next command to that broker sees it.
         return await AnyAsync(cancellation);
     }
 
@@ -134,9 +134,9 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
     private static bool HasFailed(Task<BrokerConnection> connecting) =>
         connecting.IsCompleted && (!connecting.IsCompletedSuccessfully || connecting.Result.IsBroken);
 
-    /// <summary>Brokers are ordered by the number of requests that they have not answered; a fetch waits on purpose and does not count. A
-    /// broker without a connection comes after the idle ones. Brokers whose connection has failed come last, and take turns, because a
-    /// broker that is cut off from its cluster accepts each new connection and closes it at the request for metadata.</summary>
+    /// <summary>Ranks a broker by its unanswered requests. A fetch waits on purpose and does not count. A broker without a connection comes
+    /// after the idle brokers. Brokers whose connection has failed come last and take turns, because a broker that is partitioned from its
+    /// cluster accepts each new connection and closes it at the metadata request.</summary>
     private (long FailedAttempt, int Load) RankOf(HostAndPort address)
     {
         lock (_lock)

@@ -3,10 +3,11 @@ namespace ActorBroker.Client.Connections;
 /// <summary>Retries with exponential backoff.</summary>
 internal static class Retry
 {
-    /// <summary>A broker that stops closes a connection once. A person should not wait longer for the reason.</summary>
+    /// <summary>A command fails after this many connections were closed at their first request. A stopping broker closes only one, and a
+    /// person should not wait longer for the reason.</summary>
     private const int MaxFirstRequestsOfCommand = 3;
 
-    /// <summary>Broken connections, timeouts, and errors that Kafka calls retriable.</summary>
+    /// <summary>Whether the error is a broken connection, a timeout, or an error that Kafka calls retriable.</summary>
     public static bool IsRetriable(Exception error) =>
         error is IOException and not NoBrokerException { IsRetriable: false } or TimeoutException or KafkaException { IsRetriable: true };
 

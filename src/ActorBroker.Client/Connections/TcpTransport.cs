@@ -18,7 +18,7 @@ internal sealed class TcpTransport(Socket socket) : DuplexStream
             await socket.ConnectAsync(address.Host, address.Port, cancellation);
             return new TcpTransport(socket);
         }
-        catch (Exception e) // Also after a cancellation, no other code can close the socket.
+        catch (Exception e) // No other code can close the socket, so it is closed here even after a cancellation.
         {
             socket.Dispose();
             if (e is SocketException) throw new IOException(e.Message, e);

@@ -6,7 +6,7 @@ namespace ActorBroker.Client.Connections;
 /// <summary>An encrypted connection over TCP.</summary>
 internal sealed class TlsTransport(Socket socket, Stream stream) : DuplexStream
 {
-    /// <summary>Returns how to connect over TCP, with or without TLS.</summary>
+    /// <summary>Returns the function that connects over TCP, with or without TLS.</summary>
     /// <inheritdoc cref="ClientTls.From" path="/exception"/>
     public static Connect ConnectorOf(ClientSettings settings) => ClientTls.From(settings) is { } tls
         ? (address, cancellation) => ConnectAsync(address, tls, cancellation)
@@ -51,7 +51,7 @@ internal sealed class TlsTransport(Socket socket, Stream stream) : DuplexStream
             return new TlsTransport(
                 socket, await tls.EncryptAsync(new NetworkStream(socket, ownsSocket: false), address.Host, cancellation));
         }
-        catch (Exception e) // Also after a cancellation, no other code can close the socket.
+        catch (Exception e) // No other code can close the socket, so it is closed here even after a cancellation.
         {
             socket.Dispose();
             if (e is SocketException) throw new IOException(e.Message, e);

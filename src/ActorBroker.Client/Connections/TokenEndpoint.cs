@@ -8,10 +8,11 @@ using ActorBroker.Protocol.Sasl;
 
 namespace ActorBroker.Client.Connections;
 
-/// <summary>Gets tokens from an identity provider by the program's own id and secret (client credentials, RFC 6749 section 4.4).</summary>
+/// <summary>Requests tokens from an identity provider with the program's id and secret (client credentials, RFC 6749 section
+/// 4.4).</summary>
 internal sealed class TokenEndpoint(Uri url, string id, string secret, string? scope, TimeProvider time)
 {
-    /// <summary>A token is used for this part of its lifetime, as Kafka's clients do.</summary>
+    /// <summary>The client uses a token for this fraction of its lifetime, as Kafka's clients do.</summary>
     private const double UsedPart = 0.8;
 
     private static readonly HttpClient Http = new() { MaxResponseContentBufferSize = 1 << 20 };
@@ -71,7 +72,7 @@ internal sealed class TokenEndpoint(Uri url, string id, string secret, string? s
         response.EnsureSuccessStatusCode();
         using var answer = JsonDocument.Parse(text);
         var token = answer.RootElement.TryGetProperty("access_token", out var value) ? value.GetString() : null;
-        var lifetime = answer.RootElement.TryGetProperty("expires_in", out var expires) // A number, but some providers send text.
+        var lifetime = answer.RootElement.TryGetProperty("expires_in", out var expires) // This is a number, but some providers send text.
             && double.TryParse(expires.ToString(), CultureInfo.InvariantCulture, out var seconds)
                 ? TimeSpan.FromSeconds(seconds)
                 : TimeSpan.Zero;

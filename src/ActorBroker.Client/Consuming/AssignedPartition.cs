@@ -4,14 +4,12 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>
-/// A partition of a consumer, with its fetched records and three offsets: the next one to fetch, the next one for the application, and the
-/// end of the records that the application has finished.
-/// </summary>
-/// <remarks>Committable ≤ Position ≤ Next. Guarded by the lock of <see cref="ConsumerPartitions"/>.</remarks>
+/// <summary>A partition of a consumer, with its fetched records and three offsets: the next to fetch, the next to deliver, and the end of
+/// the records that the application has finished.</summary>
+/// <remarks>The invariant is Committable ≤ Position ≤ Next. The lock of <see cref="ConsumerPartitions"/> guards all state.</remarks>
 internal sealed class AssignedPartition(TopicPartition id)
 {
-    /// <summary>The application may be reading the first of them.</summary>
+    /// <summary>The fetched records in offset order. The application may be reading the first entry.</summary>
     private readonly Queue<FetchedRecords> _fetched = new();
 
     /// <summary>The leader epochs of the fetched records from the committable offset on, each with its first offset.</summary>
@@ -25,17 +23,16 @@ internal sealed class AssignedPartition(TopicPartition id)
 
     public TopicPartition Id { get; } = id;
 
-    /// <summary>The id by which the group has assigned the topic; none: only its name is known.</summary>
+    /// <summary>The id by which the group has assigned the topic, or None if only its name is known.</summary>
     public TopicId TopicId { get; init; }
 
-    /// <summary>The offset of the next fetch. None: it must be looked up, see <see cref="WasOutOfRange"/>.</summary>
+    /// <summary>The offset of the next fetch, or None if it must be looked up (see <see cref="WasOutOfRange"/>).</summary>
     public Offset Next { get; private set; } = Offset.None;
 
-    /// <summary>The leader epoch of the last fetched record, by which the leader finds out whether the log was truncated since
-    /// (KIP-320).</summary>
+    /// <summary>The leader epoch of the last fetched record, which lets the leader detect a truncation (KIP-320).</summary>
     public Epoch LastEpoch => _epochs.Count == 0 ? Epoch.None : _epochs[^1].Epoch;
 
-    /// <summary>The last position was outside of the log, so the committed offset does not help either.</summary>
+    /// <summary>Whether the last position was outside the log. The lookup then ignores the committed offset.</summary>
     public bool WasOutOfRange { get; private set; }
 
     public bool IsPaused { get; private set; }
@@ -49,21 +46,21 @@ internal sealed class AssignedPartition(TopicPartition id)
     /// <summary>The leader is unknown until the metadata are requested again.</summary>
     public bool IsStale { get; set; }
 
-    /// <summary>What the application gets instead of records. Nothing is fetched until then.</summary>
+    /// <summary>The error that the application gets instead of records. Nothing is fetched until the application has received it.</summary>
     public Exception? Error { get; set; }
 
-    /// <summary>Fetched records that the application has not begun to read.</summary>
+    /// <summary>The size of the fetched records that the application has not begun to read.</summary>
     public long WaitingBytes { get; private set; }
 
     /// <summary>The end of the readable records at the last fetch: the high watermark, or with read_committed the last stable
     /// offset.</summary>
     public Offset End { get; private set; } = Offset.None;
 
-    /// <summary>The last commit of this consumer, or the offset at which it started. None: there was no commit since the position was
-    /// set.</summary>
+    /// <summary>The last commit of this consumer, or the offset at which it started. It is None after a seek, until the next
+    /// commit.</summary>
     public Offset Committed { get; set; } = Offset.None;
 
-    /// <summary>Set while the application finishes records in any order.</summary>
+    /// <summary>The tracker while the application finishes records in any order, otherwise null.</summary>
     public OffsetTracker? Tracker { get; private set; }
 
     /// <summary>The offset after the last record that the application has received.</summary>
@@ -74,7 +71,7 @@ internal sealed class AssignedPartition(TopicPartition id)
 
     private Offset Finished => _fetched.TryPeek(out var reading) ? reading.Finished : _finished;
 
-    /// <summary>The number of records that the application has not received; null: unknown.</summary>
+    /// <summary>The number of records that the application has not received, or null if it is unknown.</summary>
     public long? Lag => End.IsNone || Position.IsNone ? null : Math.Max(0, End - Position);
 
     public bool IsReadable => !IsPaused && !IsRevoking && !IsStarting && _fetched.Count > 0;
@@ -84,11 +81,12 @@ internal sealed class AssignedPartition(TopicPartition id)
     /// <summary>The application has received records that it must finish before another member may get the partition.</summary>
     public bool HasUnfinished => Tracker is { } tracker && tracker.Unfinished > _dropped;
 
-    /// <param name="maxWaitingBytes">With so much in memory, the partition is not fetched.</param>
+    /// <param name="maxWaitingBytes">The partition is not fetched while this many bytes wait in memory.</param>
     public bool IsFetchable(long maxWaitingBytes) =>
         !Next.IsNone && Error is null && !IsPaused && !IsRevoking && !IsStarting && !IsStale && WaitingBytes < maxWaitingBytes;
 
-    /// <summary>The leader epoch of the last record before an offset, from the committable one on; none: it is unknown.</summary>
+    /// <summary>Returns the leader epoch of the last record before an offset, or None. Epochs are known from the committable offset
+    /// on.</summary>
     public Epoch EpochBefore(Offset offset)
     {
         for (var i = _epochs.Count - 1; i >= 0; i--)
@@ -96,7 +94,7 @@ internal sealed class AssignedPartition(TopicPartition id)
         return Epoch.None;
     }
 
-    /// <summary>Sets the position; none: it is looked up.</summary>
+    /// <summary>Sets the position. None means that the position must be looked up.</summary>
     public void Seek(Offset offset)
     {
         FetchFrom(offset);
@@ -116,7 +114,7 @@ internal sealed class AssignedPartition(TopicPartition id)
         StopReader();
     }
 
-    /// <summary>The application begins to read the first records, or continues.</summary>
+    /// <summary>Returns the oldest fetched records, which the application begins or continues to read.</summary>
     public FetchedRecords Read()
     {
         var records = _fetched.Peek();
@@ -125,28 +123,28 @@ internal sealed class AssignedPartition(TopicPartition id)
         return records;
     }
 
-    /// <summary>The application has received all of these records.</summary>
+    /// <summary>Removes fetched records that the application has received completely.</summary>
     public void Remove(FetchedRecords records)
     {
-        if (!_fetched.TryPeek(out var first) || first != records) return; // The position has changed.
+        if (!_fetched.TryPeek(out var first) || first != records) return; // A seek has dropped these records.
         _fetched.Dequeue();
         _position = records.Accepted;
         _finished = records.Finished;
         Tracker?.SkipTo(_position);
-        if (records.IsDamaged) FetchFrom(_position); // Another replica, or the next response, may have them undamaged.
+        if (records.IsDamaged) FetchFrom(_position); // Another replica or the next response may be intact.
     }
 
-    /// <summary>The application has received a record, and will say when it has finished it.</summary>
-    /// <param name="from">If the position has changed since they were fetched, the record does not count for it.</param>
-    /// <param name="record">Its offset.</param>
+    /// <summary>Tracks a record that the application has received and will finish later.</summary>
+    /// <param name="from">The fetched records that contain the record. If a seek has dropped them, the record is not tracked.</param>
+    /// <param name="record">The offset of the record.</param>
     public void Track(FetchedRecords from, Offset record)
     {
         if (_fetched.TryPeek(out var reading) && reading == from) (Tracker ??= new(Finished)).Receive(record);
     }
 
     /// <summary>The application is about to process a record that it has received before.</summary>
-    /// <param name="closesGaps">A revocation does not drop the record, but waits until it is finished.</param>
-    /// <returns><c>false</c>: the record belongs to another member.</returns>
+    /// <param name="closesGaps">True if a revocation must wait until the record is finished, instead of dropping it.</param>
+    /// <returns>False if the record belongs to another member.</returns>
     public bool Begin(bool closesGaps)
     {
         _steps++;
@@ -155,7 +153,7 @@ internal sealed class AssignedPartition(TopicPartition id)
         return false;
     }
 
-    /// <summary>The application no longer finishes records in any order. It gets those again that are not finished.</summary>
+    /// <summary>Ends the tracking and seeks back to the first unfinished record.</summary>
     public void EndTracking()
     {
         if (Tracker is not { } tracker) return;
@@ -164,8 +162,8 @@ internal sealed class AssignedPartition(TopicPartition id)
         Committed = committed;
     }
 
-    /// <summary>The application has finished a record that it tracks.</summary>
-    /// <returns><c>false</c>: it was not received since the position was set.</returns>
+    /// <summary>Marks a tracked record as finished.</summary>
+    /// <returns>False if the record was not received since the last seek.</returns>
     public bool Finish(Offset record)
     {
         if (Tracker?.Finish(record) != true) return false;
@@ -173,8 +171,8 @@ internal sealed class AssignedPartition(TopicPartition id)
         return true;
     }
 
-    /// <summary>The time since the application last went on.</summary>
-    /// <param name="hasRecords">It has records that it has not finished.</param>
+    /// <summary>Returns the time since the application last made progress.</summary>
+    /// <param name="hasRecords">Whether the application has unfinished records.</param>
     public TimeSpan StuckFor(bool hasRecords, TimeProvider time)
     {
         var progress = (Position, Committable, _steps);
@@ -258,10 +256,9 @@ internal enum FetchResult
     /// <summary>The broker no longer leads the partition, or can't serve it now.</summary>
     Stale,
 
-    /// <summary>The log no longer has, or does not have yet, the offset.</summary>
+    /// <summary>The offset is before the start or after the end of the log.</summary>
     OutOfRange,
 
-    /// <summary>A leader without the last records was elected, so these are lost. The consumer continues at the end of what both logs
-    /// have.</summary>
+    /// <summary>A leader without the last records was elected, so they are lost. The consumer continues where the logs diverge.</summary>
     Truncated,
 }

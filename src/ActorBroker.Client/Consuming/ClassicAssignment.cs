@@ -61,7 +61,7 @@ internal sealed class ClassicAssignment(KafkaClient client, Subscription subscri
         return topics.FindAll(topic => _pattern?.IsMatch(topic.Name) != false);
     }
 
-    /// <param name="names">Null stands for all topics but the internal ones.</param>
+    /// <param name="names">The topics to find, or null for all topics except the internal topics.</param>
     private async Task<List<AssignableTopic>> FindAsync(IReadOnlyCollection<string>? names, CancellationToken cancellation) =>
     [
         .. (await client.RefreshAsync(names, cancellation)).Response.Topics

@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>A member of a group by the classic protocol, which is the only one of brokers before Kafka 4.0. In each rebalance the member
-/// releases all its partitions, joins again, and gets its new ones.</summary>
+/// <summary>A member of a group with the classic protocol, the only protocol of brokers before Kafka 4.0. In each rebalance the member
+/// releases all its partitions, joins again, and receives its new assignment.</summary>
 internal sealed class ClassicGroupMembership : IGroupMembership
 {
     private const int NoGeneration = -1;
@@ -24,7 +24,7 @@ internal sealed class ClassicGroupMembership : IGroupMembership
     private readonly Signal _stepIsDue = new();
     private readonly Signal _reads = new();
     private readonly Task _running;
-    private Task _changing = Task.CompletedTask; // The consumer starts or releases its partitions, while the member sends heartbeats.
+    private Task _changing = Task.CompletedTask; // This task starts or releases partitions while the member sends heartbeats.
     private volatile string _id = "";
     private volatile int _generation = NoGeneration;
     private bool _mustJoin = true;

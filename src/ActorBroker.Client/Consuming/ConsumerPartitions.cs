@@ -5,32 +5,32 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>The partitions that a consumer reads. Any thread may use it; one at a time reads records.</summary>
+/// <summary>The partitions that a consumer reads. Any thread may use this class, but only one at a time may read records.</summary>
 /// <remarks>The locks are held for microseconds and never while a record is decoded.</remarks>
 internal sealed class ConsumerPartitions(ConsumerOptions options)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<TopicPartition, AssignedPartition> _partitions = [];
 
-    /// <summary>Sorted by topic, so that a request names each topic once.</summary>
+    /// <summary>The partitions sorted by topic, so that a request names each topic once.</summary>
     private AssignedPartition[] _sorted = [];
 
-    /// <summary>The place in <see cref="_sorted"/> of the partition that the application reads.</summary>
+    /// <summary>The index in <see cref="_sorted"/> of the partition that the application reads.</summary>
     private int _turn;
 
-    /// <summary>The records from which the application has received some that it may not have finished.</summary>
+    /// <summary>The fetched records that the application is reading and may not have finished.</summary>
     private FetchedRecords? _reading;
 
     private Exception? _error;
 
-    /// <summary>The record for which the member has left the group, if the application finishes records in any order.</summary>
+    /// <summary>The record that made the member leave the group, if the application finishes records in any order.</summary>
     private (TopicPartition Partition, Offset Offset)? _stuck;
 
-    /// <summary>When the application last asked for records, or there were none.</summary>
+    /// <summary>The last time at which the application asked for records, or none were waiting.</summary>
     private long _askedAt;
 
-    /// <summary>The application must first finish or drop the record for which the member has left the group. Otherwise it would get the
-    /// same record again.</summary>
+    /// <summary>Whether the member has left the group because of a record that is still open. The application must finish or drop that
+    /// record before the member rejoins, or it would receive the record again.</summary>
     public bool IsStuck
     {
         get
@@ -39,13 +39,13 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         }
     }
 
-    /// <summary>There may be something to fetch or to look up.</summary>
+    /// <summary>Signals that there may be something to fetch or to look up.</summary>
     public Signal FetchIsDue { get; } = new();
 
-    /// <summary>There may be records or an error.</summary>
+    /// <summary>Signals that there may be records or an error.</summary>
     public Signal IsReadable { get; } = new();
 
-    /// <summary>The application may have finished all records of a partition.</summary>
+    /// <summary>Signals that the application may have finished all records of a partition.</summary>
     public Signal RecordsAreFinished { get; } = new();
 
     public TopicPartition[] All
@@ -56,7 +56,7 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         }
     }
 
-    /// <param name="areStarting">The caller then calls <see cref="Start"/>.</param>
+    /// <param name="areStarting">True if the partitions must not be fetched until the caller calls <see cref="Start"/>.</param>
     public void Add(IEnumerable<TopicPartition> added, bool areStarting = false, Dictionary<string, TopicId>? topicIds = null)
     {
         lock (_lock)
@@ -86,7 +86,7 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
             Sort();
         }
         RecordsAreFinished.Set();
-        IsReadable.Set(); // A loop that waits for records asks again. Without that, a member that has left would not join again.
+        IsReadable.Set(); // This wakes a waiting loop, whose next read makes a member that has left join again.
     }
 
     /// <exception cref="InvalidOperationException">The consumer does not read this partition.</exception>
@@ -95,7 +95,6 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         lock (_lock) return value(Find(partition));
     }
 
-    /// <summary>Changes a partition.</summary>
     /// <exception cref="InvalidOperationException">The consumer does not read this partition.</exception>
     public void Change(TopicPartition partition, Action<AssignedPartition> change)
     {
@@ -104,7 +103,7 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         IsReadable.Set();
     }
 
-    /// <summary>The offsets that a function returns for the partitions. None is left out.</summary>
+    /// <summary>Returns the offset that a function selects for each partition. Partitions with None are left out.</summary>
     public Dictionary<TopicPartition, Offset> Offsets(Func<AssignedPartition, Offset> offsetOf)
     {
         var offsets = new Dictionary<TopicPartition, Offset>();
@@ -114,14 +113,14 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         return offsets;
     }
 
-    /// <summary>The leader epoch of the last record before an offset; none: it is unknown.</summary>
+    /// <summary>Returns the leader epoch of the last record before an offset, or None if it is unknown.</summary>
     public Epoch EpochBefore(TopicPartition partition, Offset offset)
     {
         lock (_lock) return _partitions.TryGetValue(partition, out var found) ? found.EpochBefore(offset) : Epoch.None;
     }
 
-    /// <summary>The offsets were committed. If the application has set a position back since, they do not count, as it wants to read and
-    /// commit these records again.</summary>
+    /// <summary>Records a successful commit. An offset is ignored if the application has since moved the position back, because it then
+    /// wants to read and commit these records again.</summary>
     public void Committed(IReadOnlyDictionary<TopicPartition, Offset> offsets)
     {
         lock (_lock)
@@ -129,8 +128,8 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
                 if (_partitions.TryGetValue(partition, out var found) && offset <= found.Next) found.Committed = offset;
     }
 
-    /// <summary>The next records for the application. It has received all earlier ones.</summary>
-    /// <returns><c>false</c>: there are none at the moment.</returns>
+    /// <summary>Returns the next records for the application, which has received all earlier records.</summary>
+    /// <returns>False if there are no records at the moment.</returns>
     /// <exception cref="Exception">The consumer or a partition can't be read. The next call tries again.</exception>
     public bool TryRead([NotNullWhen(true)] out FetchedRecords? records)
     {
@@ -167,22 +166,23 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         lock (_lock) EndRead();
     }
 
-    /// <summary>The application has received a record, and finishes it by <see cref="Finish"/>.</summary>
+    /// <summary>Tracks a record that the application has received and will pass to <see cref="Finish"/>.</summary>
     public void Track(FetchedRecords from, Offset record)
     {
         lock (_lock)
             if (_partitions.TryGetValue(from.Partition, out var found)) found.Track(from, record);
     }
 
-    /// <summary>Has the consumer kept the partition since then? Otherwise another member may have processed its records.</summary>
+    /// <summary>Whether the consumer has kept this assignment without a break. Otherwise another member may have processed its
+    /// records.</summary>
     public bool IsAssigned(AssignedPartition partition)
     {
         lock (_lock) return _partitions.GetValueOrDefault(partition.Id) == partition;
     }
 
     /// <summary>The application is about to process a record that it has received before.</summary>
-    /// <param name="closesGaps">A revocation does not drop the record, but waits until it is finished.</param>
-    /// <returns><c>false</c>: it must not process the record, because another member gets the partition.</returns>
+    /// <param name="closesGaps">True if a revocation must wait until the record is finished, instead of dropping it.</param>
+    /// <returns>False if the application must not process the record, because another member gets the partition.</returns>
     public bool Begin(TopicPartition partition, Offset record, bool closesGaps = false)
     {
         lock (_lock)
@@ -227,7 +227,7 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         RecordsAreFinished.Set();
     }
 
-    /// <summary>The application gets no further records of these partitions.</summary>
+    /// <summary>Stops the delivery of records of these partitions.</summary>
     public void Revoke(IEnumerable<TopicPartition> revoked)
     {
         lock (_lock)
@@ -235,16 +235,16 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
                 if (_partitions.TryGetValue(partition, out var found)) found.Revoke();
     }
 
-    /// <summary>Has the application records of a partition that it has not finished?</summary>
+    /// <summary>Whether the application has unfinished records of any of these partitions.</summary>
     public bool HasUnfinished(IEnumerable<TopicPartition> partitions)
     {
         lock (_lock)
             return partitions.Any(p => _partitions.TryGetValue(p, out var found) && HasUnfinished(found));
     }
 
-    /// <summary>Looks for an application that makes no progress for longer than <see cref="ConsumerOptions.MaxPollInterval"/>. Called with
-    /// each heartbeat.</summary>
-    /// <returns>What it does not do; null: it works.</returns>
+    /// <summary>Detects an application that makes no progress for longer than <see cref="ConsumerOptions.MaxPollInterval"/>. The member
+    /// calls it with each heartbeat.</summary>
+    /// <returns>What the application has failed to do, for the log, or null if it makes progress.</returns>
     public string? FindStuck(TimeProvider time)
     {
         lock (_lock)
@@ -260,20 +260,20 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         }
     }
 
-    /// <summary>Partitions whose position must be looked up.</summary>
-    /// <param name="areStarting">Only those for which the caller will call <see cref="Start"/>; otherwise the others.</param>
+    /// <summary>Returns the partitions whose position must be looked up.</summary>
+    /// <param name="areStarting">True selects the partitions that wait for <see cref="Start"/>, and false selects the others.</param>
     public List<AssignedPartition> WithoutPosition(bool areStarting = false)
     {
         lock (_lock) return [.. _sorted.Where(p => p.NeedsLookup && p.IsStarting == areStarting)];
     }
 
-    /// <summary>A lookup has found the position.</summary>
-    /// <param name="isCommitted">It is that of the last commit.</param>
+    /// <summary>Sets the position that a lookup has found.</summary>
+    /// <param name="isCommitted">Whether the position is the committed offset.</param>
     public void Found(AssignedPartition partition, Offset offset, bool isCommitted)
     {
         lock (_lock)
         {
-            if (!partition.NeedsLookup) return; // The application has set it meanwhile.
+            if (!partition.NeedsLookup) return; // The application has set the position meanwhile.
             partition.Seek(offset);
             if (isCommitted) partition.Committed = offset;
         }
@@ -294,8 +294,8 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         IsReadable.Set();
     }
 
-    /// <summary>What to fetch from each leader to which no request is in flight.</summary>
-    /// <param name="isStale">A partition has no leader in the metadata.</param>
+    /// <summary>Chooses the partitions to fetch from each leader that has no request in flight.</summary>
+    /// <param name="isStale">Whether a partition has no leader in the metadata, or its leader is outdated.</param>
     public Dictionary<BrokerId, FetchTargets> Plan(ClusterMetadata metadata, Func<BrokerId, bool> isBusy, out bool isStale)
     {
         var plan = new Dictionary<BrokerId, FetchTargets>();
@@ -304,7 +304,7 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         {
             long room = options.MaxBufferedBytes;
             foreach (var partition in _sorted)
-                if (!partition.IsPaused) room -= partition.WaitingBytes; // The others must not wait for the end of a pause.
+                if (!partition.IsPaused) room -= partition.WaitingBytes; // Paused partitions must not block the others.
             // All leaders may answer at once.
             var share = (int)Math.Clamp(room / Math.Max(1, metadata.Brokers.Count), 0, options.FetchMaxBytes);
             foreach (var partition in _sorted)
@@ -321,14 +321,14 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         return plan;
     }
 
-    /// <summary>The metadata are new.</summary>
+    /// <summary>Clears the stale marks after the metadata were refreshed.</summary>
     public void Refreshed()
     {
         lock (_lock)
             foreach (var partition in _sorted) partition.IsStale = false;
     }
 
-    /// <summary>A leader did not answer.</summary>
+    /// <summary>Marks the partitions as stale, because their leader did not answer.</summary>
     public void Failed(FetchTargets targets)
     {
         lock (_lock)

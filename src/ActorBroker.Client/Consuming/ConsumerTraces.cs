@@ -4,10 +4,10 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>Traces of records that are processed. They continue the trace whose context the producer has put into the headers.</summary>
+/// <summary>Traces the processing of records. Each span continues the trace whose context the producer put into the headers.</summary>
 internal static class ConsumerTraces
 {
-    /// <returns>Null: there is no listener. Otherwise the caller disposes it when the record is processed.</returns>
+    /// <returns>The activity, which the caller disposes after processing the record, or null if there is no listener.</returns>
     public static Activity? Start<T>(Record<T> record, string? group)
     {
         if (!ClientTelemetry.Activities.HasListeners()) return null;

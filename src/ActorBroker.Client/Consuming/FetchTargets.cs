@@ -5,21 +5,22 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>The partitions of one Fetch request with their offsets, sorted by topic.</summary>
-/// <param name="maxBytes">The limit of the response.</param>
+/// <param name="maxBytes">The size limit of the response.</param>
 internal sealed class FetchTargets(int maxBytes) : IEnumerable<AssignedPartition>
 {
     private readonly List<(AssignedPartition Partition, Offset From, Epoch LastEpoch)> _targets = [];
     private int _next;
 
-    /// <summary>The leader has partitions that are not fetched, because the application must first read their records.</summary>
+    /// <summary>Whether the leader has partitions that are not fetched, because the application must first read their buffered
+    /// records.</summary>
     public bool HasFull { get; set; }
 
     public int Count => _targets.Count;
 
     public void Add(AssignedPartition partition) => _targets.Add((partition, partition.Next, partition.LastEpoch));
 
-    /// <summary>Finds a partition of the response, which has the order of the request.</summary>
-    /// <returns>Null: the request did not have this partition.</returns>
+    /// <summary>Finds a partition of the response. The search is fastest if the response has the order of the request.</summary>
+    /// <returns>The partition and its fetch offset, or null if the request did not contain it.</returns>
     public (AssignedPartition Partition, Offset From)? Find(string topic, int partition)
     {
         for (var tried = 0; tried < _targets.Count; tried++)

@@ -11,7 +11,7 @@ namespace ActorBroker.Client.Consuming;
 /// stop the reader.</remarks>
 /// <param name="from">The offset of the request. The first batch may start before it.</param>
 /// <param name="end">The offset after the last batch.</param>
-/// <param name="aborted">With read_committed: the transactions whose records are skipped. Null: return all records.</param>
+/// <param name="aborted">The transactions whose records are skipped with read_committed, or null to return all records.</param>
 internal sealed class FetchedRecords(
     TopicPartition partition, Offset from, Offset end, ReadOnlyMemory<byte> bytes, FetchResponse.AbortedTransaction[]? aborted,
     int maxDecompressedBytes)
@@ -29,24 +29,24 @@ internal sealed class FetchedRecords(
 
     public TopicPartition Partition { get; } = partition;
 
-    /// <summary>The assignment for which they were fetched. If the consumer loses the partition and gets it again, that is another
-    /// one.</summary>
+    /// <summary>The assignment for which the records were fetched. A partition that is lost and assigned again has a new object.</summary>
     public AssignedPartition? Owner { get; init; }
 
     public Offset End { get; } = end;
 
     public int SizeBytes => bytes.Length;
 
-    /// <summary>The reader gets no further records: the partition is paused, its position has changed, or another member gets it.</summary>
+    /// <summary>Whether the reader must stop, because the partition is paused, its position has changed, or another member gets
+    /// it.</summary>
     public bool IsStopped { get => _isStopped; set => _isStopped = value; }
 
-    /// <summary>The reader has received these records.</summary>
+    /// <summary>Whether the reader has begun to read these records.</summary>
     public bool IsBegun { get; set; }
 
     /// <summary>The reader has seen all records.</summary>
     public bool IsAtEnd { get; private set; }
 
-    /// <summary>The reader has seen all records before damaged ones.</summary>
+    /// <summary>Whether the reader has reached damaged records.</summary>
     public bool IsDamaged { get; private set; }
 
     /// <summary>The offset after the records that the application has received.</summary>
@@ -55,18 +55,18 @@ internal sealed class FetchedRecords(
     /// <summary>The offset after the records that the application has finished.</summary>
     public Offset Finished => new(Volatile.Read(ref _finished));
 
-    /// <summary>Valid until the next call of <see cref="MoveNext"/>.</summary>
+    /// <summary>The current record, which is valid until the next call of <see cref="MoveNext"/>.</summary>
     public RecordView Current => _batch!.Current;
 
     public TimestampType TimestampType => _batch!.Header.Attributes.TimestampType;
 
     public CompressionCodec Codec => _batch!.Header.Attributes.Codec;
 
-    /// <summary>The newest timestamp of the last batch, also if its records are damaged.</summary>
+    /// <summary>The newest timestamp of the last batch, even if its records are damaged.</summary>
     public long MaxTimestampMs => _header.MaxTimestampMs;
 
-    /// <summary>Moves to the next record. If the current one was not accepted, it stays there.</summary>
-    /// <returns><c>false</c>: there are no more records, or the reader must stop.</returns>
+    /// <summary>Moves to the next record, or stays at the current record if it was not accepted.</summary>
+    /// <returns>False if there are no more records, or the reader must stop.</returns>
     /// <exception cref="CorruptRecordException">The records are damaged.</exception>
     public bool MoveNext()
     {
@@ -89,8 +89,8 @@ internal sealed class FetchedRecords(
         }
     }
 
-    /// <summary>The application receives the current record.</summary>
-    /// <param name="record">Its offset.</param>
+    /// <summary>Marks the current record as received by the application.</summary>
+    /// <param name="record">The offset of the record.</param>
     public void Accept(Offset record)
     {
         _isPending = false;
@@ -104,7 +104,7 @@ internal sealed class FetchedRecords(
     /// <summary>The application has finished all records that it has received.</summary>
     public void Finish() => Volatile.Write(ref _finished, _accepted);
 
-    /// <summary>Only the reader may call it.</summary>
+    /// <summary>Releases the current batch. Only the reader may call this method.</summary>
     public void Dispose() => _batch?.Dispose();
 
     private void SkipTo(Offset offset)
@@ -139,13 +139,13 @@ internal sealed class FetchedRecords(
     }
 }
 
-/// <summary>Finds the batches of aborted transactions (KIP-98). Must see all batches in order.</summary>
+/// <summary>Finds the batches of aborted transactions (KIP-98). The caller must pass all batches in order.</summary>
 internal sealed class AbortedTransactions(FetchResponse.AbortedTransaction[]? aborted)
 {
     private readonly Queue<FetchResponse.AbortedTransaction> _ahead = new((aborted ?? []).OrderBy(a => a.FirstOffset));
     private readonly HashSet<long> _open = [];
 
-    /// <summary>Has the batch no records for the application?</summary>
+    /// <summary>Whether the application must not see the batch, because it is aborted or a control batch.</summary>
     public bool Hides(RecordCursor batch)
     {
         while (_ahead.TryPeek(out var next) && next.FirstOffset <= batch.Header.LastOffset)

@@ -71,7 +71,7 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
                 _fetches[leader] = fetch.Task;
                 _ = FetchAsync(leader, targets, fetch, stop);
             }
-        // The others are looked up when new metadata name their leader. Until then, each lookup would end at once without a position.
+        // A partition without a leader waits for new metadata, because its lookup would end at once without a position.
         if (_lookingUp.IsCompleted && partitions.WithoutPosition().FindAll(HasLeader) is { Count: > 0 } unknown)
             _lookingUp = LookUpAsync(unknown, stop);
         if (!_refreshing.IsCompleted) return;
@@ -138,7 +138,7 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
             }
             catch (Exception e) when (Retry.IsRetriable(e))
             {
-                Log.LookupFailed(_log, e.Message); // The next attempt follows at once: this one has lasted for default.api.timeout.ms.
+                Log.LookupFailed(_log, e.Message); // The retry needs no backoff, because this attempt lasted for default.api.timeout.ms.
             }
         });
         partitions.FetchIsDue.Set();
@@ -178,7 +178,7 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
         }
         catch (Exception e)
         {
-            partitions.Failed(e); // The application's loop throws it.
+            partitions.Failed(e); // The application's loop throws the error.
             await Task.Delay(client.Options.MaxRetryBackoff, _time);
         }
     }

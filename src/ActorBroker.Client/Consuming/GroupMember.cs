@@ -4,17 +4,16 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>What a consumer subscribes to.</summary>
-/// <param name="Topics">Names of topics; may be empty.</param>
-/// <param name="Pattern">An expression for whole topic names in the syntax of RE2, which the broker evaluates; null: none.</param>
+/// <param name="Topics">The names of the topics. The list may be empty.</param>
+/// <param name="Pattern">An RE2 expression for whole topic names, or null. The broker evaluates it, except with the classic
+/// protocol.</param>
 internal sealed record Subscription(IReadOnlyCollection<string> Topics, string? Pattern);
 
-/// <summary>
-/// A member of a group by the consumer protocol (KIP-848): the broker assigns partitions, and the member reaches its assignment in steps
-/// that the heartbeats report. First it releases partitions, then it gets those that other members have released.
-/// </summary>
-/// <remarks>No clock and no sending here. The member reads only <see cref="Owned"/> partitions. It joins in epoch 0, and owns nothing
-/// then.</remarks>
-/// <param name="id">Chosen by the member, for its whole life (KIP-1082).</param>
+/// <summary>A member of a group with the consumer protocol (KIP-848). The broker assigns partitions, and the member reaches its assignment
+/// in steps that its heartbeats report. It first releases partitions, and then gets those that other members have released.</summary>
+/// <remarks>This class has no clock and sends nothing. The member reads only <see cref="Owned"/> partitions. It joins in epoch 0, and owns
+/// nothing then.</remarks>
+/// <param name="id">The member id, which the member chooses and keeps for its whole life (KIP-1082).</param>
 internal sealed class GroupMember(string groupId, string id, ConsumerOptions options, Subscription subscription)
 {
     private const int LeavingEpoch = -1;
@@ -28,7 +27,7 @@ internal sealed class GroupMember(string groupId, string id, ConsumerOptions opt
 
     public string Id { get; } = id;
 
-    /// <summary>The generation for commits; 0: the member is not in the group.</summary>
+    /// <summary>The member epoch for commits, or 0 if the member is not in the group.</summary>
     public int Epoch { get; private set; }
 
     /// <summary>The broker may have received a heartbeat, whether its answer has arrived or not.</summary>
@@ -46,7 +45,7 @@ internal sealed class GroupMember(string groupId, string id, ConsumerOptions opt
     /// <summary>The broker waits for the next heartbeat.</summary>
     public bool IsHeartbeatDue => Epoch == 0 || _sendsOwned;
 
-    /// <summary>The next heartbeat. It has only what the broker does not know.</summary>
+    /// <summary>Builds the next heartbeat, which contains only the fields that the broker does not know.</summary>
     public ConsumerGroupHeartbeatRequest Heartbeat()
     {
         var request = new ConsumerGroupHeartbeatRequest

@@ -5,21 +5,20 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>What a consumer does when the group changes its partitions. One call at a time; the member sends heartbeats
-/// meanwhile.</summary>
+/// <summary>The reactions of a consumer when the group changes its partitions. The member sends heartbeats during each call.</summary>
 internal interface IAssignmentListener
 {
-    /// <param name="topicIds">Null: the group assigns topics by their names.</param>
+    /// <param name="topicIds">The ids of the topics, or null if the group assigns topics by name.</param>
     Task AssignAsync(IReadOnlyCollection<TopicPartition> partitions, Dictionary<string, TopicId>? topicIds = null);
 
     /// <summary>Returns when the application has finished its records, and their offsets are committed.</summary>
     Task ReleaseAsync(IReadOnlyCollection<TopicPartition> partitions);
 
-    /// <summary>Other members may have the partitions already.</summary>
+    /// <summary>Drops all partitions without a commit, because other members may have them already.</summary>
     Task LoseAsync();
 }
 
-/// <summary>Keeps a consumer in its group by one of the two protocols. The disposal leaves the group.</summary>
+/// <summary>Keeps a consumer in its group with one of the two protocols. Disposing it leaves the group.</summary>
 internal interface IGroupMembership : IAsyncDisposable
 {
     Committer Committer { get; }
@@ -31,7 +30,7 @@ internal interface IGroupMembership : IAsyncDisposable
     void Reads();
 }
 
-/// <summary>Runs <see cref="GroupMember"/>: sends its heartbeats in the background, whether the application reads or not.</summary>
+/// <summary>Runs a <see cref="GroupMember"/> and sends its heartbeats in the background, whether the application reads or not.</summary>
 internal sealed class GroupMembership : IGroupMembership
 {
     private readonly GroupCoordinator _coordinator;
@@ -100,7 +99,7 @@ internal sealed class GroupMembership : IGroupMembership
         }
         catch (Exception e)
         {
-            _partitions.Failed(e); // The application's loop throws it.
+            _partitions.Failed(e); // The application's loop throws the error.
             _joined.TrySetException(e);
         }
     }
@@ -146,7 +145,7 @@ internal sealed class GroupMembership : IGroupMembership
         return TimeSpan.Zero;
     }
 
-    /// <summary>After a crash of a static member, its partitions are reserved until the old session ends.</summary>
+    /// <summary>Whether to retry, because a crashed static member keeps its instance id until its old session ends.</summary>
     private bool MayBeReleased(Exception error) =>
         error is KafkaException { Code: ErrorCode.UnreleasedInstanceId } && _client.Time.GetElapsedTime(_joinsSince) < _client.RetryTimeout;
 
@@ -217,14 +216,14 @@ internal sealed class GroupMembership : IGroupMembership
     {
         _member.Removed();
         Volatile.Write(ref _epoch, 0);
-        await _consumer.LoseAsync(); // Ends the wait for unfinished records.
+        await _consumer.LoseAsync(); // This call ends the wait for unfinished records.
         await _reconciling;
-        await _consumer.LoseAsync(); // The partitions that were being assigned.
+        await _consumer.LoseAsync(); // This call removes the partitions that were being assigned.
         _reconciling = Task.FromResult<List<TopicIdPartition>>([]);
         _joinsSince = _client.Time.GetTimestamp();
     }
 
-    /// <summary>Without this request, the other members would wait for the session's end.</summary>
+    /// <summary>Leaves the group, so that the other members need not wait for the end of the session.</summary>
     private async Task LeaveAsync()
     {
         using var limit = new CancellationTokenSource(_client.ConnectTimeout, _client.Time);

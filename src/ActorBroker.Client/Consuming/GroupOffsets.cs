@@ -16,9 +16,9 @@ internal static class GroupOffsets
     /// <summary>Later versions of OffsetFetch and OffsetCommit have topic ids.</summary>
     private const short LastVersionWithTopicNames = 9;
 
-    /// <param name="partitions">Null: all partitions.</param>
-    /// <param name="requireStable">Wait for the end of transactions that commit offsets, as a consumer must before it continues
-    /// there.</param>
+    /// <param name="partitions">The partitions, or null for all partitions.</param>
+    /// <param name="requireStable">True to wait for transactions that commit offsets, as a consumer must before it continues at these
+    /// offsets.</param>
     /// <returns>The committed offsets, without partitions that have none.</returns>
     public static async Task<Dictionary<TopicPartition, Offset>> FetchAsync(
         GroupCoordinator coordinator, IReadOnlyCollection<TopicPartition>? partitions, CancellationToken cancellation,
@@ -36,10 +36,11 @@ internal static class GroupOffsets
         return offsets;
     }
 
-    /// <param name="epochBefore">The leader epoch of the last record before an offset, by which the next owner of the partition finds out
-    /// whether the log was truncated (KIP-320). Null: unknown.</param>
-    /// <param name="topicIds">If it has all topics, an offset of a deleted topic can't become that of a new one with its name.</param>
-    /// <exception cref="KafkaException">The commit failed for some partitions. Has the first error.</exception>
+    /// <param name="epochBefore">Returns the leader epoch of the last record before an offset, which lets the next owner of the partition
+    /// detect a truncation (KIP-320). Null means that the epochs are unknown.</param>
+    /// <param name="topicIds">If this has the ids of all topics, the commit uses them, so that a re-created topic can't get an old
+    /// offset.</param>
+    /// <exception cref="KafkaException">The commit failed for some partitions. The exception has the first error.</exception>
     public static async Task CommitAsync(
         GroupCoordinator coordinator, Committer committer, IReadOnlyDictionary<TopicPartition, Offset> offsets,
         CancellationToken cancellation, Func<TopicPartition, Offset, Epoch>? epochBefore = null,
@@ -60,14 +61,14 @@ internal static class GroupOffsets
                         o.Key.Partition, o.Value, epochBefore?.Invoke(o.Key, o.Value) ?? Epoch.None, ""))],
                     isById ? topicIds![topic.Key] : TopicId.None))],
             },
-            // A topic that the group has assigned and no longer knows is deleted, so a retry would only delay the rebalance.
+            // An assigned topic whose id is unknown was deleted, so a retry would only delay the rebalance.
             answer => FirstError(answer) is not ErrorCode.UnknownTopicId and var error ? error : ErrorCode.None,
             cancellation, isById ? short.MaxValue : LastVersionWithTopicNames);
         KafkaException.ThrowIfError(FirstError(response), "A topic was deleted, so its offsets can't be committed");
     }
 
     /// <returns>The result for each partition.</returns>
-    /// <exception cref="KafkaException">There is no such group, or its members are no consumers.</exception>
+    /// <exception cref="KafkaException">There is no such group, or its members are not consumers.</exception>
     public static async Task<Dictionary<TopicPartition, ErrorCode>> DeleteAsync(
         GroupCoordinator coordinator, IReadOnlyCollection<TopicPartition> partitions, CancellationToken cancellation)
     {
@@ -85,7 +86,7 @@ internal static class GroupOffsets
         response.Groups[0].Topics.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).Prepend(response.Groups[0].ErrorCode)
             .FirstOrDefault(e => e != ErrorCode.None);
 
-    /// <summary>A deleted topic comes last, because the commit for the others may have to be repeated.</summary>
+    /// <summary>Returns the first error. That of a deleted topic comes last, because the commit for the others may need a retry.</summary>
     private static ErrorCode FirstError(OffsetCommitResponse response) =>
         response.Topics.SelectMany(t => t.Partitions).Select(p => p.ErrorCode).OrderBy(e => e == ErrorCode.UnknownTopicId)
             .FirstOrDefault(e => e != ErrorCode.None);

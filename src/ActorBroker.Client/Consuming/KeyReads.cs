@@ -27,7 +27,7 @@ internal static class KeyReads
         }, cancellation);
     }
 
-    /// <returns>Null: the topic has no key index, or the broker is Kafka or an older release.</returns>
+    /// <returns>The response, or null if the topic has no key index, or the broker is Kafka or an older release.</returns>
     /// <inheritdoc cref="ReadAsync" path="/exception"/>
     public static async Task<ReadKeyResponse?> TryReadAsync(KafkaClient client, ReadKeyRequest request, CancellationToken cancellation)
     {
@@ -41,7 +41,7 @@ internal static class KeyReads
         }
     }
 
-    /// <summary>Decodes the records of a response, as those of a fetch.</summary>
+    /// <summary>Decodes the records of a response like those of a fetch.</summary>
     public static FetchedRecords Open(ReadKeyRequest request, ReadKeyResponse response) => new(
         new(request.Topic, request.Partition), request.FromOffset, response.NextOffset, response.Records, aborted: null,
         MaxDecompressedBytes);

@@ -8,7 +8,7 @@ internal sealed class OffsetCommits(GroupCoordinator coordinator, ConsumerPartit
 {
     private readonly SemaphoreSlim _one = new(1, 1);
 
-    /// <param name="choose">Returns the offset to commit of a partition; none: do not commit it.</param>
+    /// <param name="choose">Returns the offset to commit for a partition, or None to skip the partition.</param>
     /// <exception cref="KafkaException">The coordinator refused the commit, for example because the group has removed the
     /// member.</exception>
     public async Task CommitAsync(Func<AssignedPartition, Offset> choose, CancellationToken cancellation)
@@ -25,7 +25,8 @@ internal sealed class OffsetCommits(GroupCoordinator coordinator, ConsumerPartit
             if (offsets.Count == 0) return;
             await SendAsync(
                 member => GroupOffsets.CommitAsync(coordinator, member, offsets, cancellation, partitions.EpochBefore, topicIds),
-                isOwner: () => !offsets.Keys.Except(partitions.All).Any(), // Another member may have a lost partition, and a later offset.
+                // The new owner of a lost partition may have committed a later offset.
+                isOwner: () => !offsets.Keys.Except(partitions.All).Any(),
                 cancellation);
             partitions.Committed(offsets);
         }
@@ -35,9 +36,9 @@ internal sealed class OffsetCommits(GroupCoordinator coordinator, ConsumerPartit
         }
     }
 
-    /// <summary>Commits offsets with a transaction, which has the results of their records.</summary>
-    /// <exception cref="KafkaException"><see cref="ErrorCode.StaleMemberEpoch"/>: another member may have processed these records
-    /// too.</exception>
+    /// <summary>Commits offsets as part of the transaction that contains the results of their records.</summary>
+    /// <exception cref="KafkaException">Another member may have processed these records too
+    /// (<see cref="ErrorCode.StaleMemberEpoch"/>).</exception>
     public async Task CommitAsync(
         Transaction transaction, IReadOnlyDictionary<AssignedPartition, Offset> ends, CancellationToken cancellation)
     {
@@ -46,12 +47,13 @@ internal sealed class OffsetCommits(GroupCoordinator coordinator, ConsumerPartit
         try
         {
             await SendAsync(
-                member => ends.Keys.All(partitions.IsAssigned) // After the epoch was read. A member that has joined again has a new one.
+                // This check must follow the read of the epoch, because a member that has joined again has a new epoch.
+                member => ends.Keys.All(partitions.IsAssigned)
                     ? transaction.CommitOffsetsAsync(coordinator, member, offsets, partitions.EpochBefore, cancellation)
                     : throw new KafkaException(ErrorCode.StaleMemberEpoch, "The records belong to another member of the group now"),
                 isOwner: () => ends.Keys.All(partitions.IsAssigned),
                 cancellation);
-            partitions.Committed(offsets); // So that no automatic commit sends them again.
+            partitions.Committed(offsets); // This keeps an automatic commit from sending the offsets again.
         }
         finally
         {

@@ -7,12 +7,12 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>Requests offsets by timestamp from the leaders of partitions (ListOffsets).</summary>
 internal static class OffsetQueries
 {
-    /// <summary>Special timestamps of ListOffsets: the log end offset and the log start offset.</summary>
+    /// <summary>The special timestamps by which ListOffsets asks for the log end offset and the log start offset.</summary>
     public const long Latest = -1;
     public const long Earliest = -2;
 
     /// <param name="wanted">A timestamp, <see cref="Latest"/> or <see cref="Earliest"/> for each partition.</param>
-    /// <returns>The offset of the first record with this timestamp or a later one; <see cref="Offset.None"/> if there is none.</returns>
+    /// <returns>The offset of the first record at or after the timestamp, or <see cref="Offset.None"/> if there is none.</returns>
     /// <exception cref="KafkaException">A partition does not exist, or has had no leader until the retries ended.</exception>
     public static async Task<Dictionary<TopicPartition, Offset>> ListAsync(
         KafkaClient client,

@@ -2,12 +2,10 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>
-/// The records of one partition that an application has received and finishes in any order. The offset to commit is the lowest one that is
-/// not finished, so a crash repeats records but never loses one.
-/// </summary>
-/// <remarks>Not thread-safe. It needs 8 bytes for each record from the lowest unfinished one on, so the caller limits how many records it
-/// receives ahead. No call allocates, except when the number of these records reaches a new maximum.</remarks>
+/// <summary>The records of one partition that an application has received and finishes in any order. The offset to commit is the lowest
+/// unfinished offset, so a crash repeats records but never loses any.</summary>
+/// <remarks>The class is not thread-safe. It needs 8 bytes for each record from the lowest unfinished record on, so the caller limits how
+/// many records it receives ahead. No call allocates, except when the number of these records reaches a new maximum.</remarks>
 /// <param name="start">The offset of the first record.</param>
 internal sealed class OffsetTracker(Offset start)
 {
@@ -18,7 +16,7 @@ internal sealed class OffsetTracker(Offset start)
     private int _count;
     private Offset _end = start;
 
-    /// <summary>The offset to commit: all records before it are finished. It never moves back.</summary>
+    /// <summary>The offset to commit. All records before it are finished, and it never moves back.</summary>
     public Offset Committable => _count == 0 ? _end : new(_ring[_first]);
 
     /// <summary>The number of received records that are not finished.</summary>
@@ -40,7 +38,7 @@ internal sealed class OffsetTracker(Offset start)
     public void SkipTo(Offset offset) => _end = Offset.Max(_end, offset);
 
     /// <summary>The application has finished a record.</summary>
-    /// <returns><c>false</c>: it was never received, or is already finished.</returns>
+    /// <returns>False if the record was never received, or is already finished.</returns>
     public bool Finish(Offset offset)
     {
         if (offset.IsNone || Find(offset.Value) is not { } index || _ring[index] < 0) return false;

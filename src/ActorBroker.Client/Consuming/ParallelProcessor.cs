@@ -7,7 +7,7 @@ namespace ActorBroker.Client.Consuming;
 internal sealed class ParallelProcessor<T>(
     Consumer<T> consumer, Func<Record<T>, CancellationToken, Task> handler, int concurrency, ProcessingOrder order, string? group)
 {
-    /// <summary>Records that wait in a lane, so that a slow key does not stop the other lanes at once.</summary>
+    /// <summary>The number of records that may wait in a lane, so that a slow key does not stop the other lanes at once.</summary>
     private const int MaxWaiting = 100;
 
     private readonly Channel<Record<T>>[] _lanes =
@@ -58,7 +58,7 @@ internal sealed class ParallelProcessor<T>(
         }
         catch (OperationCanceledException) when (ending.IsCancellationRequested)
         {
-            // The record is not finished.
+            // The processing ends, and the current record stays unfinished.
         }
         finally
         {

@@ -4,7 +4,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>Finds where a consumer starts: at the committed offset, or as <see cref="ConsumerOptions.OffsetReset"/> says.</summary>
-/// <param name="coordinator">Null: there is no group.</param>
+/// <param name="coordinator">The coordinator of the group, or null if the consumer has no group.</param>
 internal sealed class PositionLookup(
     KafkaClient client, ConsumerOptions options, ConsumerPartitions partitions, GroupCoordinator? coordinator)
 {

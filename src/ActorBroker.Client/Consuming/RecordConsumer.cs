@@ -22,7 +22,7 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
     private readonly PositionLookup _lookup;
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _callbacks = new(1, 1);
-    private readonly CancellationTokenSource _closeLimit; // of callbacks, when the consumer is being closed
+    private readonly CancellationTokenSource _closeLimit; // This limits the wait for callbacks while the consumer is being closed.
     private readonly Task _background;
     private IGroupMembership? _membership;
     private FetchedRecords? _reading;
@@ -87,8 +87,8 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
 
     /// <summary>Reads these partitions without becoming a member of the group. Offsets can still be committed if it has no members. Returns
     /// when the positions are known.</summary>
-    /// <param name="positions">The first offset to read; <see cref="Offset.None"/>: the committed offset, or as
-    /// <see cref="ConsumerOptions.OffsetReset"/> says.</param>
+    /// <param name="positions">The first offset to read in each partition. <see cref="Offset.None"/> means the committed offset, or the
+    /// offset that <see cref="ConsumerOptions.OffsetReset"/> selects.</param>
     public async Task AssignAsync(IReadOnlyDictionary<TopicPartition, Offset> positions, CancellationToken cancellation)
     {
         if (_membership is not null)
@@ -116,8 +116,8 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         return records;
     }
 
-    /// <summary>As <see cref="NextAsync"/>, but does not wait, and never commits.</summary>
-    /// <returns><c>false</c>: there are no records at the moment.</returns>
+    /// <summary>Works like <see cref="NextAsync"/>, but does not wait and never commits.</summary>
+    /// <returns>False if there are no records at the moment.</returns>
     /// <inheritdoc cref="NextAsync"/>
     public bool TryNext([NotNullWhen(true)] out FetchedRecords? records)
     {
@@ -161,11 +161,11 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         }
         catch (CorruptRecordException) when (copies.Count > 0)
         {
-            // The next call throws it again.
+            // The next call throws the exception again.
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // There are no records.
+            // The timeout has elapsed without records.
         }
         return copies;
     }
@@ -192,12 +192,12 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
             _coordinator ?? throw new InvalidOperationException("Only a consumer with a group has committed offsets"),
             partitions, cancellation, requireStable: true);
 
-    /// <summary>The offsets of records by their time, see <see cref="OffsetQueries"/>.</summary>
+    /// <summary>Finds the offsets of records by their timestamps. See <see cref="OffsetQueries"/>.</summary>
     public Task<Dictionary<TopicPartition, Offset>> FindAsync(
         IReadOnlyCollection<TopicPartition> partitions, long timestampMs, CancellationToken cancellation) =>
         OffsetQueries.ListAsync(_client, partitions.ToDictionary(p => p, _ => timestampMs), cancellation, _options.IsolationLevel);
 
-    /// <summary>For each partition the number of records that the application has not received, as far as it is known.</summary>
+    /// <summary>Returns the number of records that the application has not received, for each partition where it is known.</summary>
     public List<(TopicPartition Partition, long Lag)> Lags() =>
         [.. Partitions.Offsets(p => new(p.Lag ?? -1))
             .Select(lag => (lag.Key, lag.Value.Value))];
@@ -218,7 +218,7 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
             await _membership.DisposeAsync();
         }
         await _stop.CancelAsync();
-        Partitions.IsReadable.Set(); // Ends a loop that waits for records.
+        Partitions.IsReadable.Set(); // This ends a loop that waits for records.
         await _background;
         _stop.Dispose();
         _closeLimit.Dispose();
@@ -237,7 +237,7 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         {
             Log.LookupFailed(_log, e.Message); // The fetcher tries again.
         }
-        catch (Exception e) // The application's loop throws it.
+        catch (Exception e) // The application's loop throws the error.
         {
             Partitions.Failed(e);
         }
@@ -250,7 +250,7 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         await CallAsync(OnRevoking, partitions);
         while (Partitions.HasUnfinished(partitions)) await Partitions.RecordsAreFinished.WaitAsync(CancellationToken.None);
         if (_options.AutoCommit) await TryCommitAsync(_stop.Token);
-        List<TopicPartition> left = [.. partitions.Intersect(Assigned)]; // Others were lost meanwhile.
+        List<TopicPartition> left = [.. partitions.Intersect(Assigned)]; // Some partitions may have been lost meanwhile.
         if (left.Count == 0) return;
         await CallAsync(OnRevoked, left);
         Partitions.Remove(left);
@@ -266,7 +266,7 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         await CallAsync(OnLost, lost);
     }
 
-    /// <summary>A commit never goes back, unless the application has set the position.</summary>
+    /// <summary>Returns the offset if it is after the last commit, otherwise None. Only a seek lets a commit go back.</summary>
     public static Offset Newer(AssignedPartition partition, Offset offset) => offset > partition.Committed ? offset : Offset.None;
 
     private async Task CallAsync(Func<IReadOnlyCollection<TopicPartition>, Task>? callback, IReadOnlyCollection<TopicPartition> partitions)
@@ -304,7 +304,7 @@ internal sealed class RecordConsumer : IAssignmentListener, IAsyncDisposable
         }
     }
 
-    /// <summary>The application's loop throws the exception, if there is one. The member keeps its heartbeats.</summary>
+    /// <summary>Logs the error and passes it to the application's loop. The member continues to send heartbeats.</summary>
     private void CallbackFailed(Exception error)
     {
         Log.CallbackFailed(_log, error, _options.GroupId!);

@@ -8,7 +8,7 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>Reads the timestamps of single records. ListOffsets only finds offsets by their timestamps.</summary>
 internal static class RecordTimes
 {
-    /// <summary>Requests in flight. Each response has one record batch.</summary>
+    /// <summary>The maximum number of requests in flight. Each response has one record batch.</summary>
     private const int MaxParallel = 16;
 
     /// <param name="offsets">One offset of each partition, before its log end.</param>
@@ -45,7 +45,7 @@ internal static class RecordTimes
                 {
                     using var fetched = await FetchAsync(client, partition, offset, maxBytes: 1, token);
                     if (TimeOf(fetched) is { } timestampMs) return timestampMs;
-                    // Retention has deleted the offset, or the batch only has a marker of a transaction.
+                    // Retention has deleted the offset, or the batch has only a transaction marker.
                     var next = fetched?.Accepted ?? await StartAsync(client, partition, token);
                     if (next <= offset) return (long?)null;
                     offset = next;
@@ -58,8 +58,8 @@ internal static class RecordTimes
             }
         }, cancellation);
 
-    /// <summary>The batch with this offset, and further ones up to <paramref name="maxBytes"/>; null if the log does not have the offset.
-    /// Uses the client's metadata.</summary>
+    /// <summary>Fetches the batch with this offset, and further batches up to <paramref name="maxBytes"/>, from the leader in the client's
+    /// current metadata. Returns null if the log does not have the offset.</summary>
     public static async Task<FetchedRecords?> FetchAsync(
         KafkaClient client, TopicPartition partition, Offset offset, int maxBytes, CancellationToken cancellation,
         IsolationLevel isolation = IsolationLevel.ReadUncommitted)

@@ -11,12 +11,13 @@ namespace ActorBroker.Client;
 /// <summary>Adds the client to a program's host.</summary>
 public static class ActorBrokerClientExtensions
 {
-    /// <summary>Connects the program's actor system to brokers. The program also starts when none of them runs yet: records that it sends
+    /// <summary>Connects the program's actor system to brokers. The program starts even if no broker runs yet. Records that it sends then
     /// wait for up to <c>max.block.ms</c>.</summary>
-    /// <remarks>Actors that are added after this call can use the client at once. When the host stops, the client delivers what they have
-    /// sent, before the actor system stops.</remarks>
+    /// <remarks>Actors that are added after this call can use the client at once. When the host stops, the client delivers their records
+    /// before the actor system stops.</remarks>
     /// <param name="builder">The builder of the program's actor system.</param>
-    /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas. Any broker knows the others.</param>
+    /// <param name="bootstrapServers">The addresses of some brokers, as HOST:PORT separated by commas. The client discovers the
+    /// others.</param>
     /// <param name="settings">Other configs, which override the section <c>actorbroker.client</c> of the Akka configuration.</param>
     /// <returns>The same builder.</returns>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
@@ -26,8 +27,8 @@ public static class ActorBrokerClientExtensions
 
     /// <summary>Connects the program's actor system to a broker in the same process, without a socket and without serialization.</summary>
     /// <param name="builder">The builder of the program's actor system.</param>
-    /// <param name="gateway">Returns <c>EmbeddedBroker.Gateway</c>. With <c>WithEmbeddedActorBroker</c> before this call:
-    /// <c>system => EmbeddedBroker.Get(system).Gateway</c>.</param>
+    /// <param name="gateway">Returns <c>EmbeddedBroker.Gateway</c>. After <c>WithEmbeddedActorBroker</c>, pass <c>system =>
+    /// EmbeddedBroker.Get(system).Gateway</c>.</param>
     /// <param name="settings">Configs, which override the section <c>actorbroker.client</c> of the Akka configuration.</param>
     /// <returns>The same builder.</returns>
     /// <exception cref="ClientConfigException">A value is not allowed.</exception>
@@ -35,19 +36,18 @@ public static class ActorBrokerClientExtensions
         this AkkaConfigurationBuilder builder, Func<ActorSystem, IActorRef> gateway, ClientSettings? settings = null) =>
         builder.With(new ClientSetup(settings ?? new(), gateway));
 
-    /// <summary>Adds an <see cref="ActorBrokerClient"/> that other services can have as a constructor parameter: that of the program's
-    /// actor system.</summary>
+    /// <summary>Registers the <see cref="ActorBrokerClient"/> of the program's actor system for dependency injection.</summary>
     /// <returns>The same services.</returns>
     public static IServiceCollection AddActorBrokerClient(this IServiceCollection services) =>
         services.AddSingleton(provider => ActorBrokerClient.Get(provider.GetRequiredService<ActorSystem>()));
 
-    /// <summary>Adds an <see cref="ActorBrokerClient"/> to a program without actors. Other services can have it as a constructor
-    /// parameter.</summary>
-    /// <remarks>The program also starts when no broker runs yet. The client stops after all hosted services, when their records are
-    /// delivered or the host's <c>ShutdownTimeout</c> is over.</remarks>
+    /// <summary>Registers an <see cref="ActorBrokerClient"/> for dependency injection in a program without actors.</summary>
+    /// <remarks>The program starts even if no broker runs yet. The client stops after all hosted services, when their records are delivered
+    /// or the host's <c>ShutdownTimeout</c> has elapsed.</remarks>
     /// <param name="services">The host's services.</param>
-    /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas. Any broker knows the others.</param>
-    /// <param name="settings">Other configs; null: their defaults.</param>
+    /// <param name="bootstrapServers">The addresses of some brokers, as HOST:PORT separated by commas. The client discovers the
+    /// others.</param>
+    /// <param name="settings">The other configs, or null for their defaults.</param>
     /// <returns>The same services.</returns>
     public static IServiceCollection AddActorBrokerClient(
         this IServiceCollection services, string bootstrapServers, ClientSettings? settings = null) =>

@@ -2,10 +2,10 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ActorBroker.Client;
 
-/// <summary>Healthy if a broker answers. Otherwise the description says why not, and the registration of the check chooses the
-/// status.</summary>
-/// <remarks>Add it by <c>services.AddHealthChecks().AddCheck&lt;ActorBrokerHealthCheck&gt;("actorbroker")</c>. While no broker answers, the
-/// program still accepts records to send, so it need not be restarted: the check is for readiness, not for liveness.</remarks>
+/// <summary>A health check that is healthy if a broker answers. Otherwise its description gives the reason, and the registration of the
+/// check decides the status.</summary>
+/// <remarks>Add it with <c>services.AddHealthChecks().AddCheck&lt;ActorBrokerHealthCheck&gt;("actorbroker")</c>. Use it for readiness, not
+/// for liveness, because the program still accepts records to send while no broker answers, and needs no restart.</remarks>
 public sealed class ActorBrokerHealthCheck(ActorBrokerClient client) : IHealthCheck
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);

@@ -10,15 +10,13 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Client.Hosting;
 
 /// <summary>The client of an actor system. It starts when a class first asks for it, and stops before the system does.</summary>
-/// <remarks>
-/// What the program has sent is delivered in two phases of the coordinated shutdown. <c>service-requests-done</c> comes before a broker in
-/// the same system stops. <c>before-actor-system-terminate</c> is the last one with running actors; after it, records are refused. Each
-/// waits no longer than the phase's timeout. Before them, in <c>service-unbind</c>, the sources of streams commit and leave their groups.
-/// </remarks>
+/// <remarks>The client flushes its records in two phases of the coordinated shutdown. <c>service-requests-done</c> comes before a broker in
+/// the same system stops. <c>before-actor-system-terminate</c> is the last phase with running actors, and later records are refused. Each
+/// flush waits no longer than the phase's timeout. Earlier, in <c>service-unbind</c>, the sources of streams commit and leave their
+/// groups.</remarks>
 internal sealed class SystemClient : IExtension
 {
-    /// <summary>The client gives up so long before the end of a phase's timeout, so that Akka does not report the phase as
-    /// failed.</summary>
+    /// <summary>The client gives up this long before a phase's timeout, so that Akka does not report the phase as failed.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(500);
 
     private SystemClient(ExtendedActorSystem system)
@@ -42,8 +40,9 @@ internal sealed class SystemClient : IExtension
         });
         Add(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "stop-actorbroker-client",
-            limit => Client.CloseAsync(isUnreachable ? new(canceled: true) : limit)); // Waits only once for brokers that do not answer.
-        system.RegisterOnTermination(() => _ = Client.CloseAsync(new(canceled: true))); // Without a coordinated shutdown.
+            limit => Client.CloseAsync(isUnreachable ? new(canceled: true) : limit)); // The client waits only once for unreachable brokers.
+        // The system may terminate without a coordinated shutdown.
+        system.RegisterOnTermination(() => _ = Client.CloseAsync(new(canceled: true)));
 
         void Add(string phase, string name, Func<CancellationToken, Task> stop) => shutdown.AddTask(phase, name, async () =>
         {
@@ -71,8 +70,8 @@ internal sealed class SystemClient : IExtension
 }
 
 /// <summary>What a program passes to the client of its actor system.</summary>
-/// <param name="settings">They override the Akka configuration.</param>
-/// <param name="gateway">Finds a broker in this process; null: brokers have addresses.</param>
+/// <param name="settings">The settings, which override the Akka configuration.</param>
+/// <param name="gateway">Finds the broker in this process. It is null if the client connects by address.</param>
 internal sealed class ClientSetup(ClientSettings settings, Func<ActorSystem, IActorRef>? gateway) : Setup
 {
     public ClientSettings Settings => settings;

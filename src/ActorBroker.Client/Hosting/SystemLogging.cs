@@ -11,7 +11,8 @@ internal sealed class SystemLogging(ActorSystem system) : ILoggerFactory
 {
     public ILogger CreateLogger(string categoryName) => new SystemLogger(Logging.GetLogger(system, categoryName));
 
-    /// <exception cref="NotSupportedException">Always: <c>akka.loggers</c> decides where the log goes.</exception>
+    /// <exception cref="NotSupportedException">The method always throws, because <c>akka.loggers</c> decides where the log
+    /// goes.</exception>
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("Set akka.loggers");
 
     public void Dispose()

@@ -12,7 +12,7 @@ public static class TopicWorkerExtensions
 {
     private static readonly WorkerOptions Defaults = new();
 
-    /// <summary>Processes the records of a topic by actors, one for each key.</summary>
+    /// <summary>Processes the records of a topic with one actor for each key.</summary>
     /// <remarks>
     /// <para>The worker of a key gets one record at a time as <see cref="Akka.Delivery.ConsumerController.Delivery{T}"/>, whose producer id
     /// is the partition (<c>orders-3</c>) and whose number is the offset. It answers
@@ -28,18 +28,18 @@ public static class TopicWorkerExtensions
     /// after 10 seconds.</para>
     /// </remarks>
     /// <param name="builder">The builder of the program's actor system.</param>
-    /// <param name="topic">It may be created later.</param>
-    /// <param name="group">Each group gets all records. The programs of a group share its partitions.</param>
+    /// <param name="topic">The topic to read. It may be created later.</param>
+    /// <param name="group">The consumer group. Each group gets all records, and the programs of a group share the partitions.</param>
     /// <param name="worker">Creates the worker of a key.</param>
-    /// <param name="options">Null: the defaults.</param>
-    /// <param name="serializer">Null: <see cref="Serializers.Default{T}"/>.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default{T}"/>.</param>
     /// <returns>The same builder.</returns>
     public static AkkaConfigurationBuilder WithTopicWorkers<T>(
         this AkkaConfigurationBuilder builder, string topic, string group, Func<string, Props> worker, WorkerOptions? options = null,
         IAsyncSerializer<T>? serializer = null) =>
         builder.WithTopicWorkers(topic, group, (key, _) => worker(key), options, serializer);
 
-    /// <param name="worker">Creates the worker of a key, whose constructor can have services of the host: <c>(key, services) =>
+    /// <param name="worker">Creates the worker of a key with services of the host, for example <c>(key, services) =>
     /// services.Props&lt;MailWorker&gt;(key)</c>.</param>
     /// <inheritdoc path="/*[not(@name='worker')]"
     /// cref="WithTopicWorkers{T}(AkkaConfigurationBuilder, string, string, Func{string, Props}, WorkerOptions?, IAsyncSerializer{T}?)"/>
@@ -48,7 +48,7 @@ public static class TopicWorkerExtensions
         WorkerOptions? options = null, IAsyncSerializer<T>? serializer = null) =>
         Add(builder, topic, group, (key, services) => worker(key?.ToString() ?? "", services), options, serializer);
 
-    /// <summary>Processes the records of a topic whose keys are not text by actors, one for each key.</summary>
+    /// <summary>Processes the records of a topic with one actor for each key, where the keys are not text.</summary>
     /// <param name="keys">Deserializes the keys. A record fails if its key is refused.</param>
     /// <param name="worker">Creates the worker of a key. For records without a key it gets the default of the type.</param>
     /// <inheritdoc path="/*[not(@name='worker')]"
@@ -58,8 +58,8 @@ public static class TopicWorkerExtensions
         Func<TKey?, IDependencyResolver, Props> worker, WorkerOptions? options = null, IAsyncSerializer<T>? serializer = null) =>
         Add(builder, topic, group, (key, services) => worker(key is null ? default : key.As(keys), services), options, serializer);
 
-    /// <summary>Processes a topic as a queue: each record goes to one worker of one program, in no order. So there may be more workers than
-    /// partitions, and a slow record holds up no others.</summary>
+    /// <summary>Processes a topic as a queue. Each record goes to one worker of one program, in no particular order. There may be more
+    /// workers than partitions, and a slow record does not delay the others.</summary>
     /// <remarks>
     /// <para>A worker gets one <see cref="Akka.Delivery.ConsumerController.Delivery{T}"/> at a time. It answers
     /// <see cref="Akka.Delivery.ConsumerController.Confirmed"/> to <c>ConfirmTo</c>, or <see cref="Rejected"/>, or
@@ -68,11 +68,11 @@ public static class TopicWorkerExtensions
     /// the record up, and keeps it only if it has <c>errors.deadletterqueue.topic.name</c>.</para>
     /// </remarks>
     /// <param name="builder">The builder of the program's actor system.</param>
-    /// <param name="topic">It may be created later.</param>
+    /// <param name="topic">The topic to read. It may be created later.</param>
     /// <param name="group">The share group.</param>
     /// <param name="worker">Creates a worker: <c>services => services.Props&lt;JobWorker&gt;()</c>.</param>
-    /// <param name="options">Null: the defaults.</param>
-    /// <param name="serializer">Null: <see cref="Serializers.Default{T}"/>.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default{T}"/>.</param>
     /// <returns>The same builder.</returns>
     public static AkkaConfigurationBuilder WithShareWorkers<T>(
         this AkkaConfigurationBuilder builder, string topic, string group, Func<IDependencyResolver, Props> worker,
@@ -80,7 +80,7 @@ public static class TopicWorkerExtensions
         builder.WithActors((system, _, services) =>
         {
             var (client, given) = (ActorBrokerClient.Get(system), options ?? new());
-            // The workers have a limit of their own for a record, so the member needs none.
+            // The workers have their own time limit for a record, so the member needs none.
             Func<ShareFlow> join = () => client.CreateShareFlow(
                 group, topic, given.Workers, TimeSpan.MaxValue, all => all with { OffsetReset = given.OffsetReset ?? all.OffsetReset },
                 given.MaxPrefetch);

@@ -4,10 +4,8 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>
-/// All records of a producer that are not delivered, and the rules of sending: which batches go into the next request to a broker, and
-/// when. No clock, tasks or locks here; time is time since some start.
-/// </summary>
+/// <summary>The undelivered records of a producer, and the rules that decide which batches go into the next request to a broker, and when.
+/// The class has no clock, tasks or locks. Times are measured from an arbitrary start.</summary>
 /// <remarks>
 /// A batch is sent when it is full. One that is not full is sent after <c>linger.ms</c>, but only if the broker has answered all requests
 /// or gets another one anyway: so a single record is sent at once, and with many records each request has all that arrived during the last
@@ -24,16 +22,16 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
     /// <summary>The producer's id, if it is idempotent. A partition starts new epochs by itself.</summary>
     public ProducerIdentity Identity { get; private set; } = ProducerIdentity.None;
 
-    /// <summary>Brokers for which the owner now calls <see cref="Take"/> and sends, until that returns nothing.</summary>
+    /// <summary>The brokers for which the owner must call <see cref="Take"/> and send, until that method returns false.</summary>
     public Queue<BrokerQueue> ToSend { get; } = new();
 
-    /// <summary>Batches whose callers now get the error that <c>delivery.timeout.ms</c> is over.</summary>
+    /// <summary>The batches that the owner must fail because <c>delivery.timeout.ms</c> has elapsed.</summary>
     public Queue<ProducerBatch> Expired { get; } = new();
 
-    /// <summary>When <see cref="Tick"/> has something to do; <see cref="TimeSpan.MaxValue"/>: never.</summary>
+    /// <summary>The time at which <see cref="Tick"/> is due, or <see cref="TimeSpan.MaxValue"/> if nothing waits.</summary>
     public TimeSpan NextTick { get; private set; } = TimeSpan.MaxValue;
 
-    /// <summary>A partition with records has no leader, or another one than we know.</summary>
+    /// <summary>Whether a partition with records has no leader, or its known leader is outdated.</summary>
     public bool NeedsMetadata { get; private set; }
 
     /// <summary>There is no <see cref="Identity"/> yet, or a partition has used up its epochs.</summary>
@@ -50,7 +48,7 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
 
     private IEnumerable<PartitionQueue> Partitions => _topics.Values.SelectMany(t => t.Partitions);
 
-    /// <summary>Null: the topic's metadata are not known yet.</summary>
+    /// <summary>Returns the topic's queues, or null if its metadata are not known yet.</summary>
     public TopicQueues? Topic(string name) => _topics.GetValueOrDefault(name);
 
     /// <summary>Adds a topic, or applies new leaders and partitions.</summary>
@@ -61,7 +59,8 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
         foreach (var partition in topic.Partitions) Enlist(partition, now);
     }
 
-    /// <summary>Must be called before <see cref="Update"/> when metadata were requested, and with true to request them.</summary>
+    /// <summary>Sets <see cref="NeedsMetadata"/>. The owner clears it before <see cref="Update"/>, and sets it to request
+    /// metadata.</summary>
     public void RequestMetadata(bool isNeeded) => NeedsMetadata = isNeeded;
 
     public void Identify(ProducerIdentity identity, TimeSpan now)
@@ -80,7 +79,7 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
     }
 
     /// <summary>Adds a record to the open batch of its partition.</summary>
-    /// <returns>Null: there is none with room. The caller calls <see cref="Open"/> and then this again.</returns>
+    /// <returns>The delivery, or null if no batch has room. The caller then calls <see cref="Open"/> and tries again.</returns>
     /// <exception cref="KafkaException">The partition does not exist.</exception>
     public Delivery? Append(TopicQueues topic, in ProducerRecord record, long recordBytes, long nowMs)
     {
@@ -101,7 +100,7 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
         {
             partition.Close();
             Enlist(partition, now);
-            partition = topic.Choose(record, random); // Without a key it is another one.
+            partition = topic.Choose(record, random); // A record without a key may now go to another partition.
             if (partition.Open is { } other && Fits(record, recordBytes, other)) return;
             partition.Close();
         }
@@ -127,7 +126,7 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
     }
 
     /// <summary>Takes the batches of the next request to a broker, at most one of each partition.</summary>
-    /// <returns>False: there are none, and the caller no longer sends.</returns>
+    /// <returns>False if there are no batches. The caller must then stop sending.</returns>
     public bool Take(BrokerQueue broker, List<ProducerBatch> batches, TimeSpan now)
     {
         Invariant.Holds(broker.IsSending);
@@ -153,8 +152,8 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
         return broker.IsSending;
     }
 
-    /// <summary>A request was answered or has failed. Call <see cref="Stored"/> or <see cref="Refused"/> for each of its batches
-    /// before.</summary>
+    /// <summary>Ends a request that was answered or has failed. First call <see cref="Stored"/> or <see cref="Refused"/> for each of its
+    /// batches.</summary>
     public void Answered(BrokerQueue broker)
     {
         broker.InFlight--;
@@ -168,7 +167,7 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
         Enlist(batch.Queue, now);
     }
 
-    /// <param name="error">Null: there was no answer.</param>
+    /// <param name="error">The broker's error, or null if there was no answer.</param>
     public Verdict Refused(ProducerBatch batch, ErrorCode? error, bool isRetriable, TimeSpan now)
     {
         var mayRetry = (isRetriable || (PartitionQueue.IsOfSequence(error) && !Identity.IsTransactional))
@@ -200,7 +199,7 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
         return batches;
     }
 
-    /// <summary>Ends waits that are over.</summary>
+    /// <summary>Handles the linger times, backoffs and delivery timeouts that have elapsed.</summary>
     public void Tick(TimeSpan now)
     {
         NextTick = TimeSpan.MaxValue;
@@ -297,7 +296,7 @@ internal sealed class Accumulator(ProducerOptions options, Random random)
         }
         partition.LastRequest = _requests;
         batches.Add(batch);
-        Enlist(partition, now); // It may have more.
+        Enlist(partition, now); // The partition may have more batches.
         return batch.UncompressedBytes;
     }
 }

@@ -16,6 +16,6 @@ internal sealed class BrokerQueue(BrokerId broker)
     /// <summary>The number of requests without an answer.</summary>
     public int InFlight { get; set; }
 
-    /// <summary>A thread sends requests to this broker. Only one does, to keep the order.</summary>
+    /// <summary>Whether a thread is sending requests to this broker. Only one thread may do so, to keep the order.</summary>
     public bool IsSending { get; set; }
 }

@@ -4,13 +4,13 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Calls a producer's interceptors. One that throws is logged and skipped.</summary>
+/// <summary>Calls a producer's interceptors. An interceptor that throws is logged and skipped.</summary>
 internal sealed class Interceptors(IReadOnlyList<IProducerInterceptor> interceptors, ILogger log)
 {
     private readonly ConcurrentQueue<(ProducerBatch Batch, Offset First, Exception? Error)> _results = [];
-    private int _waiting; // Results that the interceptors have not seen.
+    private int _waiting; // This counts the results that the interceptors have not seen.
 
-    /// <returns>Null: an interceptor dropped the record.</returns>
+    /// <returns>The record to send, or null if an interceptor dropped it.</returns>
     public Record<T>? OnSend<T>(Record<T> record)
     {
         for (var i = 0; i < interceptors.Count; i++)
@@ -28,8 +28,8 @@ internal sealed class Interceptors(IReadOnlyList<IProducerInterceptor> intercept
         return record;
     }
 
-    /// <summary>Calls them on another thread, because the caller receives the responses of a broker. It is only one, so that an interceptor
-    /// that blocks does not take the threads of the program.</summary>
+    /// <summary>Calls the interceptors on another thread, because the caller receives the responses of a broker. Only one thread is used,
+    /// so that a blocking interceptor does not exhaust the thread pool.</summary>
     public void OnAcknowledged(ProducerBatch batch, Offset first, Exception? error)
     {
         if (interceptors.Count == 0) return;

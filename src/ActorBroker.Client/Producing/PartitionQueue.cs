@@ -2,10 +2,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>
-/// The batches of one partition in order: those that were sent, the closed ones, and the open one. Decides which one may be sent next, and
-/// what happens to it after an answer. No clock, tasks or locks here; time is time since some start.
-/// </summary>
+/// <summary>The batches of one partition in order: the sent batches, the closed batches, and the open batch. Decides which batch may be
+/// sent next, and what happens to it after an answer. The class has no clock, tasks or locks.</summary>
 /// <remarks>
 /// An idempotent producer has up to five batches in flight. The broker accepts a batch only after the one before it, so after an error all
 /// later ones are refused as well, and are sent again in order.
@@ -18,11 +16,11 @@ namespace ActorBroker.Client.Producing;
 /// (KIP-360). But a batch that the leader may have keeps its number, otherwise it could be stored twice.</item>
 /// </list>
 /// </remarks>
-/// <param name="maxInFlight">1 for a producer without sequence numbers.</param>
+/// <param name="maxInFlight">The maximum number of batches in flight, which is 1 for a producer without sequence numbers.</param>
 internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
 {
-    private readonly List<ProducerBatch> _sent = []; // in flight or to be sent again
-    private readonly Queue<ProducerBatch> _closed = new(); // never sent
+    private readonly List<ProducerBatch> _sent = []; // These batches are in flight or must be sent again.
+    private readonly Queue<ProducerBatch> _closed = new(); // These batches were never sent.
     private ProducerIdentity _identity = ProducerIdentity.None;
     private int _nextSequence;
     private int _inFlight;
@@ -32,7 +30,7 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
 
     public TopicPartition Partition { get; } = partition;
 
-    /// <summary>Null: there is none at the moment.</summary>
+    /// <summary>The queue of the partition's leader, or null if there is no leader at the moment.</summary>
     public BrokerQueue? Leader { get; private set; }
 
     /// <summary>The leader does not answer or no longer leads, so another one may be elected soon.</summary>
@@ -41,15 +39,15 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
     /// <summary>The number of the last request with a batch of this partition. A request has at most one.</summary>
     public long LastRequest { get; set; }
 
-    /// <summary>The broker that has this partition in <see cref="BrokerQueue.Whole"/>, and in <see cref="BrokerQueue.Partial"/>.</summary>
+    /// <summary>The broker whose <see cref="BrokerQueue.Whole"/> contains this partition.</summary>
     public BrokerQueue? WholeAt { get; set; }
 
-    /// <inheritdoc cref="WholeAt"/>
+    /// <summary>The broker whose <see cref="BrokerQueue.Partial"/> contains this partition.</summary>
     public BrokerQueue? PartialAt { get; set; }
 
     public ProducerBatch? Open { get; private set; }
 
-    /// <summary>The size of the last closed batch, as the next one will probably be of this size.</summary>
+    /// <summary>The size of the last closed batch, as an estimate for the next batch.</summary>
     public int ExpectedBytes { get; private set; }
 
     public bool IsEmpty => Open is null && _closed.Count == 0 && _sent.Count == 0;
@@ -59,14 +57,14 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
     /// <summary>All batches, in order.</summary>
     public IEnumerable<ProducerBatch> Batches => Open is null ? _sent.Concat(_closed) : _sent.Concat(_closed).Append(Open);
 
-    /// <summary>Has a batch that can be sent now, even if it is the open one.</summary>
+    /// <summary>Whether a batch can be sent now, even if it is the open batch.</summary>
     public bool MaySend(TimeSpan now) =>
         HasRoom && (NextToRepeat is { } batch ? batch.RetryAt <= now : _closed.Count > 0 || Open is not null);
 
-    /// <summary>Has a batch that can be sent now and will get no more records.</summary>
+    /// <summary>Whether a batch that gets no more records can be sent now.</summary>
     public bool HasWhole(TimeSpan now) => MaySend(now) && (_sent.Count > _inFlight || _closed.Count > 0);
 
-    /// <summary>Batches that wait after an error need not wait for a new leader.</summary>
+    /// <summary>Changes the leader. Batches in their retry backoff may go to a new leader at once.</summary>
     public void MoveTo(BrokerQueue? leader)
     {
         if (leader == Leader) return;
@@ -75,7 +73,7 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
         foreach (var batch in _sent) batch.RetryAt = TimeSpan.Zero;
     }
 
-    /// <summary>When the next batch may be sent again after an error; null: nothing waits for that.</summary>
+    /// <summary>The time at which the next batch may be retried, or null if no batch waits for a retry.</summary>
     public TimeSpan? RetryAt => NextToRepeat?.RetryAt;
 
     public void Begin(ProducerBatch batch) => Open = batch;
@@ -87,7 +85,7 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
         (_identity, _nextSequence, _isConfirmed, _hasGap) = (identity, 0, false, false);
     }
 
-    /// <summary>The open batch gets no more records.</summary>
+    /// <summary>Closes the open batch, so that it gets no more records.</summary>
     public void Close()
     {
         if (Open is not { } batch) return;
@@ -99,7 +97,7 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
     /// <summary>Takes the next batch to send, if <see cref="MaySend"/>. It gets its sequence now and keeps it when it is sent
     /// again.</summary>
     /// <param name="newest">The producer's identity, which replaces that of the partition when its epochs are used up.</param>
-    /// <returns>Null: a new identity is needed.</returns>
+    /// <returns>The batch, or null if a new identity is needed.</returns>
     public ProducerBatch? Take(ProducerIdentity newest)
     {
         Invariant.Holds(HasRoom);
@@ -132,7 +130,7 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
     }
 
     /// <summary>The leader has refused the batch, or there was no answer.</summary>
-    /// <param name="error">Null: no answer.</param>
+    /// <param name="error">The broker's error, or null if there was no answer.</param>
     /// <param name="mayRetry">The error can be retried, and there is time for it.</param>
     public Verdict Refused(ProducerBatch batch, ErrorCode? error, bool mayRetry)
     {
@@ -182,7 +180,7 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
         ErrorCode.OutOfOrderSequenceNumber or ErrorCode.UnknownProducerId or ErrorCode.InvalidProducerEpoch;
 
     private bool HasRoom =>
-        // A new leader waits for the answers of the old one.
+        // Batches for a new leader wait until the old leader has answered.
         _inFlight == 0 || (_isConfirmed && _inFlight < maxInFlight && _inFlightTo == Leader);
 
     private ProducerBatch? NextToRepeat => _sent.Count == _inFlight ? null : _sent.Find(static batch => !batch.IsInFlight);
@@ -226,15 +224,15 @@ internal sealed class PartitionQueue(TopicPartition partition, int maxInFlight)
 /// <summary>What happens to a batch after an answer.</summary>
 internal enum Verdict
 {
-    /// <summary>The leader has it.</summary>
+    /// <summary>The leader has stored the batch.</summary>
     Stored,
 
-    /// <summary>It is sent again.</summary>
+    /// <summary>The batch is sent again.</summary>
     Repeat,
 
-    /// <summary>Its halves are sent instead.</summary>
+    /// <summary>The halves of the batch are sent instead.</summary>
     Split,
 
-    /// <summary>Its records are not delivered.</summary>
+    /// <summary>The records of the batch are not delivered.</summary>
     Failed,
 }

@@ -8,8 +8,8 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Sends the records that may have to wait before they have bytes: for an asynchronous serializer, or for the check that their
-/// topic delays records. They are prepared at the same time, and reach the producer in their order in each topic.</summary>
+/// <summary>Sends the records that must wait for an asynchronous serializer, or for the check that their topic supports delays. The records
+/// are prepared concurrently, and reach the producer in order within each topic.</summary>
 internal sealed class PreparedSends(KafkaClient client, RecordProducer producer, TimeSpan maxBlock)
 {
     /// <summary>The client asks again after this time whether a topic still delays records.</summary>
@@ -19,7 +19,7 @@ internal sealed class PreparedSends(KafkaClient client, RecordProducer producer,
     private readonly ConcurrentDictionary<string, (Task<bool> Check, long StartedAt)> _delaying = new();
     private readonly Lock _lock = new();
 
-    /// <summary>For each topic with waiting records, a task that ends when the producer has the last of them, or that one has
+    /// <summary>For each topic with waiting records, a task that completes when the last record has reached the producer or
     /// failed.</summary>
     private readonly Dictionary<string, Task> _last = [];
 
@@ -91,8 +91,8 @@ internal sealed class PreparedSends(KafkaClient client, RecordProducer producer,
         return (_delaying[topic] = (CheckAsync(topic), _time.GetTimestamp())).Check;
     }
 
-    /// <summary>A topic without the config would deliver the record at once.</summary>
-    /// <returns><c>false</c>: the user may not read the topic's configs, so the record is sent unchecked.</returns>
+    /// <summary>Checks that the topic supports delays, because a topic without the config would deliver the record at once.</summary>
+    /// <returns>False if the user may not read the topic's configs. The record is then sent unchecked.</returns>
     private async Task<bool> CheckAsync(string topic)
     {
         try

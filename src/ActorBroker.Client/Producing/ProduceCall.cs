@@ -14,10 +14,10 @@ internal sealed class ProduceCall(RecordProducer producer, BrokerQueue broker) :
 
     public BrokerQueue Broker { get; } = broker;
 
-    /// <summary>At most one of each partition.</summary>
+    /// <summary>The batches of the request, at most one for each partition.</summary>
     public List<ProducerBatch> Batches { get; } = [];
 
-    /// <summary>Null until the request is sent.</summary>
+    /// <summary>The connection, or null until the request is sent.</summary>
     public BrokerConnection? Connection { get; private set; }
 
     public TimeSpan SentAt { get; private set; }
@@ -40,7 +40,7 @@ internal sealed class ProduceCall(RecordProducer producer, BrokerQueue broker) :
     public void Received(ReadOnlyMemory<byte> frame)
     {
         var answers = new ProduceResponse.Partition[Batches.Count];
-        if (frame.IsEmpty) Array.Fill(answers, new()); // acks=0
+        if (frame.IsEmpty) Array.Fill(answers, new()); // With acks=0, there is no response.
         else
         {
             var wire = new WireReader(frame);

@@ -18,7 +18,7 @@ internal sealed class ProducerBatch(PartitionQueue queue, CompressionCodec codec
 
     public TopicPartition Partition => Queue.Partition;
 
-    /// <summary>When its first record was added. Time is time since some start.</summary>
+    /// <summary>The time at which the first record was added, measured from the producer's start.</summary>
     public TimeSpan Started { get; } = started;
 
     public CompressionCodec Codec { get; } = codec;
@@ -29,7 +29,7 @@ internal sealed class ProducerBatch(PartitionQueue queue, CompressionCodec codec
 
     public Task<ProducedBatch> Answer => _answer.Task;
 
-    /// <summary>The sequence of the first record. -1: the batch was never sent, or the producer is not idempotent.</summary>
+    /// <summary>The sequence of the first record, or -1 if the batch was never sent or the producer is not idempotent.</summary>
     public int BaseSequence => _records.Options.BaseSequence;
 
     public bool IsInFlight { get; set; }
@@ -40,7 +40,7 @@ internal sealed class ProducerBatch(PartitionQueue queue, CompressionCodec codec
     /// <summary>How many requests with this batch were sent.</summary>
     public int Attempts { get; set; }
 
-    /// <summary>Not sent again before this time.</summary>
+    /// <summary>The earliest time for a retry.</summary>
     public TimeSpan RetryAt { get; set; }
 
     /// <summary>Why the last request with this batch failed.</summary>
@@ -52,7 +52,7 @@ internal sealed class ProducerBatch(PartitionQueue queue, CompressionCodec codec
         return new(this, Records - 1);
     }
 
-    /// <summary>Sets producer and sequence. The next <see cref="Encode"/> returns new bytes.</summary>
+    /// <summary>Sets the producer id, epoch and sequence. The next <see cref="Encode"/> returns new bytes.</summary>
     public void Number(ProducerIdentity identity, int baseSequence)
     {
         _records.Options = _records.Options with
@@ -79,7 +79,7 @@ internal sealed class ProducerBatch(PartitionQueue queue, CompressionCodec codec
         return _compressed.WrittenMemory;
     }
 
-    /// <summary>Creates two batches with the same records, which take this one's place. Callers get the results of those.</summary>
+    /// <summary>Splits the records into two batches that replace this batch. Callers get the results of the halves.</summary>
     public (ProducerBatch First, ProducerBatch Second) Split()
     {
         var first = new ProducerBatch(Queue, Codec, UncompressedBytes / 2, Started);
@@ -98,14 +98,14 @@ internal sealed class ProducerBatch(PartitionQueue queue, CompressionCodec codec
     }
 
     /// <summary>Answers the callers. Has no effect the second time.</summary>
-    /// <returns>False: they have an answer already, because <c>delivery.timeout.ms</c> was over.</returns>
+    /// <returns>False if the callers already have a result, because <c>delivery.timeout.ms</c> has elapsed.</returns>
     public bool Succeed(Offset first) => _answer.TrySetResult(new(first, Halves: null));
 
     /// <inheritdoc cref="Succeed"/>
     public bool Fail(Exception error)
     {
         if (!_answer.TrySetException(error)) return false;
-        _ = _answer.Task.Exception; // Marks it as observed, for callers that ignore the result.
+        _ = _answer.Task.Exception; // This marks the exception as observed, in case callers ignore the result.
         return true;
     }
 
@@ -118,11 +118,11 @@ internal sealed class ProducerBatch(PartitionQueue queue, CompressionCodec codec
 }
 
 /// <summary>The result of a batch.</summary>
-/// <param name="First">The offset of its first record; <see cref="Offset.None"/> with acks=0.</param>
-/// <param name="Halves">Not null: it was too large for the broker, and these have its records.</param>
+/// <param name="First">The offset of the first record, or <see cref="Offset.None"/> with acks=0.</param>
+/// <param name="Halves">The batches that took over the records if this batch was too large for the broker, otherwise null.</param>
 internal readonly record struct ProducedBatch(Offset First, (ProducerBatch First, ProducerBatch Second)? Halves);
 
-/// <summary>Id and epoch of an idempotent producer (KIP-98).</summary>
+/// <summary>The id and epoch of an idempotent producer (KIP-98).</summary>
 /// <param name="IsTransactional">The epoch is that of one transaction (KIP-890).</param>
 internal readonly record struct ProducerIdentity(long Id, short Epoch, bool IsTransactional = false)
 {

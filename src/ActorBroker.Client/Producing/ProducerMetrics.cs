@@ -4,7 +4,7 @@ using System.Diagnostics.Metrics;
 
 namespace ActorBroker.Client.Producing;
 
-/// <summary>Measurements of one producer. Costs nothing for each record, only for each batch.</summary>
+/// <summary>The metrics of one producer. They cost time for each batch, not for each record.</summary>
 internal sealed class ProducerMetrics : IDisposable
 {
     private static readonly ConcurrentDictionary<ProducerMetrics, bool> All = new();

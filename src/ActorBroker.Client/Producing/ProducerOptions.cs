@@ -4,18 +4,19 @@ using ActorBroker.Protocol.Records.Compression;
 namespace ActorBroker.Client.Producing;
 
 /// <summary>The producer's configs, which hocon/client.conf explains.</summary>
-/// <param name="Settings">The values.</param>
+/// <param name="Settings">The settings from which the properties are read.</param>
 internal sealed record ProducerOptions(ClientSettings Settings)
 {
     /// <summary>The broker recognises repeated batches of an idempotent producer among its last five.</summary>
     private const int MaxIdempotentInFlight = 5;
 
-    /// <summary>With the default of each config.</summary>
+    /// <summary>Creates options with the default of each config.</summary>
     public ProducerOptions() : this(new ClientSettings())
     {
     }
 
-    /// <summary>0: the broker does not answer; 1: the leader has the record; -1: all in-sync replicas have it.</summary>
+    /// <summary>With 0 the broker does not answer, with 1 it answers after the leader's append, and with -1 after the whole
+    /// ISR's.</summary>
     public short Acks { get; init; } = (short)Settings.OneOf("acks", ("all", -1), ("1", 1), ("0", 0), ("-1", -1));
     public CompressionCodec Codec { get; init; } = Compressors.TryParse(Settings["compression.type"], out var codec)
         ? codec
@@ -23,12 +24,12 @@ internal sealed record ProducerOptions(ClientSettings Settings)
     public int BatchBytes { get; init; } = Settings.Number("batch.size");
     public TimeSpan Linger { get; init; } = Settings.Milliseconds("linger.ms");
 
-    /// <summary>Limit of the records in memory. Above it, senders wait for at most <see cref="MaxBlock"/>.</summary>
+    /// <summary>The limit for the records in memory. Above it, senders wait for at most <see cref="MaxBlock"/>.</summary>
     public long BufferBytes { get; init; } = Settings.Long("buffer.memory", min: 1);
     public TimeSpan MaxBlock { get; init; } = Settings.Milliseconds("max.block.ms");
     public int MaxRequestBytes { get; init; } = Settings.Number("max.request.size", min: 1);
 
-    /// <summary>Requests to a broker without an answer.</summary>
+    /// <summary>The maximum number of unanswered requests to one broker.</summary>
     public int MaxInFlight { get; init; } = Settings.Number("max.in.flight.requests.per.connection", min: 1);
     public TimeSpan DeliveryTimeout { get; init; } = Settings.Milliseconds(
         "delivery.timeout.ms", min: Settings.Number("linger.ms", max: int.MaxValue - 1) + 1);
@@ -36,22 +37,23 @@ internal sealed record ProducerOptions(ClientSettings Settings)
     /// <summary>After this time an Ask gets the reason why no broker answers.</summary>
     public TimeSpan AskTimeout { get; init; } = Settings.Milliseconds("ask.timeout.ms", min: 1);
 
-    /// <summary>Repetitions of a batch.</summary>
+    /// <summary>The maximum number of retries of a batch.</summary>
     public int Retries { get; init; } = Settings.Number("retries");
     public TimeSpan RetryBackoff { get; init; } = Settings.Milliseconds("retry.backoff.ms", min: 1);
     public TimeSpan MaxRetryBackoff { get; init; } = Settings.Milliseconds("retry.backoff.max.ms", min: 1);
 
-    /// <summary>The broker stores a repeated batch only once (KIP-98). Only with acks=all.</summary>
+    /// <summary>Whether the broker stores a retried batch only once (KIP-98). This needs acks=all, retries, and at most five requests in
+    /// flight.</summary>
     public bool Idempotent { get => field && Acks == -1 && Retries > 0 && MaxInFlight <= MaxIdempotentInFlight; init; } =
         IsIdempotent(Settings);
 
-    /// <summary>Null: the records belong to no transaction.</summary>
+    /// <summary>The transactional id, or null if the records belong to no transaction.</summary>
     public string? TransactionalId { get; init; }
 
     /// <summary>The broker aborts a transaction that is open for longer.</summary>
     public TimeSpan TransactionTimeout { get; init; } = Settings.Milliseconds("transaction.timeout.ms", min: 1);
 
-    /// <summary>Null: by the key's hash; records without a key go to one partition until its batch is closed, then to another
+    /// <summary>The partitioner. With null, the key's hash decides, and records without a key go to one partition until its batch is closed
     /// (KIP-480).</summary>
     public IPartitioner? Partitioner { get; init; } = Settings.Partitioner ?? Settings.OneOf<IPartitioner?>(
         "partitioner.class",

@@ -5,14 +5,14 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Client.Producing;
 
 /// <summary>A record to send. The producer copies its bytes before <see cref="RecordProducer.SendAsync"/> returns.</summary>
-/// <param name="Key">Null: no key. Note that C# converts a null <c>byte[]</c> to an empty key.</param>
-/// <param name="Partition">Null: the partitioner chooses.</param>
-/// <param name="TimestampMs">Null: the producer's clock.</param>
+/// <param name="Key">The key, or null for no key. Note that C# converts a null <c>byte[]</c> to an empty key.</param>
+/// <param name="Partition">The partition, or null to let the partitioner choose.</param>
+/// <param name="TimestampMs">The timestamp, or null for the producer's clock.</param>
 internal readonly record struct ProducerRecord(
     string Topic, ReadOnlyMemory<byte>? Key, ReadOnlyMemory<byte>? Value, int? Partition = null, RecordHeader[]? Headers = null,
     long? TimestampMs = null)
 {
-    /// <summary>The compression of the record's batch; null: the producer's <c>compression.type</c>.</summary>
+    /// <summary>The compression of the record's batch, or null for the producer's <c>compression.type</c>.</summary>
     public CompressionCodec? Codec { get; init; }
 
     public OptionalBytes KeyBytes => Optional(Key);
@@ -22,11 +22,11 @@ internal readonly record struct ProducerRecord(
     /// <summary>The maximum size of the record in a batch.</summary>
     public long MaxBytes => RecordBatchBuilder.MaxBytesOf(KeyBytes, ValueBytes, Headers);
 
-    /// <summary>The record with bytes of its own.</summary>
+    /// <summary>Returns the record with its own copy of the key and the value.</summary>
     public ProducerRecord Copy() => this with { Key = Copy(Key), Value = Copy(Value) };
 
     /// <summary>Serializes a record. Its bytes are valid as long as those of the buffer.</summary>
-    /// <param name="activity">The record's trace; null: that of the caller.</param>
+    /// <param name="activity">The record's trace, or null for the caller's trace.</param>
     public static ProducerRecord Of<T>(Record<T> record, ISerializer<T> serializer, ArrayBufferWriter<byte> buffer, Activity? activity)
     {
         if (record.Value is not null) serializer.Serialize(record.Value, buffer);

@@ -11,7 +11,7 @@ internal static class ProducerTraces
     private const string State = "tracestate";
 
     /// <summary>Starts the trace of a record.</summary>
-    /// <returns>Null: there is no listener.</returns>
+    /// <returns>The activity, or null if there is no listener.</returns>
     public static Activity? Start<T>(Record<T> record)
     {
         if (!ClientTelemetry.Activities.HasListeners()) return null;
@@ -26,7 +26,7 @@ internal static class ProducerTraces
         return activity;
     }
 
-    /// <summary>The record's headers with the context of its trace, or of the caller's one.</summary>
+    /// <summary>Returns the record's headers with the context of its trace, or else of the caller's trace.</summary>
     public static RecordHeader[]? Headers(IReadOnlyList<RecordHeader> headers, Activity? activity)
     {
         activity ??= Activity.Current;
@@ -52,7 +52,7 @@ internal static class ProducerTraces
         }
     }
 
-    /// <summary>The record was not sent or not delivered.</summary>
+    /// <summary>Ends the trace with an error.</summary>
     public static void End(Activity activity, Exception error) =>
         activity.SetTag("error.type", ProducerMetrics.ErrorType(error)).SetStatus(ActivityStatusCode.Error, error.Message).Stop();
 }

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Producing;
 
-/// <content>What the accumulator demands: requests, metadata, timers.</content>
+/// <content>Carries out the requests, metadata refreshes and timers that the accumulator asks for.</content>
 internal sealed partial class RecordProducer
 {
     private bool MustAct =>
@@ -13,8 +13,8 @@ internal sealed partial class RecordProducer
 
     private bool MustMaintain => (_accumulator.NeedsMetadata || _accumulator.NeedsIdentity) && !_isMaintaining && !_isDisposed;
 
-    /// <summary>Call it without the lock after each change of the accumulator, if <see cref="MustAct"/>.</summary>
-    /// <param name="isCaller">The thread is that of a user, so it sends only one request.</param>
+    /// <summary>Does the pending work. Call it without the lock after each change of the accumulator, if <see cref="MustAct"/>.</summary>
+    /// <param name="isCaller">True on a user's thread, which then sends only one request.</param>
     private void Act(bool isCaller)
     {
         while (true)
@@ -94,7 +94,8 @@ internal sealed partial class RecordProducer
             _timerAt = TimeSpan.MaxValue;
             var now = Now;
             foreach (var call in _calls)
-                if (call.Connection is not { } connection) WakeAt(now + _client.Options.RequestTimeout); // It is still being opened.
+                // The connection is still being opened.
+                if (call.Connection is not { } connection) WakeAt(now + _client.Options.RequestTimeout);
                 else if (call.SentAt + _client.Options.RequestTimeout > now) WakeAt(call.SentAt + _client.Options.RequestTimeout);
                 else silent.Add(connection);
             if (now - _refreshedAt > _client.Options.MaxMetadataAge) _accumulator.RequestMetadata(isNeeded: true);
@@ -112,7 +113,7 @@ internal sealed partial class RecordProducer
         foreach (var batch in batches) Fail(batch, error);
     }
 
-    /// <summary>Gets metadata and the producer's id, until none of them is needed.</summary>
+    /// <summary>Requests metadata and the producer's id until neither is needed.</summary>
     private async Task MaintainAsync()
     {
         while (true)
@@ -126,11 +127,11 @@ internal sealed partial class RecordProducer
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {
-                return; // Disposed.
+                return; // The producer was disposed.
             }
             catch (Exception e)
             {
-                // Once for each outage. If no broker answers, KafkaClient logs that.
+                // The producer warns once for each outage. If no broker answers, KafkaClient logs the warning.
                 Log.NotReady(_log, e is KafkaException && _notReady is not KafkaException ? LogLevel.Warning : LogLevel.Debug, e.Message);
                 _notReady = e;
                 if (!Retry.IsRetriable(e)) FailAll(e);
@@ -148,7 +149,7 @@ internal sealed partial class RecordProducer
             }
             catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
             {
-                return; // Disposed.
+                return; // The producer was disposed.
             }
         }
     }

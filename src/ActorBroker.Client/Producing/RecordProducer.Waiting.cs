@@ -70,7 +70,7 @@ internal sealed partial class RecordProducer
         }
     }
 
-    /// <summary>Lets the waiting records continue when many of them have room, or when no answer would make more.</summary>
+    /// <summary>Wakes the waiting records when an eighth of the buffer is free, or when no response in flight could free more.</summary>
     private void SignalRoom()
     {
         if (_room is null || _accumulator.IsFull || (_accumulator.BufferedBytes > _options.BufferBytes * 7 / 8 && _calls.Count > 0)) return;
@@ -107,7 +107,7 @@ internal sealed partial class RecordProducer
     }
 
     /// <summary>Lets the user's partitioner choose, without the lock.</summary>
-    /// <returns>False: there is none, the record has a partition, or the topic's metadata are unknown.</returns>
+    /// <returns>False if there is no partitioner, the record has a partition, or the topic's metadata are unknown.</returns>
     private bool TryPlace(in ProducerRecord record, out ProducerRecord placed)
     {
         placed = record;
@@ -129,7 +129,7 @@ internal sealed partial class RecordProducer
             if ((await _client.RefreshAsync([name], _stopping.Token)).Topic(name) is not { ErrorCode: ErrorCode.None } topic) return;
             lock (_lock) _accumulator.Update(topic, Now);
         }
-        catch (Exception e) when (Retry.IsRetriable(e)) // Only this record fails, and those behind it go on.
+        catch (Exception e) when (Retry.IsRetriable(e)) // Only this record fails, and the later records continue.
         {
             Log.NotReady(_log, LogLevel.Debug, e.Message);
         }

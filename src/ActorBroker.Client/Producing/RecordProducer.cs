@@ -23,17 +23,17 @@ internal sealed partial class RecordProducer : IAsyncDisposable
     private readonly ITimer _timer;
     private readonly ProducerMetrics _metrics;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly Lock _lock = new(); // Guards all fields below. No code of a user runs in it.
+    private readonly Lock _lock = new(); // The lock guards all fields below. No user code runs under it.
     private readonly Accumulator _accumulator;
     private readonly Dictionary<string, Queue<WaitingRecord>> _waiting = [];
     private readonly List<ProduceCall> _calls = [];
     private readonly HashSet<ProducerBatch> _failing = []; // These batches have left the accumulator, and a flush waits for their errors.
     private long _failedRecords;
-    private TaskCompletionSource? _room; // completed when there is room in the buffer
+    private TaskCompletionSource? _room; // This task completes when there is room in the buffer.
     private TimeSpan _timerAt = TimeSpan.MaxValue;
     private TimeSpan _refreshedAt;
     private bool _isMaintaining;
-    private volatile Exception? _notReady; // Why the last request for metadata or the producer's id failed.
+    private volatile Exception? _notReady; // This is the error of the last request for metadata or the producer's id.
     private volatile Exception? _failure;
     private bool _isDisposed;
 
@@ -58,7 +58,7 @@ internal sealed partial class RecordProducer : IAsyncDisposable
 
     public PreparedSends Prepared { get; }
 
-    /// <summary>Read it after <see cref="FlushAsync"/>.</summary>
+    /// <summary>The number of records that were not delivered. Read it after <see cref="FlushAsync"/>.</summary>
     public long FailedRecords
     {
         get
@@ -67,12 +67,12 @@ internal sealed partial class RecordProducer : IAsyncDisposable
         }
     }
 
-    /// <summary>Why the first record was not delivered; null: none has failed. Read it after <see cref="FlushAsync"/>.</summary>
+    /// <summary>The error of the first undelivered record, or null if none has failed. Read it after <see cref="FlushAsync"/>.</summary>
     public Exception? Failure => _failure;
 
     private TimeSpan Now => _time.GetElapsedTime(_started);
 
-    /// <summary>All further records belong to the next transaction. Those of the last one are stored.</summary>
+    /// <summary>Assigns all further records to the next transaction. All earlier records must be stored.</summary>
     public void BeginTransaction(ProducerIdentity identity)
     {
         lock (_lock) _accumulator.BeginTransaction(identity);
@@ -130,7 +130,7 @@ internal sealed partial class RecordProducer : IAsyncDisposable
     }
 
     /// <summary>Waits until a record has a result, or no broker answers for <c>ask.timeout.ms</c>.</summary>
-    /// <returns>Why no broker answers; null: the record has a result.</returns>
+    /// <returns>The reason why no broker answers, or null if the record has a result.</returns>
     public async Task<Exception?> ProblemOfAsync(Task result)
     {
         while (true)
@@ -171,7 +171,7 @@ internal sealed partial class RecordProducer : IAsyncDisposable
     }
 
     /// <summary>A request was answered.</summary>
-    /// <param name="answers">One for each of its batches.</param>
+    /// <param name="answers">One answer for each batch of the request.</param>
     public void Answered(ProduceCall call, ProduceResponse.Partition[] answers)
     {
         var verdicts = new Verdict[call.Batches.Count];
@@ -275,7 +275,8 @@ internal sealed partial class RecordProducer : IAsyncDisposable
         lock (_lock)
         {
             _failing.Remove(batch);
-            if (!batch.Answer.IsCompleted) _failure ??= error; // First, because FlushAsync may return when the batch has its result.
+            // This comes first, because FlushAsync may return as soon as the batch has its result.
+            if (!batch.Answer.IsCompleted) _failure ??= error;
             if (!batch.Fail(error)) return;
             _failedRecords += batch.Records;
         }

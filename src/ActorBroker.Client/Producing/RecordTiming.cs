@@ -10,7 +10,7 @@ internal sealed record RecordTiming(
 {
     public static readonly RecordTiming None = new();
 
-    /// <summary>The topic must have <c>delivery.delay.ms</c>.</summary>
+    /// <summary>Whether the record uses a delay option, for which the topic must have <c>delivery.delay.ms</c>.</summary>
     public bool IsDelayed => Delay is not null || DeliverAt is not null || CancelsDelayed;
 
     public RecordTiming? OrNull => this == None ? null : this;

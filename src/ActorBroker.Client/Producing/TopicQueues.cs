@@ -17,8 +17,8 @@ internal sealed class TopicQueues(string name)
     /// <summary>The number of partitions.</summary>
     public int Count => _count;
 
-    /// <summary>Also those that no longer exist, because the topic was created again with fewer partitions. Their batches fail in
-    /// time.</summary>
+    /// <summary>All partitions, including those that are gone because the topic was re-created with fewer. Their batches time
+    /// out.</summary>
     public IReadOnlyList<PartitionQueue> Partitions => _partitions;
 
     /// <summary>The partitions that have a leader.</summary>
@@ -38,7 +38,7 @@ internal sealed class TopicQueues(string name)
     /// <param name="create">Creates the queue of a new partition.</param>
     public void Update(MetadataResponse.Topic topic, Func<BrokerId, BrokerQueue?> leaderOf, Func<TopicPartition, PartitionQueue> create)
     {
-        _count = topic.Partitions.Length; // Sorted, and without gaps.
+        _count = topic.Partitions.Length; // The partitions are sorted and have no gaps.
         if (_count > _partitions.Length)
             _partitions =
                 [.. _partitions, .. Enumerable.Range(_partitions.Length, _count - _partitions.Length).Select(p => create(new(Name, p)))];

@@ -1,6 +1,6 @@
 namespace ActorBroker.Client.Producing;
 
-/// <summary>A record that waits for its topic's metadata, or for room in the buffer. Guarded by the producer's lock.</summary>
+/// <summary>A record that waits for its topic's metadata, or for room in the buffer. The producer's lock guards it.</summary>
 internal sealed class WaitingRecord(ProducerRecord record)
     : TaskCompletionSource<Delivery>(TaskCreationOptions.RunContinuationsAsynchronously)
 {

@@ -17,7 +17,7 @@ internal sealed class AcquiredRange(TopicIdPartition partition, Offset first, Of
 
     public int DeliveryCount { get; private init; }
 
-    /// <summary>The answer that the next acknowledgement sends; null if there is none yet.</summary>
+    /// <summary>The answer that the next acknowledgement sends, or null if there is none yet.</summary>
     public AcknowledgeType? Answer { get; set; }
 
     /// <summary>The member has sent its final answer.</summary>
@@ -26,8 +26,8 @@ internal sealed class AcquiredRange(TopicIdPartition partition, Offset first, Of
     /// <summary>Divides the acquired offsets of a response into records and gaps, in ascending order.</summary>
     /// <param name="damaged">Gets the error if a batch can't be read. Its offsets and all later ones are released, and never count as
     /// gaps.</param>
-    /// <param name="roomBytes">Each record uses up its size. Without room the other offsets are released, because a small response may
-    /// have many batches that each decompress to the limit.</param>
+    /// <param name="roomBytes">The remaining budget, which each record reduces by its size. When it is used up, the other offsets are
+    /// released, because a small response may have many batches that each decompress to the limit.</param>
     public static List<AcquiredRange> Of(
         TopicId topic, string name, ShareFetchResponse.Partition answer, int maxDecompressedBytes, ref long roomBytes,
         Action<CorruptRecordException> damaged)

@@ -17,7 +17,7 @@ internal sealed class LeaderSession(KafkaClient client, BrokerId leader, Consume
 
     public BrokerId Leader => leader;
 
-    /// <summary>The fetch whose response the reader has not taken yet; null if there is none.</summary>
+    /// <summary>The fetch whose response the reader has not taken yet, or null if there is none.</summary>
     public Task<ShareFetchResponse>? Fetch { get; set; }
 
     /// <summary>The offsets that the member has acquired in this session and not settled. A second delivery replaces the first.</summary>

@@ -11,7 +11,7 @@ internal sealed class ShareFlow
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>The flow fetches in advance as many records as were accepted within this time.</summary>
+    /// <summary>The flow prefetches as many records as were accepted within this time.</summary>
     private static readonly TimeSpan AheadTime = TimeSpan.FromMilliseconds(100);
 
     private readonly KafkaClient _client;
@@ -20,21 +20,22 @@ internal sealed class ShareFlow
     private readonly int _maxOpen;
     private readonly TimeSpan _maxOpenTime;
 
-    /// <summary>An entry without an answer says that the record was read.</summary>
+    /// <summary>The pending answers. An entry without an answer means that the record was read.</summary>
     private readonly ConcurrentQueue<(AcquiredRange Range, AcknowledgeType? Answer)> _answers = [];
 
-    /// <summary>Each leader may return as many records as there was room for, which limits this channel.</summary>
+    /// <summary>The received records. The channel is bounded in effect, because each leader returns only as many as there was room
+    /// for.</summary>
     private readonly Channel<AcquiredRange> _received = Channel.CreateUnbounded<AcquiredRange>();
 
-    /// <summary>The records without an answer. Only <see cref="RunAsync"/> uses it, and changes its records.</summary>
+    /// <summary>The records without an answer. Only <see cref="RunAsync"/> uses this dictionary and changes its records.</summary>
     private readonly Dictionary<AcquiredRange, (long? ReadAt, long RenewedAt)> _open = [];
 
-    /// <summary>When the last records were accepted, for at most <see cref="_maxAhead"/> of them.</summary>
+    /// <summary>The times at which the last records were accepted, for at most <see cref="_maxAhead"/> records.</summary>
     private readonly Queue<long> _acceptedAt = [];
     private readonly int _maxAhead;
     private volatile Task? _closing;
 
-    /// <param name="client">The flow disposes it.</param>
+    /// <param name="client">The client, which the flow disposes.</param>
     /// <param name="maxOpenTime">The flow fails if a record has no answer this long after it was read.</param>
     /// <param name="maxAhead">While records are accepted quickly, up to this many more may be open. Otherwise each
     /// <paramref name="maxOpen"/> records would wait for the replication of an acknowledgement.</param>
@@ -48,10 +49,11 @@ internal sealed class ShareFlow
 
     public string Group { get; }
 
-    /// <summary>Ends when the member has left its group. Has the error that ended the flow; null after <see cref="Close"/>.</summary>
+    /// <summary>Completes when the member has left its group, with the error that ended the flow, or null after
+    /// <see cref="Close"/>.</summary>
     public Task<Exception?> Ended { get; }
 
-    /// <returns>Null: the flow has ended or is closing.</returns>
+    /// <returns>The next record, or null if the flow has ended or is closing.</returns>
     public async ValueTask<AcquiredRange?> ReadAsync(CancellationToken cancellation)
     {
         while (await _received.Reader.WaitToReadAsync(cancellation).ConfigureAwait(false))
@@ -63,7 +65,7 @@ internal sealed class ShareFlow
         return null;
     }
 
-    /// <summary>Only the first answer for a record counts.</summary>
+    /// <summary>Queues the answer for a record. Only the first answer counts.</summary>
     public void Answer(AcquiredRange range, AcknowledgeType answer)
     {
         if (answer == AcknowledgeType.Renew || Ended.IsCompleted) return;

@@ -35,10 +35,10 @@ internal sealed class ShareReader : IAsyncDisposable
     /// <inheritdoc cref="ShareMembership.Joined"/>
     public Task Joined => _membership.Joined;
 
-    /// <summary>The reader has had an answer to a fetch, so an empty result means that the group has no records.</summary>
+    /// <summary>Whether a fetch was answered, so that an empty result means that the group has no records.</summary>
     public bool HasFetched { get; private set; }
 
-    /// <summary>For how long the member has a record, as the last response has said.</summary>
+    /// <summary>The duration of a record's lock, from the last response.</summary>
     public TimeSpan LockDuration { get; private set; }
 
     /// <summary>The records that the member has acquired and not settled.</summary>
@@ -58,7 +58,7 @@ internal sealed class ShareReader : IAsyncDisposable
 
     /// <summary>Sends the answers so far, and takes the records of one response. If there is none, it waits until something changes. Unlike
     /// <see cref="ReceiveAsync"/>, it leaves records open, whose answers then wait for the running fetch of their leader.</summary>
-    /// <param name="maxRecords">For each leader. With 0 it starts no fetch.</param>
+    /// <param name="maxRecords">The maximum number of records from each leader. With 0, the method starts no fetch.</param>
     /// <returns>The records, often none.</returns>
     /// <exception cref="KafkaException">A broker returned an error that can't be retried.</exception>
     public async Task<List<AcquiredRange>> PollAsync(int maxRecords, CancellationToken cancellation)
@@ -73,7 +73,7 @@ internal sealed class ShareReader : IAsyncDisposable
     }
 
     /// <summary>Takes the records of one response that has arrived. It neither waits nor fetches.</summary>
-    /// <returns>Null: no response has arrived.</returns>
+    /// <returns>The records, or null if no response has arrived.</returns>
     /// <exception cref="KafkaException">A broker returned an error that can't be retried.</exception>
     public async Task<List<AcquiredRange>?> TakeArrivedAsync()
     {
@@ -188,7 +188,7 @@ internal sealed class ShareReader : IAsyncDisposable
                 KafkaException.ThrowIfError(answer.ErrorCode, answer.ErrorMessage);
             if (!_isStale) _pause = TimeSpan.Zero;
         }
-        // The next fetch repeats a lasting error, after the caller has these records.
+        // A permanent error recurs in the next fetch, after the caller has received these records.
         catch (Exception e) when (Passes(e) || ranges.Count > 0)
         {
             Log.FetchFailed(_log, session.Leader, e.Message);

@@ -2,7 +2,7 @@ using ActorBroker.Client.Streams;
 
 namespace ActorBroker.Client;
 
-/// <summary>A record of <see cref="Topics.CommittableSource"/>, or a result that a stream has made of it. The offset of the record is
+/// <summary>A record of <see cref="Topics.CommittableSource"/>, or a result that a stream has derived from it. The offset of the record is
 /// committed when each of its results is stored or dropped.</summary>
 /// <typeparam name="T">The type of the value.</typeparam>
 public sealed class CommittableRecord<T>
@@ -17,7 +17,7 @@ public sealed class CommittableRecord<T>
 
     private OpenRecords Source => Claim.Origin.Source;
 
-    /// <summary>States that this element needs no sink, because the program has processed it or drops it.</summary>
+    /// <summary>Marks this element as done without a sink, because the program has processed it or drops it.</summary>
     public void Commit()
     {
         if (_isResult) Drop();
@@ -28,7 +28,7 @@ public sealed class CommittableRecord<T>
     /// <exception cref="InvalidOperationException">The record is committed already.</exception>
     public CommittableRecord<TOut> To<TOut>(string topic, RecordKey? key, TOut? value) => Result(Record.To(topic, key, value));
 
-    /// <summary>Makes any number of results at once, also none. A later <c>SelectMany(results => results)</c> emits them.</summary>
+    /// <summary>Makes zero or more results at once. A later <c>SelectMany(results => results)</c> emits them.</summary>
     /// <inheritdoc cref="To"/>
     public IReadOnlyList<CommittableRecord<TOut>> ToMany<TOut>(IEnumerable<Record<TOut>> records)
     {

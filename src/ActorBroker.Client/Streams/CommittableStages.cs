@@ -48,12 +48,12 @@ public static class CommittableStages
         this Source<CommittableRecord<T>, TMat> source, Func<CommittableRecord<T>, TOut> collector) =>
         source.Via(Flow.Create<CommittableRecord<T>>().Collect(collector));
 
-    /// <summary>Makes any number of elements of each element. The offset waits for all of them.</summary>
+    /// <summary>Expands each element into zero or more elements. The offset waits for all of them.</summary>
     public static Flow<TIn, TOut, TMat> SelectMany<TIn, T, TOut, TMat>(
         this Flow<TIn, CommittableRecord<T>, TMat> flow, Func<CommittableRecord<T>, IEnumerable<TOut>> expand) =>
         FlowOperations.SelectMany(flow, element => element.Expand(expand));
 
-    /// <summary>Makes any number of elements of each element. The offset waits for all of them.</summary>
+    /// <summary>Expands each element into zero or more elements. The offset waits for all of them.</summary>
     public static Source<TOut, TMat> SelectMany<T, TOut, TMat>(
         this Source<CommittableRecord<T>, TMat> source, Func<CommittableRecord<T>, IEnumerable<TOut>> expand) =>
         source.Via(Flow.Create<CommittableRecord<T>>().SelectMany(expand));

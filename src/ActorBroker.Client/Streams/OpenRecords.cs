@@ -47,7 +47,7 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
     public bool IsClosed { get; private set; }
 
     /// <summary>Opens the record that the consumer has received last.</summary>
-    /// <returns>Null if another member gets the partition, so the source must not emit the record.</returns>
+    /// <returns>The record's claim, or null if another member gets the partition, so that the source must not emit the record.</returns>
     public Claim? Open(AssignedPartition partition, Offset offset)
     {
         lock (_lock)
@@ -298,7 +298,7 @@ internal sealed class OpenRecords(RecordConsumer consumer, TimeSpan maxProcessin
         _changed = null;
     }
 
-    /// <summary>Waits for a condition, but not so long that the consumer takes the wait for a callback that hangs.</summary>
+    /// <summary>Waits for a condition, but ends before the consumer would treat the wait as a hanging callback.</summary>
     private async Task WaitAsync(Func<bool> condition)
     {
         using var limit = new CancellationTokenSource(MaxWait < maxProcessing / 2 ? MaxWait : maxProcessing / 2, time);

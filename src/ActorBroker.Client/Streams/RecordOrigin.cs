@@ -28,7 +28,7 @@ internal sealed class RecordOrigin(OpenRecords source, AssignedPartition partiti
     /// <summary>The stream has asked for the next record or has ended with success, so no stage is still expanding this record.</summary>
     public bool IsPassed { get; set; }
 
-    /// <summary>The results that wait for a transaction; null if there are none.</summary>
+    /// <summary>The results that wait for a transaction, or null if there are none.</summary>
     public List<object>? Results { get; set; }
 
     /// <summary>The timestamp of the first check that found this record at the head of its partition.</summary>
@@ -51,7 +51,7 @@ internal enum OriginState
     Abandoned,
 }
 
-/// <summary>The share of one element of a stream in the record from which it was made. The offset waits for all claims.</summary>
+/// <summary>The hold that one element of a stream has on the record from which it was derived. The offset waits for all claims.</summary>
 internal sealed class Claim(RecordOrigin origin)
 {
     public RecordOrigin Origin { get; } = origin;

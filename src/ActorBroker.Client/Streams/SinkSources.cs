@@ -13,7 +13,7 @@ internal sealed class SinkSources
         lock (_sources)
         {
             if (_sources.Contains(source)) return source;
-            _sources.RemoveAll(known => known.IsClosed); // Each restart of a source adds another one.
+            _sources.RemoveAll(known => known.IsClosed); // Each restart of a source adds an entry.
             _sources.Add(source);
         }
         return source;

@@ -35,7 +35,7 @@ internal sealed class SourceLoop<T> : IAsyncDisposable
                 return Done.Instance;
             });
 
-    /// <summary>Both the stream and the coordinated shutdown may call it.</summary>
+    /// <summary>Closes the loop. Both the stream and the coordinated shutdown may call this method.</summary>
     public ValueTask DisposeAsync()
     {
         lock (_lock) return new(_closed ??= Task.Run(CloseAsync));
@@ -46,7 +46,7 @@ internal sealed class SourceLoop<T> : IAsyncDisposable
         lock (_lock)
             if (_closed is null) _next = NextAsync();
         await ((Task)_next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The next await throws its exception.
-        // A source that the shutdown has closed stays silent. If it completed, the stream would take its records for all of the topic.
+        // A source that the shutdown has closed does not complete, because the stream would assume that it has seen the whole topic.
         return await (_closed is null ? _next : new TaskCompletionSource<Option<T>>().Task).ConfigureAwait(false);
     }
 

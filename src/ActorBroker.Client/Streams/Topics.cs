@@ -11,10 +11,10 @@ using Dsl = Akka.Streams.Dsl;
 namespace ActorBroker.Client;
 
 /// <summary>Topics as sources and sinks of Akka.Streams. They use the client of the actor system.</summary>
-/// <remarks>Each run of a source has a consumer of its own, so that <c>RestartSource</c> can run it again after an error.</remarks>
+/// <remarks>Each run of a source has its own consumer, so that <c>RestartSource</c> can run it again after an error.</remarks>
 public static class Topics
 {
-    /// <summary>Records that a sink has sent and that are not acknowledged yet.</summary>
+    /// <summary>The maximum number of unacknowledged records of a sink.</summary>
     private const int MaxInFlight = 1000;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -22,15 +22,15 @@ public static class Topics
     /// <summary>After the end of a share group's source, the rest of the stream has this time to answer its records.</summary>
     private static readonly TimeSpan LastAnswers = TimeSpan.FromSeconds(5);
 
-    /// <summary>The records of a topic, for a stream that needs them all after each start, such as one that fills a cache. The source
+    /// <summary>Emits the records of a topic, for a stream that needs them all after each start, for example to fill a cache. The source
     /// commits nothing, because it can't know when the stream has processed a record. It starts at the group's offsets, or as
     /// <c>auto.offset.reset</c> says.</summary>
-    /// <remarks><see cref="CommittableSource"/> continues where the last run has ended.</remarks>
+    /// <remarks>Use <see cref="CommittableSource"/> to continue where the last run has ended.</remarks>
     /// <param name="system">The program's actor system.</param>
-    /// <param name="topic">It may be created later.</param>
-    /// <param name="group">The members of a group share the topic's partitions.</param>
+    /// <param name="topic">The topic to read. It may be created later.</param>
+    /// <param name="group">The consumer group, whose members share the topic's partitions.</param>
     /// <param name="configure">Changes the client's settings for this source.</param>
-    /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
+    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
     public static Source<Record<T>, NotUsed> Source<T>(
         ActorSystem system, string topic, string group, Func<ConsumerOptions, ConsumerOptions>? configure = null,
         IAsyncSerializer<T>? serializer = null) =>
@@ -38,8 +38,8 @@ public static class Topics
             () => ActorBrokerClient.Get(system).CreateConsumer(group, options => WithoutCommits(options, configure), serializer),
             topic, closing));
 
-    /// <summary>The records of a topic, as a member of a group. An offset is committed when all results of its record and of the earlier
-    /// records are stored or dropped. The stream may filter, multiply and reorder the records.</summary>
+    /// <summary>Emits the records of a topic as a member of a group. An offset is committed when all results of its record and of the
+    /// earlier records are stored or dropped. The stream may filter, multiply and reorder the records.</summary>
     /// <remarks>A record that vanishes inside the stream is not committed, and fails the stream with an error that names the
     /// remedy.</remarks>
     /// <inheritdoc cref="Source"/>
@@ -51,11 +51,11 @@ public static class Topics
                 group, options => (configure?.Invoke(options) ?? options) with { AutoCommit = true, CommitsOnReceipt = false }, serializer),
             topic, closing)).Via(new SourceEnd<T>());
 
-    /// <summary>The records of a topic, as a member of a share group. The stream must accept, release or reject each one, in any order.
-    /// Until then the source renews the record's lock.</summary>
+    /// <summary>Emits the records of a topic as a member of a share group. The stream must accept, release or reject each record, in any
+    /// order. Until then, the source renews the record's lock.</summary>
     /// <remarks>The stream fails if a record has no answer after <c>max.poll.interval.ms</c>, so answer a record before you drop
     /// it.</remarks>
-    /// <param name="group">Each record goes to one member of the group.</param>
+    /// <param name="group">The share group. Each record goes to one of its members.</param>
     /// <param name="maxOpenRecords">The source fetches no records while this many have no answer.</param>
     /// <inheritdoc cref="Source" path="/*[not(@name='group')]"/>
     public static Source<SharedRecord<T>, NotUsed> ShareSource<T>(
@@ -68,10 +68,10 @@ public static class Topics
             serializer ?? Serializers.Default<T>(), SystemClient.Get(system).Sources, closing));
     }
 
-    /// <summary>Sends records, each to its topic and in the order of the stream. The task ends with the stream when all are acknowledged,
-    /// or fails with the first record that is not.</summary>
+    /// <summary>Sends each record to its topic, in the order of the stream. The task completes when the stream has ended and all records
+    /// are acknowledged, or fails with the first record that is not delivered.</summary>
     /// <param name="system">The program's actor system.</param>
-    /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
+    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
     public static Sink<Record<T>, Task<Done>> Sink<T>(ActorSystem system, IAsyncSerializer<T>? serializer = null)
     {
         var producer = ActorBrokerClient.Get(system).CreateProducer(serializer);
@@ -80,7 +80,8 @@ public static class Topics
             .ToMaterialized(Dsl.Sink.Ignore<Stored>(), Keep.Right);
     }
 
-    /// <summary>As <see cref="Sink"/>, and commits each record of a <see cref="CommittableSource"/> when its results are stored.</summary>
+    /// <summary>Works like <see cref="Sink"/>, and commits each record of a <see cref="CommittableSource"/> when its results are
+    /// stored.</summary>
     /// <inheritdoc cref="Sink"/>
     public static Sink<CommittableRecord<T>, Task<Done>> CommittableSink<T>(ActorSystem system, IAsyncSerializer<T>? serializer = null)
     {
@@ -101,13 +102,13 @@ public static class Topics
         });
     }
 
-    /// <summary>As <see cref="CommittableSink"/>, but exactly once: the records, and the offsets from which they were made, are committed
-    /// in transactions (KIP-447).</summary>
+    /// <summary>Works like <see cref="CommittableSink"/>, but exactly once. The results and the offsets of their source records are
+    /// committed together in transactions (KIP-447).</summary>
     /// <remarks>A transaction has all results of a record or none. If the stream fails, a <c>RestartSource</c> around source and sink
     /// continues after the last transaction.</remarks>
     /// <param name="system">The program's actor system.</param>
     /// <param name="transactionalId">See <see cref="ActorBrokerClient.CreateTransactionalProducer"/>.</param>
-    /// <param name="serializer">Null: <see cref="Serializers.Default"/>.</param>
+    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
     public static Sink<CommittableRecord<T>, Task<Done>> TransactionalSink<T>(
         ActorSystem system, string? transactionalId = null, IAsyncSerializer<T>? serializer = null) =>
         ForEachRun(() =>
@@ -119,14 +120,15 @@ public static class Topics
                 .WatchTermination((_, sink) => writer.RunAsync(sink));
         });
 
-    /// <summary>A program that wants each record at most once can still set <see cref="ConsumerOptions.CommitsOnReceipt"/>.</summary>
+    /// <summary>Turns off automatic commits. A program can still set <see cref="ConsumerOptions.CommitsOnReceipt"/> for
+    /// at-most-once.</summary>
     private static ConsumerOptions WithoutCommits(ConsumerOptions options, Func<ConsumerOptions, ConsumerOptions>? configure) =>
         (configure?.Invoke(options) ?? options) with { AutoCommit = false };
 
     private static Sink<T, Task<Done>> ForEachRun<T, TOut>(Func<Flow<T, TOut, Task<Done>>> create) =>
         Flow.Setup((_, _) => create()).ToMaterialized(Dsl.Sink.Ignore<TOut>(), (run, _) => run.Unwrap());
 
-    /// <param name="create">A stream may end before it asks for a record, and would then leave a consumer undisposed.</param>
+    /// <param name="create">Creates the consumer lazily, because a stream that ends before its first demand would not dispose it.</param>
     private static async IAsyncEnumerable<Record<T>> ReadAsync<T>(
         Func<Consumer<T>> create, string topic, [EnumeratorCancellation] CancellationToken cancellation)
     {

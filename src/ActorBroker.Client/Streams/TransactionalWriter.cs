@@ -13,7 +13,8 @@ internal sealed class TransactionalWriter<T>(TransactionalProducer producer, IAs
     /// <summary>A transaction gets no further record when it has this number of results.</summary>
     private const int FullTransaction = 1000;
 
-    /// <summary>The sources limit this channel, because they wait while too many of their records are not written.</summary>
+    /// <summary>The complete records. The channel is bounded in effect, because the sources wait while too many records are
+    /// unwritten.</summary>
     private readonly Channel<RecordOrigin> _complete = Channel.CreateUnbounded<RecordOrigin>(new() { SingleReader = true });
     private readonly SinkSources _sources = new();
 

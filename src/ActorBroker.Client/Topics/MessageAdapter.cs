@@ -6,7 +6,7 @@ namespace ActorBroker.Client;
 /// messages such as <c>Confirmed</c> have neither an id nor a sender. An address costs one object, and can be used only in this
 /// process.</summary>
 /// <param name="owner">Receives each message as <see cref="Adapted"/>.</param>
-/// <param name="about">To what the messages belong.</param>
+/// <param name="about">The object to which the messages belong.</param>
 internal sealed class MessageAdapter(IActorRef owner, object about) : MinimalActorRef
 {
     public override ActorPath Path => owner.Path;
@@ -14,8 +14,8 @@ internal sealed class MessageAdapter(IActorRef owner, object about) : MinimalAct
     public override IActorRefProvider Provider => ((IInternalActorRef)owner).Provider;
 
     /// <summary>Creates an address for one answer, for a message that Akka serializes if <c>akka.actor.serialize-messages</c> is on. Only
-    /// an actor has an address that survives this, so then a child of the owner stands in for the adapter.</summary>
-    /// <param name="limit">A later answer may be lost.</param>
+    /// the address of a real actor survives serialization, so a child of the owner then replaces the adapter.</summary>
+    /// <param name="limit">The time after which an answer may be lost.</param>
     public static IActorRef ForAnswer(IActorContext owner, object about, TimeSpan limit)
     {
         var adapter = new MessageAdapter(owner.Self, about);
@@ -36,5 +36,5 @@ internal sealed class MessageAdapter(IActorRef owner, object about) : MinimalAct
     }
 }
 
-/// <param name="About">From the <see cref="MessageAdapter"/> that received the message.</param>
+/// <param name="About">The object of the <see cref="MessageAdapter"/> that received the message.</param>
 internal sealed record Adapted(object About, object Message) : INoSerializationVerificationNeeded;

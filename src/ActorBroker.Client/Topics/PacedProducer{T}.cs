@@ -4,7 +4,7 @@ using Akka.Delivery;
 
 namespace ActorBroker.Client;
 
-/// <summary>An actor that sends a value for each request of a topic's actor, which owns this object.</summary>
+/// <summary>The state that a topic's actor keeps for a producer actor, which sends one value for each request.</summary>
 /// <param name="actor">The producer, in the terms of Akka.Delivery.</param>
 /// <param name="topic">The topic's actor.</param>
 internal sealed class PacedProducer<T>(IActorRef actor, IActorRef topic)
@@ -22,12 +22,13 @@ internal sealed class PacedProducer<T>(IActorRef actor, IActorRef topic)
     }
 
     /// <summary>The actor has sent a value.</summary>
-    /// <returns><c>false</c>: it was not requested.</returns>
+    /// <returns>False if the value was not requested.</returns>
     public bool TryReceive() => _isRequested && !(_isRequested = false);
 
     /// <summary>The value is in the buffer.</summary>
-    /// <param name="delivery">Of the value.</param>
-    /// <param name="replyTo">Gets the number of the value when it is stored, or the failure. Null: the actor gets failures.</param>
+    /// <param name="delivery">The delivery of the value.</param>
+    /// <param name="replyTo">Gets the number of the value when it is stored, or the failure. With null, the producer actor gets
+    /// failures.</param>
     public void Accept(Delivery delivery, IActorRef? replyTo)
     {
         var number = _number;

@@ -4,12 +4,12 @@ namespace ActorBroker.Client;
 
 /// <summary>Reports the failures of records whose senders get no answer. An exception that concerns many records is reported
 /// once.</summary>
-/// <param name="report">Called on any thread.</param>
+/// <param name="report">Reports a failure. It may be called on any thread.</param>
 internal sealed class SilentFailures(Action<Exception> report)
 {
     private Exception? _reported;
 
-    /// <summary>Returns when the record has a result, without an exception.</summary>
+    /// <summary>Waits until the record has a result, and never throws.</summary>
     public async Task WatchAsync(Delivery delivery)
     {
         try

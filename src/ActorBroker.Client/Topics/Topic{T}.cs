@@ -32,9 +32,9 @@ public sealed class Topic<T> : UntypedActor
     private readonly Dictionary<IActorRef, PacedProducer<T>> _pacedProducers = [];
     private int _waiting;
 
-    /// <param name="topic">Where the values are stored.</param>
-    /// <param name="key">The key of a value; null: no key.</param>
-    /// <param name="producer">Stores them.</param>
+    /// <param name="topic">The topic in which the values are stored.</param>
+    /// <param name="key">Returns the key of a value, or null for no key.</param>
+    /// <param name="producer">The producer that sends the values.</param>
     public Topic(string topic, Func<T, RecordKey?> key, Producer<T> producer)
     {
         (_topic, _key, _producer) = (topic, key, producer);
@@ -124,7 +124,7 @@ public sealed class Topic<T> : UntypedActor
         if (sent.ReplyTo is not null) Explain(delivery.StoredAsync(), sent.ReplyTo);
     }
 
-    /// <summary>An Ask often ends long before the record does, and then it would not get the reason.</summary>
+    /// <summary>Sends an Ask the reason for an outage early, because the Ask often times out long before the record does.</summary>
     private void Explain(Task result, IActorRef? asker)
     {
         if (!result.IsCompleted && asker?.Path.Parent.Name == "temp") _ = ExplainAsync(result, asker, Self);
@@ -143,8 +143,8 @@ public sealed class Topic<T> : UntypedActor
     }
 
     /// <param name="Value">A value, or a record.</param>
-    /// <param name="ReplyTo">Null: the sender wants no answer.</param>
-    /// <param name="From">Null: the value was not requested.</param>
+    /// <param name="ReplyTo">The recipient of the answer, or null if the sender wants none.</param>
+    /// <param name="From">The producer from which the value was requested, or null if it was not requested.</param>
     private readonly record struct Sent(object Value, IActorRef? ReplyTo, PacedProducer<T>? From);
 
     /// <summary>The buffer has, or refuses, a record that had to wait for room or for the topic's metadata.</summary>

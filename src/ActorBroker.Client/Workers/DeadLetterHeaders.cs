@@ -4,18 +4,18 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Client;
 
-/// <summary>The headers by which a record in a dead-letter topic says where it comes from and why it is there. Their values are text.
-/// Share groups use the same names.</summary>
+/// <summary>The headers that state where a record in a dead-letter topic comes from and why it failed. Their values are text. Share groups
+/// use the same names.</summary>
 public static class DeadLetterHeaders
 {
     public const string Topic = DeadLetterNames.Topic;
     public const string Partition = DeadLetterNames.Partition;
     public const string Offset = DeadLetterNames.Offset;
 
-    /// <summary>How often a worker has tried to process the record.</summary>
+    /// <summary>The header with the number of attempts to process the record.</summary>
     public const string Attempts = DeadLetterNames.DeliveryCount;
 
-    /// <summary>The full name of the last exception's type.</summary>
+    /// <summary>The header with the full name of the last exception's type.</summary>
     public const string ExceptionType = DeadLetterNames.Prefix + "exception.type";
     public const string ExceptionMessage = DeadLetterNames.Message;
 
@@ -25,7 +25,8 @@ public static class DeadLetterHeaders
     {
         Headers =
         [
-            .. record.Headers.Where(h => !h.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal)), // From an earlier failure.
+            // The headers of an earlier failure are dropped.
+            .. record.Headers.Where(h => !h.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal)),
             Header(Topic, record.Topic),
             Header(Partition, record.Partition!.Value),
             Header(Offset, record.Offset),

@@ -12,7 +12,7 @@ internal sealed class Deliveries<T>(DeliveryOptions options)
 
     private string TypeName => $"ConsumerController.Delivery<{(options.DeliversRecords ? $"Record<{typeof(T).Name}>" : typeof(T).Name)}>";
 
-    /// <param name="partition">Its name, such as <c>orders-3</c>.</param>
+    /// <param name="partition">The name of the partition, such as <c>orders-3</c>.</param>
     public object Of(Record<T> record, string partition, IActorRef confirmTo) => options.DeliversRecords
         ? new ConsumerController.Delivery<Record<T>>(record, confirmTo, partition, record.Offset)
         : new ConsumerController.Delivery<T>(record.Value!, confirmTo, partition, record.Offset);

@@ -9,15 +9,15 @@ public abstract record DeliveryOptions
     {
     }
 
-    /// <summary>The actor gets <c>ConsumerController.Delivery&lt;Record&lt;T&gt;&gt;</c>, with key, headers and timestamp, instead of
-    /// <c>ConsumerController.Delivery&lt;T&gt;</c>.</summary>
+    /// <summary>If true, the actor gets <c>ConsumerController.Delivery&lt;Record&lt;T&gt;&gt;</c>, with key, headers and timestamp, instead
+    /// of <c>ConsumerController.Delivery&lt;T&gt;</c>.</summary>
     public bool DeliversRecords { get; init; }
 
-    /// <summary>Where a new group starts. Null: as the client's <c>auto.offset.reset</c> says.</summary>
+    /// <summary>Where a new group starts, or null for the client's <c>auto.offset.reset</c>.</summary>
     public OffsetReset? OffsetReset { get; init; }
 
-    /// <summary>A worker that has not confirmed a record after this time has failed. It is stopped, but a call for which it waits may go
-    /// on. The log has a warning after 30 seconds.</summary>
+    /// <summary>The time within which a worker must confirm a record. Otherwise the attempt fails and the worker is stopped, but a call
+    /// that it awaits may continue. The client logs a warning after 30 seconds.</summary>
     public TimeSpan ConfirmTimeout { get; init => field = Positive(value); } = TimeSpan.FromMinutes(5);
 
     internal TimeoutException Timeout() => new($"The worker did not confirm the record within {ConfirmTimeout}");

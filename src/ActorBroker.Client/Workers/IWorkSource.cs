@@ -5,24 +5,24 @@ namespace ActorBroker.Client.Workers;
 /// <summary>The records for the workers of a topic. Their consumer commits the offset of the first record that is not finished.</summary>
 internal interface IWorkSource : IAsyncDisposable
 {
-    /// <summary>Another call continues after an exception.</summary>
+    /// <summary>Returns the records. After an exception, a new call continues.</summary>
     IAsyncEnumerable<Record<byte[]>> ReadAsync(CancellationToken cancellation);
 
-    /// <summary>A worker is about to process a record. A revocation whose report is still on its way waits for this record, because
-    /// other workers may have finished later ones.</summary>
-    /// <returns><c>false</c>: the partition is lost, so no worker may get the record.</returns>
+    /// <summary>Marks a record as begun. A revocation that is not reported yet waits for this record, because other workers may have
+    /// finished later records.</summary>
+    /// <returns>False if the partition is lost, so that no worker may get the record.</returns>
     bool Begin(Record<byte[]> record);
 
     /// <summary>Starts the trace of an attempt to process a record.</summary>
-    /// <returns>Null: there is no listener.</returns>
+    /// <returns>The activity, or null if there is no listener.</returns>
     Activity? Trace(Record<byte[]> record);
 
-    /// <summary>No worker will process the record of a partition that is being revoked.</summary>
+    /// <summary>Drops a record of a partition that is being revoked.</summary>
     void Drop(Record<byte[]> record);
 
-    /// <param name="record">A worker has processed it, or it is in the dead-letter topic.</param>
-    /// <param name="startedAt">A timestamp of the stopwatch, from which the processing took until now.</param>
-    /// <param name="isDeadLetter">No worker could process it.</param>
+    /// <param name="record">A record that a worker has processed, or that is in the dead-letter topic.</param>
+    /// <param name="startedAt">The stopwatch timestamp at which the processing began.</param>
+    /// <param name="isDeadLetter">True if no worker could process the record.</param>
     void Finish(Record<byte[]> record, long startedAt, bool isDeadLetter);
 
     void Pause(int partition);

@@ -3,8 +3,9 @@ using System.Diagnostics;
 namespace ActorBroker.Client.Workers;
 
 /// <summary>The unfinished records of one key, in their order. Only <see cref="KeyQueues"/> changes it.</summary>
-/// <param name="key">The key of the records; null if they have none.</param>
-/// <param name="partition">Null: the records have a key, so they may be in any partition.</param>
+/// <param name="key">The key of the records, or null if they have none.</param>
+/// <param name="partition">The partition of records without a key. It is null for records with a key, which may be in any
+/// partition.</param>
 internal sealed class KeyQueue(RecordKey? key, int? partition)
 {
     public RecordKey? Key { get; } = key;
@@ -20,12 +21,12 @@ internal sealed class KeyQueue(RecordKey? key, int? partition)
     /// <summary>Counts the steps, so that a late confirmation does not count for the next record.</summary>
     public int Step { get; set; }
 
-    /// <summary>The attempts of workers to process the first record that have failed.</summary>
+    /// <summary>The number of failed attempts to process the first record.</summary>
     public int Failures { get; set; }
 
     public Exception? LastFailure { get; set; }
 
-    /// <summary>The trace of the present attempt. Its owner is the actor.</summary>
+    /// <summary>The trace of the current attempt, which the actor owns.</summary>
     public Activity? Trace { get; set; }
 
     /// <summary>The number of records since the worker started.</summary>
@@ -34,7 +35,7 @@ internal sealed class KeyQueue(RecordKey? key, int? partition)
     /// <summary>The tick at which the state changed.</summary>
     public int Since { get; set; }
 
-    /// <summary>In the list of workers without records, or in no list.</summary>
+    /// <summary>The queue's node for the list of idle workers. It is in no list unless the worker is idle.</summary>
     public LinkedListNode<KeyQueue> Idle => field ??= new(this);
 }
 

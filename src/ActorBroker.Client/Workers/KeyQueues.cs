@@ -2,10 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Client.Workers;
 
-/// <summary>
-/// Decides which worker gets which record of a topic, and when. The records of one key are processed one after the other, also if one of
-/// them fails. Different keys do not wait for each other, except if there are more of them than workers.
-/// </summary>
+/// <summary>Decides which worker gets which record of a topic, and when. The records of one key are processed one at a time, even if one of
+/// them fails. Different keys wait for each other only if there are more keys than workers.</summary>
 /// <remarks>
 /// <para>No clock, actor or sending here: the owner calls <see cref="Tick"/> once a second, and carries out the steps of
 /// <see cref="TryTake"/> after each call.</para>
@@ -26,7 +24,7 @@ internal sealed class KeyQueues(WorkerOptions options)
     /// <summary>Queues that were ready and had no worker when they were added.</summary>
     private readonly Queue<KeyQueue> _withoutWorker = new();
 
-    /// <summary>Workers without records, the one that has been idle longest first.</summary>
+    /// <summary>The workers without records, with the longest idle worker first.</summary>
     private readonly LinkedList<KeyQueue> _idle = [];
 
     private int _tick;
@@ -50,13 +48,14 @@ internal sealed class KeyQueues(WorkerOptions options)
         ref var load = ref CollectionsMarshal.GetValueRefOrAddDefault(_loads, partition, out _);
         load.Records++;
         load.LastReceived = record.Offset;
-        load.LastBegun = Math.Min(load.LastBegun, record.Offset - 1); // A lower offset than before: another member had the partition.
+        // The offset goes back if the partition is read again, as after a rebalance.
+        load.LastBegun = Math.Min(load.LastBegun, record.Offset - 1);
         PauseOrResume(partition, ref load);
         if (queue.State == QueueState.Empty) Continue(queue);
     }
 
     /// <summary>The worker has processed the record of a step, or the dead-letter topic has it.</summary>
-    /// <returns>The record; null: the step ended before, for example by its timeout.</returns>
+    /// <returns>The record, or null if the step has already ended, for example by its timeout.</returns>
     public Record<byte[]>? Finish(in KeyStep step)
     {
         if (!IsCurrent(step)) return null;
@@ -96,7 +95,7 @@ internal sealed class KeyQueues(WorkerOptions options)
     }
 
     /// <summary>The worker of a queue has stopped, whether by a <see cref="StepKind.StopWorker"/> or by itself.</summary>
-    /// <param name="cause">Why it failed; null: it did not.</param>
+    /// <param name="cause">The worker's exception, or null if it did not fail.</param>
     public void WorkerStopped(KeyQueue queue, Exception? cause)
     {
         if (queue.Worker == WorkerState.Stopping) _stopping--;
@@ -110,9 +109,9 @@ internal sealed class KeyQueues(WorkerOptions options)
     }
 
     /// <summary>Drops records that are not in progress.</summary>
-    /// <param name="partition">Null: all partitions.</param>
-    /// <param name="areGapsKept">Keeps records before the last one that a worker has got, so that an offset can be committed after which no
-    /// record was processed. Those that have failed are dropped nevertheless, because they could take long.</param>
+    /// <param name="partition">The partition, or null for all partitions.</param>
+    /// <param name="areGapsKept">True keeps the records before the last record that a worker has begun, so that no processed record lies
+    /// after the committed offset. Failed records are dropped anyway, because they could take long.</param>
     /// <param name="dropped">Called for each record.</param>
     public void Drop(int? partition, bool areGapsKept, Action<Record<byte[]>> dropped)
     {
@@ -140,7 +139,7 @@ internal sealed class KeyQueues(WorkerOptions options)
         }
     }
 
-    /// <summary>A second has passed.</summary>
+    /// <summary>Handles idle and confirmation timeouts. The owner calls it once a second.</summary>
     public void Tick()
     {
         _tick++;
@@ -173,7 +172,7 @@ internal sealed class KeyQueues(WorkerOptions options)
         }
     }
 
-    /// <summary>Goes on with the first record.</summary>
+    /// <summary>Continues with the first record of the queue.</summary>
     private void Continue(KeyQueue queue)
     {
         EndIdling(queue);
@@ -202,14 +201,14 @@ internal sealed class KeyQueues(WorkerOptions options)
         }
     }
 
-    /// <summary>Gives workers to the queues that wait for one, as far as there may be more.</summary>
+    /// <summary>Starts workers for the waiting queues, up to the limit, and stops idle workers to make room.</summary>
     private void StartWorkers()
     {
         while (_workers < options.MaxKeysAtOnce && _withoutWorker.TryDequeue(out var queue))
         {
             if (queue.Records.Count == 0)
             {
-                Remove(queue); // They were dropped.
+                Remove(queue); // The records were dropped.
                 continue;
             }
             _workers++;
@@ -271,7 +270,7 @@ internal sealed class KeyQueues(WorkerOptions options)
 
     private static int Ticks(TimeSpan time) => (int)Math.Min(int.MaxValue / 2, Math.Ceiling(time.TotalSeconds));
 
-    /// <param name="Records">The number of unfinished ones.</param>
+    /// <param name="Records">The number of unfinished records.</param>
     /// <param name="LastReceived">The offset of the last record.</param>
     /// <param name="LastBegun">The highest offset that a worker has got.</param>
     /// <param name="IsAhead">See <see cref="WorkerOptions.MaxOffsetsAhead"/>.</param>

@@ -138,7 +138,7 @@ internal sealed class ShareSlot<T>(ShareFlow flow, IAsyncSerializer<T> serialize
         return range;
     }
 
-    /// <param name="Range">Null: the member has no more records.</param>
+    /// <param name="Range">The next record, or null if the member has no more records.</param>
     private sealed record Received(AcquiredRange? Range) : INoSerializationVerificationNeeded;
 
     private sealed record BackedOff(AcquiredRange Range) : INoSerializationVerificationNeeded;

@@ -7,15 +7,16 @@ public sealed record ShareWorkerOptions : DeliveryOptions
     /// <summary>The number of workers in this program. Each has one record at a time.</summary>
     public int Workers { get; init => field = Positive(value); } = 16;
 
-    /// <summary>Fast workers get up to this many records in advance: as many as they have confirmed in the last 100 ms. So slow workers
-    /// keep no record from other programs. With 0, a record is acquired only for an idle worker.</summary>
+    /// <summary>The maximum number of records that are acquired in advance. The member prefetches as many records as the workers have
+    /// confirmed in the last 100 ms, so slow workers keep no records from other programs. With 0, a record is acquired only for an idle
+    /// worker.</summary>
     public int MaxPrefetch
     {
         get;
         init => field = value >= 0 ? value : throw new ArgumentOutOfRangeException(nameof(MaxPrefetch), value, "It must not be negative.");
     } = 500;
 
-    /// <summary>After a failure, the record is released and a new worker starts after this time. So a short outage of a service does not
+    /// <summary>The time after a failure until the record is released and a new worker starts, so that a short outage of a service does not
     /// use up the attempts of all records. The group's <c>share.retry.backoff.ms</c> adds a wait that occupies no worker.</summary>
     public TimeSpan Backoff { get; init => field = Positive(value); } = TimeSpan.FromSeconds(1);
 }

@@ -10,7 +10,7 @@ namespace ActorBroker.Client.Workers;
 /// this actor.</summary>
 internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
 {
-    /// <summary>Records that may be in the mailbox.</summary>
+    /// <summary>The maximum number of records in the mailbox.</summary>
     private const int MaxReceived = 500;
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -37,9 +37,9 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     private bool _isStopping;
     private bool _isClosed;
 
-    /// <param name="connect">Creates the source, which is disposed with the actor. It reports by the function what happens to its
-    /// partitions.</param>
-    /// <param name="serializer">Of the values.</param>
+    /// <param name="connect">Creates the source, which is disposed with the actor. The source reports partition changes to the given
+    /// function.</param>
+    /// <param name="serializer">The serializer of the values.</param>
     /// <param name="worker">Creates the worker of a key.</param>
     /// <param name="options">How the workers are used.</param>
     /// <param name="storeDeadLetter">Stores a record in the topic that it names.</param>
@@ -154,7 +154,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
                 break;
             case StepKind.StopWorker:
                 if (_workers.TryGetValue(step.Queue!, out var worker)) Context.Stop(worker);
-                else _queues.WorkerStopped(step.Queue!, null); // It could not be created.
+                else _queues.WorkerStopped(step.Queue!, null); // The worker could not be created.
                 break;
             case StepKind.Pause:
                 _source.Pause(step.Partition);
@@ -182,7 +182,8 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     private bool TryBegin(Record<byte[]> record) => _revoked.Contains(record.Partition!.Value) || _source.Begin(record);
 
     /// <summary>Starts the trace of an attempt.</summary>
-    /// <returns>Ends when the attempt is sent: the trace goes on, but this thread then works for other records.</returns>
+    /// <returns>A scope that restores the thread's activity after the send. The trace continues while the thread handles other
+    /// records.</returns>
     private TraceScope Trace(KeyQueue queue, Exception? lastFailure)
     {
         EndTrace(queue, lastFailure);
@@ -269,7 +270,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
                 _options.DeadLetterTopic);
     }
 
-    /// <summary>Sends records to this actor, not more than it can handle.</summary>
+    /// <summary>Sends records to this actor, with at most <see cref="MaxReceived"/> in its mailbox.</summary>
     private async Task ReadAsync(IActorRef self)
     {
         var stop = _stopReading.Token;
@@ -325,7 +326,7 @@ internal sealed class TopicWorkers<T> : UntypedActor, IWithTimers
     {
         Tick,
 
-        /// <summary>The limit of <see cref="StopGracefully"/> is over.</summary>
+        /// <summary>The limit of <see cref="StopGracefully"/> has elapsed.</summary>
         Close,
     }
 }
@@ -339,10 +340,10 @@ internal enum PartitionChangeKind
     /// <summary>Another member gets the partition when each received record is finished or dropped.</summary>
     Revoking,
 
-    /// <summary>Another member may have it already.</summary>
+    /// <summary>Another member may have the partition already.</summary>
     Lost,
 }
 
 /// <summary>Stops the actor when the workers have finished their present records and their offsets are committed.</summary>
-/// <param name="Limit">After this time, it does not wait any longer.</param>
+/// <param name="Limit">The maximum time to wait for the workers.</param>
 internal sealed record StopGracefully(TimeSpan Limit) : INoSerializationVerificationNeeded;

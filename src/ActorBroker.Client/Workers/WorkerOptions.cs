@@ -3,7 +3,7 @@ namespace ActorBroker.Client;
 /// <summary>How the records of a topic are given to workers. Values must be positive.</summary>
 public sealed record WorkerOptions : DeliveryOptions
 {
-    /// <summary>The number of workers at a time. Further keys wait for their turn. The workers that have been idle longest make room for
+    /// <summary>The maximum number of workers at a time. Further keys wait, and the longest idle workers stop to make room for
     /// them.</summary>
     public int MaxKeysAtOnce { get; init => field = Positive(value); } = 1_000;
 
@@ -17,18 +17,18 @@ public sealed record WorkerOptions : DeliveryOptions
 
     public TimeSpan MaxBackoff { get; init => field = Positive(value); } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Gets the records that failed, with the reason in their headers, see <see cref="DeadLetterHeaders"/>. Null: such a record is
-    /// tried for ever, and the later records of its key wait.</summary>
+    /// <summary>The topic for records that failed, with the reason in their headers (see <see cref="DeadLetterHeaders"/>). With null, such
+    /// a record is retried forever, and the later records of its key wait.</summary>
     public string? DeadLetterTopic { get; init; }
 
     /// <summary>A worker without records is stopped after this time.</summary>
     public TimeSpan IdleTimeout { get; init => field = Positive(value); } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The number of records of one partition that wait in memory for their workers. While there are more, the partition is
-    /// paused.</summary>
+    /// <summary>The number of a partition's records that may wait in memory for their workers. At this limit, the partition is paused until
+    /// half of them are finished.</summary>
     public int MaxWaitingRecords { get; init => field = Positive(value); } = 1_000;
 
-    /// <summary>How far the offsets of a partition may be ahead of its first unconfirmed record, which is the committed one: so many
-    /// records can be processed again after a crash. Then the partition is paused until that record is confirmed.</summary>
+    /// <summary>How far a partition may be read ahead of its first unconfirmed record, which is the committed offset. This many records may
+    /// be processed again after a crash. At this limit, the partition is paused until that record is confirmed.</summary>
     public int MaxOffsetsAhead { get; init => field = Positive(value); } = 1_000_000;
 }
