@@ -12,9 +12,9 @@ public static class ActorBrokerBuilderExtensions
     /// <summary>Adds a broker for development and tests, which listens only on this machine and needs no login. It is not
     /// published.</summary>
     /// <param name="name">The name of the resource, and of its connection string.</param>
-    /// <param name="port">The port for Kafka clients; null: any free one.</param>
-    /// <param name="executable">The path of <c>actorbroker</c>; null: the .NET tool ActorBroker.Server, on the PATH or installed for this
-    /// user.</param>
+    /// <param name="port">The port for Kafka clients, or null for any free port.</param>
+    /// <param name="executable">The path of <c>actorbroker</c>. Null means the .NET tool ActorBroker.Server, on the PATH or installed for
+    /// this user.</param>
     /// <exception cref="FileNotFoundException">The app host is about to run, and there is no such executable.</exception>
     public static IResourceBuilder<ActorBrokerResource> AddActorBroker(
         this IDistributedApplicationBuilder builder, [ResourceName] string name, int? port = null, string? executable = null)
@@ -34,10 +34,10 @@ public static class ActorBrokerBuilderExtensions
             .ExcludeFromManifest();
     }
 
-    /// <summary>Creates a topic before the resources start that wait for the broker. If the broker refuses it, they do not start. A topic
-    /// that the data directory has already stays as it is.</summary>
+    /// <summary>Creates a topic before the resources that wait for the broker start. If the broker refuses the topic, they do not start. A
+    /// topic that already exists in the data directory stays unchanged.</summary>
     /// <param name="configs">Configs of the topic, such as <c>cleanup.policy</c>.</param>
-    /// <exception cref="ArgumentException">The broker has been given this topic before.</exception>
+    /// <exception cref="ArgumentException">This topic was already added to the broker.</exception>
     public static IResourceBuilder<ActorBrokerResource> WithTopic(
         this IResourceBuilder<ActorBrokerResource> broker, string topic, int partitions = 1,
             IReadOnlyDictionary<string, string>? configs = null)
@@ -49,17 +49,17 @@ public static class ActorBrokerBuilderExtensions
         return broker;
     }
 
-    /// <summary>Sets a config of the broker, such as <c>auto.create.topics.enable</c>. The broker does not start with an unknown key, and
-    /// its log names it.</summary>
-    /// <exception cref="ArgumentException">The key is one of the listeners or of the data directory.</exception>
+    /// <summary>Sets a config of the broker, such as <c>auto.create.topics.enable</c>. With an unknown key, the broker logs the key and
+    /// does not start.</summary>
+    /// <exception cref="ArgumentException">The key configures the listeners or the data directory.</exception>
     public static IResourceBuilder<ActorBrokerResource> WithConfig(
         this IResourceBuilder<ActorBrokerResource> broker, string key, string value) =>
         OwnKeys.Contains(key)
             ? throw new ArgumentException($"{key} is set by AddActorBroker and WithDataDirectory.", nameof(key))
             : broker.WithArgs("--set", $"{key}={value}");
 
-    /// <summary>Keeps the records between runs of the app host. Without it they are in a temporary folder.</summary>
-    /// <param name="path">A relative path starts at the app host's project.</param>
+    /// <summary>Keeps the records between runs of the app host. Without this call, they are in a temporary folder.</summary>
+    /// <param name="path">The data directory. A relative path starts at the app host's project.</param>
     public static IResourceBuilder<ActorBrokerResource> WithDataDirectory(this IResourceBuilder<ActorBrokerResource> broker, string path)
     {
         ArgumentException.ThrowIfNullOrEmpty(path);
@@ -67,7 +67,7 @@ public static class ActorBrokerBuilderExtensions
         return broker;
     }
 
-    /// <summary>The broker listens on the ports behind Aspire's proxies, and tells clients the address of the proxy.</summary>
+    /// <summary>The broker listens on the ports behind Aspire's proxies, and advertises the address of the proxy.</summary>
     private static void AddArguments(ActorBrokerResource broker, CommandLineArgsCallbackContext context)
     {
         var data = broker.DataDirectory ?? context.ExecutionContext.Services.GetRequiredKeyedService<TemporaryDirectory>(broker).Path;
@@ -93,7 +93,7 @@ public static class ActorBrokerBuilderExtensions
                 .ConfigureAwait(false);
     }
 
-    /// <summary>The app host's services dispose it after they have stopped the broker.</summary>
+    /// <summary>A temporary data directory, which the app host's services dispose after they have stopped the broker.</summary>
     private sealed class TemporaryDirectory : IDisposable
     {
         public string Path { get; } = Directory.CreateTempSubdirectory("actorbroker-aspire-").FullName;

@@ -14,7 +14,7 @@ public sealed class ActorBrokerResource : ExecutableResource, IResourceWithConne
 
     public EndpointReference KafkaEndpoint => new(this, KafkaName);
 
-    /// <summary>The dashboard, metrics, health checks and REST.</summary>
+    /// <summary>The endpoint of the dashboard, metrics, health checks and REST.</summary>
     public EndpointReference HttpEndpoint => new(this, HttpName);
 
     public ReferenceExpression ConnectionStringExpression =>
@@ -26,7 +26,7 @@ public sealed class ActorBrokerResource : ExecutableResource, IResourceWithConne
 
     internal EndpointReference AkkaEndpoint => new(this, AkkaName);
 
-    /// <summary>Null: the records are deleted when the app host ends.</summary>
+    /// <summary>The data directory. With null, the records are deleted when the app host ends.</summary>
     internal string? DataDirectory { get; set; }
 
     /// <summary>The arguments of <c>actorbroker topics create</c> for each topic.</summary>

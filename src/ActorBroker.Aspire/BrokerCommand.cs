@@ -7,8 +7,8 @@ internal static class BrokerCommand
 {
     public const string Name = "actorbroker";
 
-    /// <param name="path">Null: the executable is on the PATH, or among the user's .NET tools.</param>
-    /// <param name="directory">A relative path starts here.</param>
+    /// <param name="path">The executable, or null to search the PATH and the user's .NET tools.</param>
+    /// <param name="directory">The directory at which a relative path starts.</param>
     /// <exception cref="FileNotFoundException">There is no such file.</exception>
     public static string Find(string? path, string directory)
     {

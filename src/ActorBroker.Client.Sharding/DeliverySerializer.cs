@@ -9,8 +9,8 @@ using Akka.Serialization;
 
 namespace ActorBroker.Client.Sharding;
 
-/// <summary>Serializes the deliveries to entities on other nodes, and their confirmations. A value inside has the serializer that Akka.NET
-/// binds to its type.</summary>
+/// <summary>Serializes the deliveries to entities on other nodes, and their confirmations. The value of a delivery uses the serializer that
+/// Akka.NET binds to its type.</summary>
 /// <remarks>A manifest names the type argument of a delivery, which must be one that <see cref="TypesFor"/> has listed in this process.
 /// Later versions may only add fields at the end.</remarks>
 internal sealed class DeliverySerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
@@ -143,7 +143,8 @@ internal sealed class DeliverySerializer(ExtendedActorSystem system) : Serialize
             wire.Int32(message.Headers.Count);
             foreach (var header in message.Headers)
             {
-                wire.Bytes(Encoding.UTF8.GetBytes(header.Key), flexible: true); // It may be longer than a string of Kafka's.
+                // A header key may exceed the length limit of Kafka's strings.
+                wire.Bytes(Encoding.UTF8.GetBytes(header.Key), flexible: true);
                 WriteOptional(wire, header.Value);
             }
         }

@@ -4,8 +4,8 @@ using Akka.Delivery;
 
 namespace ActorBroker.Client.Sharding;
 
-/// <summary>The worker of a key, which stands for its entity. Each record has a child of its own as the address for the answer, so the
-/// second answer to a record that was sent twice can't confirm the next record.</summary>
+/// <summary>The worker of a key, which relays records to its entity. Each record has its own child as the reply address, so a second answer
+/// to a record that was sent twice can't confirm the next record.</summary>
 /// <typeparam name="T">What the entity gets in a delivery.</typeparam>
 internal sealed class EntityRelay<T> : ReceiveActor
 {

@@ -22,14 +22,14 @@ public static class TopicEntityExtensions
     /// <para>A record without a key, or with an empty one, has no entity and fails.</para>
     /// </remarks>
     /// <param name="builder">The builder of the program's actor system.</param>
-    /// <param name="topic">It may be created later.</param>
-    /// <param name="group">The nodes share the topic's partitions as members of this group.</param>
-    /// <param name="region">Returns the shard region or its proxy: <c>(_, registry) => registry.Get&lt;Account&gt;()</c>. The region gets
-    /// each delivery in a <c>ShardingEnvelope</c>.</param>
-    /// <param name="options">Null: the defaults.</param>
-    /// <param name="serializer">Of the topic's values. Null: <see cref="Serializers.Default{T}"/>.</param>
-    /// <param name="resendAfter">A record without an answer is sent again after this time, which then doubles. It should be longer than an
-    /// entity needs for a record. Null: 5 seconds.</param>
+    /// <param name="topic">The topic to read. It may be created later.</param>
+    /// <param name="group">The consumer group in which the nodes share the topic's partitions.</param>
+    /// <param name="region">Returns the shard region or its proxy, for example <c>(_, registry) => registry.Get&lt;Account&gt;()</c>. The
+    /// region gets each delivery in a <c>ShardingEnvelope</c>.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="serializer">The serializer of the topic's values, or null for <see cref="Serializers.Default{T}"/>.</param>
+    /// <param name="resendAfter">The time after which an unanswered record is sent again. It doubles with each resend, and should be longer
+    /// than an entity needs for a record. Null means 5 seconds.</param>
     /// <returns>The same builder.</returns>
     public static AkkaConfigurationBuilder WithTopicEntities<T>(
         this AkkaConfigurationBuilder builder, string topic, string group, Func<ActorSystem, IActorRegistry, IActorRef> region,

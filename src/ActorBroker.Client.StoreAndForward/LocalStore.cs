@@ -14,24 +14,21 @@ using Log = ActorBroker.Client.Forwarding.Log;
 
 namespace ActorBroker.Client;
 
-/// <summary>
-/// Store and forward: records go to the local disk first, and are deleted there when the brokers have them. They outlive a crash of the
-/// program and an outage of all brokers.
-/// </summary>
-/// <remarks>
-/// The order of a topic's records is kept in each partition, and records with the same key go to the same partition. A record is stored
-/// once at the broker, even if the program is killed. Only after a power cut, or if the program starts again more than a day later, some
-/// records may be stored twice. A record that the broker refuses for good, for instance because it is too large, goes to the dead letters.
-/// </remarks>
+/// <summary>A store that writes records to the local disk first, forwards them, and deletes them when the brokers have them. The records
+/// survive a crash of the program and an outage of all brokers.</summary>
+/// <remarks>The order of a topic's records is kept in each partition, and records with the same key go to the same partition. The broker
+/// stores a record once, even if the program is killed. Only after a power cut, or if the program restarts more than a day later, may some
+/// records be stored twice. A record that the broker refuses permanently, for example because it is too large, goes to the dead
+/// letters.</remarks>
 public sealed class LocalStore : IAsyncDisposable
 {
     /// <summary>The local log with the refused records. Brokers have no topic of this name.</summary>
     private const string Refused = "__refused";
 
-    /// <summary>A record of this size is not stored.</summary>
+    /// <summary>The store refuses a record above this size.</summary>
     private const int MaxRecordBytes = 64 << 20;
 
-    /// <summary>Limit of the records that wait for the disk.</summary>
+    /// <summary>The size limit for the records that wait for the disk.</summary>
     private const long MaxPendingBytes = 64 << 20;
 
     private static readonly ConcurrentDictionary<LocalStore, bool> All = new();
@@ -48,7 +45,7 @@ public sealed class LocalStore : IAsyncDisposable
     private readonly Signal _work = new();
     private readonly CancellationTokenSource _stopping = new();
     private readonly Task _writer;
-    private TaskCompletionSource _progress = NewSignal(); // completed and replaced when records were written or deleted
+    private TaskCompletionSource _progress = NewSignal(); // The writer completes and replaces this task after each round.
     private long _storedBytes;
     private long _pendingBytes;
     private bool _isFull;
@@ -116,12 +113,12 @@ public sealed class LocalStore : IAsyncDisposable
         }
     }
 
-    /// <summary>The store of a client, which opens it at its start and closes it at its end.</summary>
+    /// <summary>Returns the store of a client. The client opens the store when it starts, and closes it when it is disposed.</summary>
     /// <exception cref="InvalidOperationException"><c>store.dir</c> is not set.</exception>
     public static LocalStore Get(ActorBrokerClient client) =>
         client.Store as LocalStore ?? throw new InvalidOperationException("Set store.dir to the folder for the records");
 
-    /// <summary>A producer that stores values of one type here. It needs no disposal.</summary>
+    /// <summary>Creates a producer that stores values of one type here. The producer needs no disposal.</summary>
     public StoreAndForwardProducer<T> CreateProducer<T>(IAsyncSerializer<T>? serializer = null) =>
         new(this, serializer ?? Serializers.Default<T>());
 
@@ -170,8 +167,8 @@ public sealed class LocalStore : IAsyncDisposable
         foreach (var queue in _queues.Values) queue.Dispose();
     }
 
-    /// <summary>Copies the record before it returns.</summary>
-    /// <returns>Completes when the record is stored.</returns>
+    /// <summary>Stores a record. The method copies the record before it returns.</summary>
+    /// <returns>A task that completes when the record is stored.</returns>
     internal Task StoreAsync(in ProducerRecord record, CancellationToken cancellation)
     {
         if (TopicNames.Problem(record.Topic) is { } problem) throw new KafkaException(ErrorCode.InvalidTopicException, problem);
@@ -182,7 +179,7 @@ public sealed class LocalStore : IAsyncDisposable
         return TryStore(record) ?? WaitAndStoreAsync(record.Copy(), cancellation);
     }
 
-    /// <returns>Null: there is no room.</returns>
+    /// <returns>A task that completes when the record is stored, or null if there is no room.</returns>
     private Task? TryStore(in ProducerRecord record)
     {
         lock (_lock)
@@ -224,8 +221,8 @@ public sealed class LocalStore : IAsyncDisposable
         }
     }
 
-    /// <summary>Needs the lock.</summary>
-    /// <returns>Completes when the record is stored.</returns>
+    /// <summary>Adds a record to a queue. The caller must hold the lock.</summary>
+    /// <returns>A task that completes when the record is stored.</returns>
     private Task Add(TopicPartition name, in ProducerRecord record)
     {
         var queue = _queues.TryGetValue(name, out var known) ? known : Open(name);

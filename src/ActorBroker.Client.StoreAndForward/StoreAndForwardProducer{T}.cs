@@ -12,9 +12,9 @@ public sealed class StoreAndForwardProducer<T>
     internal StoreAndForwardProducer(LocalStore store, IAsyncSerializer<T> serializer) => (_store, _serializer) = (store, serializer);
 
     /// <summary>Stores a record, and returns when the local disk has it. This needs no broker.</summary>
-    /// <remarks>The records of callers that await each call keep their order. Records that are stored at the same time share one flush of
-    /// the disk. Interceptors see a record before it is stored, and not when the broker has it, as that may be after a restart of the
-    /// program.</remarks>
+    /// <remarks>The records of a caller that awaits each call keep their order. Concurrent records share one flush of the disk.
+    /// Interceptors see a record before it is stored, but not when the broker acknowledges it, because that may happen after a restart of
+    /// the program.</remarks>
     /// <param name="cancellation">Ends the wait while the store is full.</param>
     /// <exception cref="TimeoutException">The store was full for <c>max.block.ms</c>.</exception>
     /// <exception cref="IOException">The disk is full or has failed.</exception>

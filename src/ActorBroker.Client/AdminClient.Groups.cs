@@ -11,8 +11,7 @@ public sealed partial class AdminClient
         .ConvertAll(group => new GroupSummary(group.GroupId, group.GroupType, group.GroupState));
 
     /// <summary>Returns the type, state and members of a group.</summary>
-    /// <exception cref="KafkaException">There is no such group
-    /// (GROUP_ID_NOT_FOUND).</exception>
+    /// <exception cref="KafkaException">There is no such group (GROUP_ID_NOT_FOUND).</exception>
     public async Task<GroupInfo> DescribeGroupAsync(string group, CancellationToken cancellation = default)
     {
         var found = await _groups.DescribeAsync(group, cancellation).ConfigureAwait(false);

@@ -36,8 +36,7 @@ public sealed partial class AdminClient
         IsNewAsync(_topics.CreateAsync((options ?? new()).RequestFor(topic), cancellation));
 
     /// <summary>Returns the partitions of a topic with their leaders and replicas.</summary>
-    /// <exception cref="TopicNotFoundException">There
-    /// is no such topic.</exception>
+    /// <exception cref="TopicNotFoundException">There is no such topic.</exception>
     public async Task<TopicInfo> DescribeTopicAsync(string topic, CancellationToken cancellation = default)
     {
         var metadata = await _topics.ListAsync([topic], cancellation).ConfigureAwait(false);
@@ -95,8 +94,7 @@ public sealed partial class AdminClient
     }
 
     /// <summary>Returns the type and the bindings of an exchange.</summary>
-    /// <exception cref="InvalidDataException">There is no such
-    /// exchange.</exception>
+    /// <exception cref="InvalidDataException">There is no such exchange.</exception>
     public Task<Exchange> DescribeExchangeAsync(string exchange, CancellationToken cancellation = default) =>
         _exchanges.DescribeAsync(exchange, cancellation);
 

@@ -9,12 +9,12 @@ namespace ActorBroker.Hosting;
 /// <summary>Adds a broker to a program's host.</summary>
 public static class ActorBrokerHostingExtensions
 {
-    /// <summary>Runs a broker in the host. The host has started when the broker serves clients, and stops the broker when it
-    /// stops.</summary>
-    /// <remarks>Other services can have the <see cref="EmbeddedBroker"/> as a constructor parameter. The broker uses the host's logging. If
-    /// the broker stops by itself, the host stops too.</remarks>
+    /// <summary>Runs a broker in the host. The host's start completes when the broker serves clients, and the broker stops with the
+    /// host.</summary>
+    /// <remarks>Other services can get the <see cref="EmbeddedBroker"/> by dependency injection. The broker uses the host's logging. If the
+    /// broker stops by itself, the host stops too.</remarks>
     /// <param name="services">The host's services.</param>
-    /// <param name="configure">Sets options; may be null.</param>
+    /// <param name="configure">Sets the options. It may be null.</param>
     /// <returns>The same services.</returns>
     public static IServiceCollection AddActorBroker(
         this IServiceCollection services, Action<EmbeddedBrokerOptions>? configure = null) =>
@@ -22,7 +22,7 @@ public static class ActorBrokerHostingExtensions
 
     /// <inheritdoc cref="AddActorBroker(IServiceCollection, Action{EmbeddedBrokerOptions}?)" path="/*[not(self::param)]"/>
     /// <param name="services">The host's services.</param>
-    /// <param name="configure">Sets options, possibly to other services, such as the program's actor system.</param>
+    /// <param name="configure">Sets the options, and can use other services, such as the program's actor system.</param>
     public static IServiceCollection AddActorBroker(
         this IServiceCollection services, Action<EmbeddedBrokerOptions, IServiceProvider> configure)
     {
@@ -39,10 +39,10 @@ public static class ActorBrokerHostingExtensions
         return services;
     }
 
-    /// <summary>Runs a broker in the program's own actor system, see <see cref="EmbeddedBrokerOptions.ActorSystem"/>. Actors that are added
-    /// after this call start when the broker serves clients, and get it by <see cref="EmbeddedBroker.Get"/>.</summary>
+    /// <summary>Runs a broker in the program's own actor system (see <see cref="EmbeddedBrokerOptions.ActorSystem"/>). Actors that are
+    /// added after this call start when the broker serves clients, and get the broker from <see cref="EmbeddedBroker.Get"/>.</summary>
     /// <param name="builder">The builder of the program's actor system.</param>
-    /// <param name="configure">Sets options; may be null.</param>
+    /// <param name="configure">Sets the options. It may be null.</param>
     /// <returns>The same builder.</returns>
     public static AkkaConfigurationBuilder WithEmbeddedActorBroker(
         this AkkaConfigurationBuilder builder, Action<EmbeddedBrokerOptions>? configure = null) =>

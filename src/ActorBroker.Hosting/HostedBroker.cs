@@ -8,7 +8,7 @@ internal sealed class HostedBroker(Func<EmbeddedBrokerOptions> options, IHostApp
 {
     private readonly Lazy<Task<EmbeddedBroker>> _broker = new(() => EmbeddedBroker.StartAsync(options(), lifetime.ApplicationStopping));
 
-    /// <summary>Blocks until the broker serves clients, because it is called by constructors.</summary>
+    /// <summary>The broker. The getter blocks until the broker serves clients, because constructors call it and can't await.</summary>
     public EmbeddedBroker Broker => _broker.Value.GetAwaiter().GetResult();
 
     public async Task StartAsync(CancellationToken cancellationToken)

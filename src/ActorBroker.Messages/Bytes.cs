@@ -4,7 +4,7 @@ using System.Text.Unicode;
 
 namespace ActorBroker.Messages;
 
-/// <summary>A key or a value, which never changes. A string converts to it by UTF-8, and an array by a copy. Null differs from empty
+/// <summary>The immutable bytes of a key or a value. A string converts to them by UTF-8, and an array by a copy. Null differs from empty
 /// bytes.</summary>
 public sealed class Bytes : IEquatable<Bytes>
 {

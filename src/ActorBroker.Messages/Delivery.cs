@@ -1,8 +1,8 @@
 namespace ActorBroker.Messages;
 
 /// <summary>A record for a subscriber, which answers with <c>Sender.Tell(delivery.Confirm())</c>.</summary>
-/// <param name="Number">Counts the deliveries of the subscription from 0.</param>
-/// <param name="DeliveryCount">In a share group the number of deliveries of this record, with this one. In a consumer group it is
+/// <param name="Number">The number of this delivery within the subscription, from 0.</param>
+/// <param name="DeliveryCount">In a share group, the number of deliveries of this record, including this one. In a consumer group it is
 /// 1.</param>
 public sealed record Delivery(Guid Subscription, long Number, StoredRecord Record, int DeliveryCount) : IGatewayMessage
 {
@@ -10,7 +10,7 @@ public sealed record Delivery(Guid Subscription, long Number, StoredRecord Recor
     public Confirm Confirm(Outcome outcome = Outcome.Accept) => new(Subscription, Number, outcome);
 }
 
-/// <summary>Finishes one delivery, in any order, and returns its credit. Answered by <see cref="Confirmed"/>, also when it is repeated. The
+/// <summary>Finishes one delivery, in any order, and returns its credit. The answer is <see cref="Confirmed"/>, even for a repetition. The
 /// gateway commits confirmed records every second.</summary>
 public sealed record Confirm(Guid Subscription, long Number, Outcome Outcome = Outcome.Accept) : Request;
 
@@ -19,17 +19,18 @@ public enum Outcome
     /// <summary>The record is processed.</summary>
     Accept,
 
-    /// <summary>Only in a share group: the group delivers the record again, until <c>share.delivery.count.limit</c>.</summary>
+    /// <summary>The share group delivers the record again, up to <c>share.delivery.count.limit</c>. Only share groups allow this
+    /// outcome.</summary>
     Release,
 
-    /// <summary>Only in a share group: no member can process the record. It goes to the group's dead-letter topic, if there is
-    /// one.</summary>
+    /// <summary>No member can process the record. It goes to the group's dead-letter topic, if there is one. Only share groups allow this
+    /// outcome.</summary>
     Reject,
 }
 
 public sealed record Confirmed(Guid RequestId) : Answer(RequestId);
 
-/// <summary>Stores the confirmations now: offsets in a consumer group, acknowledgements in a share group. Answered by
+/// <summary>Stores the confirmations now, as offsets in a consumer group or as acknowledgements in a share group. The answer is
 /// <see cref="Committed"/>.</summary>
 public sealed record Commit(Guid Subscription) : Request;
 

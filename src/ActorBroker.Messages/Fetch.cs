@@ -1,20 +1,21 @@
 namespace ActorBroker.Messages;
 
-/// <summary>Reads records of a partition, without a group. Answered by <see cref="Fetched"/>.</summary>
+/// <summary>Reads records of a partition, without a group. The answer is <see cref="Fetched"/>.</summary>
 /// <param name="Offset">The first offset to read, <see cref="Earliest"/> or <see cref="Latest"/>. An offset outside of the log fails with
 /// <see cref="GatewayError.OffsetOutOfRange"/>.</param>
 public sealed record Fetch(string Topic, int Partition, long Offset) : Request
 {
     public const long Latest = -1, Earliest = -2;
 
-    /// <summary>At least 1. The answer has fewer records if more would not fit into a frame of Akka.Remote.</summary>
+    /// <summary>The maximum number of records, at least 1. The answer has fewer if more would not fit into a frame of
+    /// Akka.Remote.</summary>
     public int MaxRecords { get; init; } = 1000;
 
-    /// <summary>The gateway waits this long for a first record, at most a minute.</summary>
+    /// <summary>How long the gateway waits for a first record, at most a minute.</summary>
     public TimeSpan MaxWait { get; init; } = TimeSpan.FromMilliseconds(500);
 }
 
-/// <param name="Records">It is empty if none arrived in time.</param>
+/// <param name="Records">The records. The list is empty if none arrived in time.</param>
 /// <param name="NextOffset">The offset for the next <see cref="Fetch"/>.</param>
 /// <param name="EndOffset">The offset after the last record that can be read now.</param>
 public sealed record Fetched(Guid RequestId, IReadOnlyList<StoredRecord> Records, long NextOffset, long EndOffset) : Answer(RequestId);

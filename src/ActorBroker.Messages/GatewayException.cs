@@ -33,11 +33,12 @@ public sealed class GatewayException : Exception
 
     public GatewayError Error { get; }
 
-    /// <summary>The same request may succeed later.</summary>
+    /// <summary>Whether the same request may succeed later.</summary>
     public bool IsRetriable { get; }
 }
 
-/// <summary>The numbers below 1000 are Kafka's error codes. Those without a name here can occur too.</summary>
+/// <summary>The reason why a request has failed. Numbers below 1000 are Kafka's error codes, and codes without a name here can occur
+/// too.</summary>
 public enum GatewayError
 {
     UnknownServerError = -1,
@@ -57,7 +58,7 @@ public enum GatewayError
     ClusterAuthorizationFailed = 31,
     UnsupportedSaslMechanism = 33,
 
-    /// <summary>The request or a broker is of a release that does not fit.</summary>
+    /// <summary>The version of the request or of a broker is not supported.</summary>
     UnsupportedVersion = 35,
     TopicAlreadyExists = 36,
     InvalidRequest = 42,

@@ -15,7 +15,7 @@ public sealed class GatewaySerializer : SerializerWithStringManifest
 
     private readonly Lazy<int> _frameBytes;
 
-    /// <summary>Called by Akka.</summary>
+    /// <summary>Creates the serializer. Akka calls this constructor.</summary>
     public GatewaySerializer(ExtendedActorSystem system) : base(system) => _frameBytes = new(() => FrameBytesOf(system.Settings.Config));
 
     /// <summary>The package's reference.conf, for <c>config.WithFallback(GatewaySerializer.Config)</c>.</summary>

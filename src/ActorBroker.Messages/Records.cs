@@ -1,16 +1,16 @@
 namespace ActorBroker.Messages;
 
-/// <summary>A named value beside a record's own. Several headers may have the same name.</summary>
+/// <summary>A named value in addition to a record's value. Several headers may have the same name.</summary>
 public sealed record Header(string Name, Bytes? Value);
 
 /// <summary>A record to produce.</summary>
-/// <param name="Key">Records with the same key go to the same partition, as with Kafka's clients for Java.</param>
-/// <param name="Value">Null is a tombstone, by which compaction removes the key.</param>
+/// <param name="Key">The key. Records with the same key go to the same partition, as with Kafka's clients for Java.</param>
+/// <param name="Value">The value. Null is a tombstone, which makes compaction remove the key.</param>
 public sealed record NewRecord(Bytes? Key, Bytes? Value)
 {
     public IReadOnlyList<Header> Headers { get; init; } = [];
 
-    /// <summary>It is stored in milliseconds. Null stands for the gateway's clock.</summary>
+    /// <summary>The timestamp, which is stored in milliseconds. Null means the current time of the gateway's clock.</summary>
     public DateTimeOffset? Timestamp { get; init; }
 }
 

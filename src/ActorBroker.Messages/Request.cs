@@ -13,14 +13,14 @@ public abstract record Request : IGatewayMessage
     {
     }
 
-    /// <summary>A copy by <c>with</c> gets a new id. Otherwise the gateway would take other records for a repetition.</summary>
+    /// <summary>Gives a copy made by <c>with</c> a new id. Otherwise the gateway would treat the changed request as a repetition.</summary>
     protected Request(Request original)
     {
         ArgumentNullException.ThrowIfNull(original);
         Id = Guid.NewGuid();
     }
 
-    /// <summary>Each new request has a random id, which its answer repeats.</summary>
+    /// <summary>A random id for each new request, which the answer repeats.</summary>
     public Guid Id { get; init; } = Guid.NewGuid();
 }
 

@@ -2,25 +2,25 @@ namespace ActorBroker.Messages;
 
 /// <summary>Makes the sender a member of a group. It gets <see cref="Subscribed"/>, and then a <see cref="Delivery"/> for each record,
 /// which it must confirm. Use <c>Tell</c>, because the sender of an <c>Ask</c> ends with the first answer.</summary>
-/// <remarks>A subscription ends with its actor, and without a message when the connection breaks. So repeat the request every few seconds:
-/// while the sender has a subscription to this topic and group, a repetition is answered and changes nothing.</remarks>
+/// <remarks>A subscription ends when its actor stops, and ends silently when the connection breaks, so repeat the request every few
+/// seconds. While the sender has a subscription to this topic and group, a repetition is answered and changes nothing.</remarks>
 public abstract record SubscribeRequest : Request
 {
     public const int MaxCredit = 10_000;
 
     private protected SubscribeRequest(string topic, string group) => (Topic, Group) = (topic, group);
 
-    /// <summary>The topic may be created later.</summary>
+    /// <summary>The topic to read. It may be created later.</summary>
     public string Topic { get; init; }
 
     public string Group { get; init; }
 
-    /// <summary>The subscriber has at most this many unconfirmed deliveries, 1 to <see cref="MaxCredit"/>. With 1 MiB of them it gets no
-    /// further ones either.</summary>
+    /// <summary>The maximum number of unconfirmed deliveries, from 1 to <see cref="MaxCredit"/>. The gateway also pauses when they reach 1
+    /// MiB.</summary>
     public int Credit { get; init; } = 100;
 
-    /// <summary>The subscription ends if its oldest delivery stays unconfirmed for this long, or if the actor handles no message. It is
-    /// between 100 ms and an hour.</summary>
+    /// <summary>The subscription ends if its oldest delivery stays unconfirmed for this long, or if the actor handles no message. The value
+    /// must be between 100 ms and an hour.</summary>
     public TimeSpan ConfirmTimeout { get; init; } = TimeSpan.FromMinutes(5);
 }
 
@@ -52,19 +52,19 @@ public enum Assignor
 
 public enum StartAt
 {
-    /// <summary>As <c>auto.offset.reset</c> of ActorBroker.Client by default.</summary>
+    /// <summary>The same start as ActorBroker.Client's default for <c>auto.offset.reset</c>.</summary>
     Default,
     Earliest,
     Latest,
 }
 
 /// <summary>The group has accepted the subscriber. Its partitions may follow later.</summary>
-/// <param name="Subscription">Another value than in the last answer means that the last subscription has ended, and that its unconfirmed
-/// records are delivered again.</param>
+/// <param name="Subscription">The id of the subscription. If it differs from the last answer, the previous subscription has ended, and its
+/// unconfirmed records are delivered again.</param>
 public sealed record Subscribed(Guid RequestId, Guid Subscription) : Answer(RequestId);
 
-/// <summary>Commits the confirmed records and leaves the group. Answered by <see cref="Unsubscribed"/>, also if the subscription has ended
-/// before. Only <see cref="Commit"/> reports a commit that fails.</summary>
+/// <summary>Commits the confirmed records and leaves the group. The answer is <see cref="Unsubscribed"/>, even if the subscription has
+/// already ended. Only <see cref="Commit"/> reports a commit that fails.</summary>
 public sealed record Unsubscribe(Guid Subscription) : Request;
 
 public sealed record Unsubscribed(Guid RequestId) : Answer(RequestId);

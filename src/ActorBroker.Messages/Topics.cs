@@ -2,9 +2,10 @@ using System.Collections.ObjectModel;
 
 namespace ActorBroker.Messages;
 
-/// <summary>Answered by <see cref="TopicCreated"/>. A repetition fails with <see cref="GatewayError.TopicAlreadyExists"/>.</summary>
-/// <param name="Partitions">-1 stands for the broker's <c>num.partitions</c>.</param>
-/// <param name="ReplicationFactor">-1 stands for the broker's <c>default.replication.factor</c>.</param>
+/// <summary>Creates a topic. The answer is <see cref="TopicCreated"/>. A repetition fails with
+/// <see cref="GatewayError.TopicAlreadyExists"/>.</summary>
+/// <param name="Partitions">The number of partitions, or -1 for the broker's <c>num.partitions</c>.</param>
+/// <param name="ReplicationFactor">The number of replicas, or -1 for the broker's <c>default.replication.factor</c>.</param>
 public sealed record CreateTopic(string Topic, int Partitions = -1, short ReplicationFactor = -1) : Request
 {
     /// <summary>Configs of the topic, such as <c>retention.ms</c>.</summary>
@@ -13,12 +14,12 @@ public sealed record CreateTopic(string Topic, int Partitions = -1, short Replic
 
 public sealed record TopicCreated(Guid RequestId) : Answer(RequestId);
 
-/// <summary>Answered by <see cref="TopicDescribed"/>.</summary>
+/// <summary>Requests the partitions of a topic. The answer is <see cref="TopicDescribed"/>.</summary>
 public sealed record DescribeTopic(string Topic) : Request;
 
-/// <param name="Partitions">They are ordered by their numbers, from 0.</param>
+/// <param name="Partitions">The partitions, ordered by their numbers from 0.</param>
 public sealed record TopicDescribed(Guid RequestId, IReadOnlyList<PartitionDescription> Partitions) : Answer(RequestId);
 
 /// <summary>The ids of the brokers that have a partition.</summary>
-/// <param name="Leader">It is -1 while the partition has no leader.</param>
+/// <param name="Leader">The id of the leader, or -1 while the partition has no leader.</param>
 public sealed record PartitionDescription(int Leader, IReadOnlyList<int> Replicas, IReadOnlyList<int> InSyncReplicas);

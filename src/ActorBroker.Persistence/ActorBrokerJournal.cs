@@ -12,11 +12,10 @@ using Akka.Persistence.Journal;
 
 namespace ActorBroker.Persistence;
 
-/// <summary>
-/// Akka.Persistence's journal on a topic with a key index. Akka starts it; <see cref="ActorBrokerPersistence.JournalId"/> is its section of
-/// the configuration. An atomic write is rejected if it can't be serialized or exceeds the topic's <c>max.message.bytes</c>. It fails with
-/// a <see cref="ConcurrentWriterException"/> if another actor has stored events of its persistence id.
-/// </summary>
+/// <summary>Akka.Persistence's journal on a topic with a key index. Akka starts it from the section
+/// <see cref="ActorBrokerPersistence.JournalId"/> of the configuration. An atomic write is rejected if it can't be serialized or exceeds
+/// the topic's <c>max.message.bytes</c>. It fails with a <see cref="ConcurrentWriterException"/> if another actor has stored events of its
+/// persistence id.</summary>
 public sealed class ActorBrokerJournal : AsyncWriteJournal
 {
     private readonly ExtendedActorSystem _system = (ExtendedActorSystem)Context.System;

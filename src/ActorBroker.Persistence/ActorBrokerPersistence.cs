@@ -17,7 +17,8 @@ public sealed class ActorBrokerPersistence : IExtensionId
 
     public const string SnapshotStoreId = "akka.persistence.snapshot-store.actorbroker";
 
-    /// <summary>hocon/persistence.conf, which explains each key. Use it as a fallback instead of the extension if you like.</summary>
+    /// <summary>The defaults from hocon/persistence.conf, which explains each key. You can use them as a fallback instead of the
+    /// extension.</summary>
     public static Config DefaultConfiguration { get; } = ConfigurationFactory.FromResource<ActorBrokerPersistence>("persistence.conf");
 
     Type IExtensionId.ExtensionType => typeof(OpenTopics);

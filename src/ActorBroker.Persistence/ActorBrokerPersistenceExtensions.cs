@@ -18,14 +18,15 @@ public static class ActorBrokerPersistenceExtensions
 
     /// <summary>Makes ActorBroker the default journal and snapshot store of the actor system.</summary>
     /// <param name="builder">The builder of the program's actor system.</param>
-    /// <param name="bootstrapServers">Addresses of some brokers, HOST:PORT separated by commas, for the actor system's client. Null: as
-    /// the section <c>actorbroker.client</c> says. <c>WithActorBroker</c> overrides both, and can add TLS and a login.</param>
-    /// <param name="name">The topics are NAME-events and NAME-snapshots. Programs that share a cluster need different names. Null: as the
-    /// configuration says, by default <c>akka</c>.</param>
-    /// <param name="partitions">Of both topics. It can't change later. Null: as the configuration says, by default 1.</param>
+    /// <param name="bootstrapServers">The addresses of some brokers for the actor system's client, as HOST:PORT separated by commas. With
+    /// null, the section <c>actorbroker.client</c> applies. <c>WithActorBroker</c> overrides both, and can add TLS and a login.</param>
+    /// <param name="name">The prefix of the topics NAME-events and NAME-snapshots. Programs that share a cluster need different names. With
+    /// null, the configuration applies, whose default is <c>akka</c>.</param>
+    /// <param name="partitions">The number of partitions of both topics, which can't change later. With null, the configuration applies,
+    /// whose default is 1.</param>
     /// <param name="journal">Adds event adapters or a health check.</param>
     /// <returns>The same builder.</returns>
-    /// <exception cref="InvalidOperationException">The builder has had this call before.</exception>
+    /// <exception cref="InvalidOperationException">This method was already called for the builder.</exception>
     public static AkkaConfigurationBuilder WithActorBrokerPersistence(
         this AkkaConfigurationBuilder builder, string? bootstrapServers = null, string? name = null, int? partitions = null,
         Action<AkkaPersistenceJournalBuilder>? journal = null)
@@ -51,7 +52,7 @@ public static class ActorBrokerPersistenceExtensions
             .AddHocon(ActorBrokerPersistence.DefaultConfiguration, HoconAddMode.Append);
     }
 
-    /// <summary>A wrong setting of the client stops the program at its start, and not its first persistent actor.</summary>
+    /// <summary>Starts the client, so that a wrong setting stops the program at its start and not at its first persistent actor.</summary>
     private static void StartClient(ActorSystem system, string bootstrapServers)
     {
         if (system.Settings.Setup.Get<ClientSetup>() is not { HasValue: true, Value: var setup }) ActorBrokerClient.Get(system);

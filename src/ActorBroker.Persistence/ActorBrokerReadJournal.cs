@@ -14,12 +14,10 @@ using Akka.Streams.Dsl;
 
 namespace ActorBroker.Persistence;
 
-/// <summary>
-/// The queries of Akka.Persistence.Query: <c>system.ReadJournalFor&lt;ActorBrokerReadJournal&gt;(ActorBrokerReadJournal.Identifier)</c>. A
-/// query is a fetch of committed records, so it neither polls nor skips, and it goes on after a failover. A query whose name starts with
-/// Current ends with the events that were stored when it began to read. A stream fails with an <see cref="UnreadableRecordException"/> at
-/// an event that can't be deserialized.
-/// </summary>
+/// <summary>The queries of Akka.Persistence.Query. Get them with
+/// <c>system.ReadJournalFor&lt;ActorBrokerReadJournal&gt;(ActorBrokerReadJournal.Identifier)</c>. A query fetches committed records, so it
+/// neither polls nor skips, and it continues after a failover. A query whose name starts with Current ends with the events that were stored
+/// when it began to read. A stream fails with an <see cref="UnreadableRecordException"/> at an event that can't be deserialized.</summary>
 public sealed class ActorBrokerReadJournal
     : IPersistenceIdsQuery, ICurrentPersistenceIdsQuery, IEventsByPersistenceIdQuery, ICurrentEventsByPersistenceIdQuery,
         IEventsByTagQuery, ICurrentEventsByTagQuery, IAllEventsQuery, ICurrentAllEventsQuery
@@ -30,7 +28,7 @@ public sealed class ActorBrokerReadJournal
     private readonly EventLog _events;
     private readonly EventAdapters _adapters;
 
-    /// <summary>Null: the system's default snapshot store is another plugin.</summary>
+    /// <summary>The topic of the snapshots, or null unless ActorBroker is the system's default journal and snapshot store.</summary>
     private readonly KeyedTopic? _snapshots;
 
     internal ActorBrokerReadJournal(ExtendedActorSystem system, Config config)
@@ -46,28 +44,29 @@ public sealed class ActorBrokerReadJournal
                 ActorBrokerPersistence.TopicOf(system, PluginTopic.OfSnapshots(all.GetConfig(ActorBrokerPersistence.SnapshotStoreId)));
     }
 
-    /// <summary>Akka.Persistence.Query calls it to find the defaults.</summary>
+    /// <summary>Returns the defaults. Akka.Persistence.Query calls this method.</summary>
     public static Config DefaultConfiguration() => ActorBrokerPersistence.DefaultConfiguration;
 
-    /// <summary>Each id that has or had events or snapshots, once, and then the new ones. It reads both topics from their start, and keeps
-    /// all ids in memory.</summary>
+    /// <summary>Emits each id that has or had events or snapshots once. The live query then emits new ids. The query reads both topics from
+    /// their start, and keeps all ids in memory.</summary>
     public Source<string, NotUsed> PersistenceIds() => Ids(isLive: true);
 
     /// <inheritdoc cref="PersistenceIds"/>
     public Source<string, NotUsed> CurrentPersistenceIds() => Ids(isLive: false);
 
-    /// <summary>The events of one id with the given sequence numbers, both included. The stream ends at the second number. The stored
-    /// events cost only their own reads; to wait for new ones, the query fetches all new records of the id's partition.</summary>
+    /// <summary>Emits the events of one id between two sequence numbers, both included. The stream ends at the second number. The query
+    /// reads stored events through the key index, but fetches all new records of the id's partition to wait for new events.</summary>
     public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         OfEntity(persistenceId, fromSequenceNr, toSequenceNr, isLive: true);
 
-    /// <summary>The stored events of one id with the given sequence numbers, both included.</summary>
+    /// <summary>Emits the stored events of one id between two sequence numbers, both included.</summary>
     public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
         OfEntity(persistenceId, fromSequenceNr, toSequenceNr, isLive: false);
 
-    /// <summary>The events with a tag after an offset. The query reads all events and filters them.</summary>
-    /// <param name="offset">None, that of the last envelope that the program has processed, or <see cref="FromEnd"/>.</param>
-    /// <exception cref="ArgumentException">The offset is not of this journal.</exception>
+    /// <summary>Emits the events with a tag after an offset. The query reads all events and filters them.</summary>
+    /// <param name="offset">No offset to start at the beginning, the offset of the last envelope that the program has processed, or
+    /// <see cref="FromEnd"/>.</param>
+    /// <exception cref="ArgumentException">The offset does not belong to this journal.</exception>
     public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset? offset = null) =>
         OfJournal(tag ?? throw new ArgumentNullException(nameof(tag)), offset, isLive: true);
 
@@ -75,7 +74,7 @@ public sealed class ActorBrokerReadJournal
     public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset? offset = null) =>
         OfJournal(tag ?? throw new ArgumentNullException(nameof(tag)), offset, isLive: false);
 
-    /// <summary>All events after an offset.</summary>
+    /// <summary>Emits all events after an offset.</summary>
     /// <inheritdoc cref="EventsByTag" path="/param|/exception"/>
     public Source<EventEnvelope, NotUsed> AllEvents(Offset? offset = null) => OfJournal(tag: null, offset, isLive: true);
 
@@ -141,7 +140,7 @@ public sealed class ActorBrokerReadJournal
             : null;
 }
 
-/// <summary>Akka.Persistence.Query creates it by the configuration.</summary>
+/// <summary>The provider of <see cref="ActorBrokerReadJournal"/>, which Akka.Persistence.Query creates from the configuration.</summary>
 public sealed class ActorBrokerReadJournalProvider(ExtendedActorSystem system, Config config) : IReadJournalProvider
 {
     public IReadJournal GetReadJournal() => new ActorBrokerReadJournal(system, config);

@@ -3,7 +3,7 @@ using Akka.Persistence.Query;
 
 namespace ActorBroker.Persistence;
 
-/// <summary>The position of a query in a journal with several partitions. Store it by <see cref="ToString"/>, and continue with
+/// <summary>The position of a query in a journal with several partitions. Store it with <see cref="ToString"/>, and restore it with
 /// <see cref="Parse"/>. A journal with one partition uses Akka's <see cref="Sequence"/> instead.</summary>
 /// <param name="next">For each partition, the Kafka offset at which the query continues.</param>
 public sealed class PartitionOffsets(IReadOnlyList<long> next) : Offset

@@ -12,7 +12,7 @@ internal static class PluginSection
 
     /// <param name="defaults">The path of the plugin's defaults.</param>
     /// <param name="fallback">The path of Akka's defaults for all such plugins.</param>
-    /// <returns>The name of the serializer for types without a binding; null: the system's own.</returns>
+    /// <returns>The name of the serializer for types without a binding, or null for the system's default.</returns>
     /// <exception cref="ConfigurationException">A key or the serializer is unknown.</exception>
     public static string? Check(ExtendedActorSystem system, Config section, string defaults, string fallback)
     {

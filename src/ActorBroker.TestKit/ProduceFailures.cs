@@ -2,7 +2,7 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.TestKit;
 
-/// <summary>The failures that a test has ordered, oldest first. Thread-safe.</summary>
+/// <summary>The failures that a test has requested, oldest first. The class is thread-safe.</summary>
 internal sealed class ProduceFailures
 {
     private readonly List<(string Topic, ErrorCode Error, int Count)> _ordered = [];
@@ -12,7 +12,7 @@ internal sealed class ProduceFailures
         lock (_ordered) _ordered.Add((topic, error, count));
     }
 
-    /// <returns>The error for a batch that arrives now; none: the broker treats it as usual.</returns>
+    /// <returns>The error for a batch that arrives now, or None if the broker must treat the batch as usual.</returns>
     public ErrorCode Take(string topic)
     {
         lock (_ordered)

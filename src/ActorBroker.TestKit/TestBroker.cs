@@ -41,7 +41,7 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
         Client = new(LocalClients.OptionsOf(broker.Host.Options, broker.Gateway));
     }
 
-    /// <summary><c>host:port</c>, for any Kafka client.</summary>
+    /// <summary>The broker's address as <c>host:port</c>, for any Kafka client.</summary>
     public string BootstrapServers => _broker.BootstrapServers;
 
     /// <summary>The test's own client. With ACLs, it has the rights of the first of <c>super.users</c>. The broker disposes it.</summary>
@@ -51,7 +51,7 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
     public TestClock Clock { get; }
 
     /// <summary>Starts a broker, and returns when it serves clients.</summary>
-    /// <param name="configure">Sets configs, the log or a data directory; neither the actor system nor the clock.</param>
+    /// <param name="configure">Sets configs, the log or a data directory. It must set neither the actor system nor the clock.</param>
     /// <exception cref="BrokerConfigException">The configuration is invalid.</exception>
     public static async Task<TestBroker> StartAsync(Action<EmbeddedBrokerOptions>? configure = null)
     {
@@ -84,7 +84,7 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
     }
 
     /// <summary>Creates a probe that gets all records of a topic from its start, also if the topic is created later.</summary>
-    /// <param name="serializer">Null: <see cref="Serializers.Default{T}"/>.</param>
+    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default{T}"/>.</param>
     public TopicProbe<T> CreateProbe<T>(string topic, IAsyncSerializer<T>? serializer = null)
     {
         lock (_probes)
@@ -98,7 +98,7 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
 
     /// <summary>Makes the broker refuse the next batch that any client sends to a topic. The batch is not stored.</summary>
     /// <remarks>A batch may have several records, which all fail. Several calls take effect in their order.</remarks>
-    /// <param name="error">Clients report the default to the program. After a retriable error, such as
+    /// <param name="error">The error to return. Clients report the default error to the program. After a retriable error, such as
     /// <see cref="ErrorCode.NotEnoughReplicas"/>, they send the batch again.</param>
     /// <param name="count">The number of batches to refuse.</param>
     public void FailNextProduce(string topic, ErrorCode error = ErrorCode.PolicyViolation, int count = 1)

@@ -7,7 +7,7 @@ namespace ActorBroker.TestKit;
 public static class TestBrokerExtensions
 {
     /// <summary>Takes the place of <c>WithActorBroker</c> in a test. Stop the host before the broker.</summary>
-    /// <param name="settings">Configs of the program's client; null: their defaults.</param>
+    /// <param name="settings">The configs of the program's client, or null for their defaults.</param>
     /// <returns>The same builder.</returns>
     public static AkkaConfigurationBuilder WithTestBroker(
         this AkkaConfigurationBuilder builder, TestBroker broker, ClientSettings? settings = null) =>

@@ -1,7 +1,8 @@
 namespace ActorBroker.TestKit;
 
 /// <summary>The clock of a <see cref="TestBroker"/>. It runs like the machine's clock, and a test can advance it.</summary>
-/// <remarks>It does not stand still, because the broker retries some steps after a few milliseconds, and would wait for the test.</remarks>
+/// <remarks>The clock does not stand still, because the broker retries some steps after a few milliseconds, and would wait for the
+/// test.</remarks>
 public sealed class TestClock : TimeProvider
 {
     private readonly HashSet<AdvancingTimer> _timers = [];

@@ -20,7 +20,7 @@ public sealed class TopicProbe<T>
 
     public string Topic => _reader.Topic;
 
-    /// <summary>How long an expectation without its own timeout waits for a record; at first 10 seconds.</summary>
+    /// <summary>How long an expectation without its own timeout waits for a record. The default is 10 seconds.</summary>
     public TimeSpan DefaultTimeout { get; set; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Stores a record in the topic, with the time of the broker's clock. The probe gets this record too.</summary>
@@ -28,24 +28,24 @@ public sealed class TopicProbe<T>
         _producer.SendAsync(new(Topic, key, value) { Timestamp = _clock.GetUtcNow() });
 
     /// <summary>Returns the next record.</summary>
-    /// <exception cref="RecordExpectationException">No record has come in time.</exception>
+    /// <exception cref="RecordExpectationException">No record arrived in time.</exception>
     public async Task<Record<T>> ExpectRecordAsync(TimeSpan? timeout = null) =>
         await NextAsync(timeout ?? DefaultTimeout).ConfigureAwait(false)
         ?? throw new RecordExpectationException($"Expected a record in {Topic}, but none has come within {timeout ?? DefaultTimeout}.");
 
     /// <summary>Returns the next record, which must have this value. Arrays are compared by their elements, other values by
     /// <c>Equals</c>.</summary>
-    /// <exception cref="RecordExpectationException">No record has come in time, or it has another value.</exception>
+    /// <exception cref="RecordExpectationException">No record arrived in time, or the record has another value.</exception>
     public Task<Record<T>> ExpectRecordAsync(T? value, TimeSpan? timeout = null) => ExpectAsync(
         record => StructuralComparisons.StructuralEqualityComparer.Equals(value, record.Value), $"the value {TextOf(value)}", timeout);
 
     /// <summary>Returns the next record, which must meet a condition.</summary>
-    /// <exception cref="RecordExpectationException">No record has come in time, or it does not meet the condition.</exception>
+    /// <exception cref="RecordExpectationException">No record arrived in time, or the record does not meet the condition.</exception>
     public Task<Record<T>> ExpectRecordAsync(Func<Record<T>, bool> condition, TimeSpan? timeout = null) =>
         ExpectAsync(condition, "a record that meets the condition", timeout);
 
     /// <summary>Checks that the topic has no further record, and gets none for some time.</summary>
-    /// <param name="duration">Null: 200 milliseconds. It begins when the probe has read what the topic has.</param>
+    /// <param name="duration">How long to wait after the probe has reached the end of the topic. Null means 200 milliseconds.</param>
     /// <exception cref="RecordExpectationException">There is a record.</exception>
     public async Task ExpectNoRecordAsync(TimeSpan? duration = null)
     {
@@ -86,7 +86,7 @@ public sealed class TopicProbe<T>
         $"Expected {expected} in {Topic}, but offset {record.Offset} of partition {record.Partition} has the key "
         + $"{record.Key?.ToString() ?? "null"} and the value {TextOf(record.Value)}.");
 
-    /// <returns>Null after the timeout.</returns>
+    /// <returns>The next record, or null after the timeout.</returns>
     private async Task<Record<T>?> NextAsync(TimeSpan timeout)
     {
         using var limit = new CancellationTokenSource(timeout);

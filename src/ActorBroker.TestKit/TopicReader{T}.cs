@@ -16,7 +16,7 @@ internal sealed class TopicReader<T>
     private readonly ActorBrokerClient _client;
     private readonly IAsyncSerializer<T>? _serializer;
 
-    /// <summary>The consumers that have their partition at the moment. It is its own lock.</summary>
+    /// <summary>The consumers whose partition is assigned at the moment. The dictionary is its own lock.</summary>
     private readonly Dictionary<TopicIdPartition, Consumer<T>> _consumers = [];
 
     public TopicReader(ActorBrokerClient client, string topic, IAsyncSerializer<T>? serializer, CancellationToken stop)
@@ -27,7 +27,7 @@ internal sealed class TopicReader<T>
 
     public string Topic { get; }
 
-    /// <summary>Ends with the exception if a record can't be read, and when the broker stops.</summary>
+    /// <summary>The records. The channel ends with an exception if a record can't be read, or when the broker stops.</summary>
     public ChannelReader<Record<T>> Records => _records.Reader;
 
     public Task Stopped { get; }
@@ -112,14 +112,14 @@ internal sealed class TopicReader<T>
         {
             await work.ConfigureAwait(false);
         }
-        catch (Exception e) // The probe's next expectation throws it.
+        catch (Exception e) // The probe's next expectation throws the exception.
         {
             if (!end.IsCancellationRequested) _records.Writer.TryComplete(e);
             else if (!mayEnd) _records.Writer.TryComplete(new ObjectDisposedException(nameof(TestBroker)));
         }
     }
 
-    /// <returns>Null if the topic does not exist.</returns>
+    /// <returns>The topic, or null if it does not exist.</returns>
     private async Task<TopicInfo?> DescribeAsync(CancellationToken cancellation)
     {
         try

@@ -8,19 +8,17 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Forwarding;
 
-/// <summary>Stores a record that the broker refuses for good.</summary>
+/// <summary>Stores a record that the broker refuses permanently.</summary>
 internal delegate Task StoreRefused(string topic, RecordBatchBuilder record, ErrorCode code, string? reason);
 
-/// <summary>
-/// Sends the records of a queue to the brokers, in order and one window after the other. Retries without a time limit: only a refusal that
-/// concerns the record itself moves it to the dead letters.
-/// </summary>
+/// <summary>Sends the records of a queue to the brokers in order, one window at a time. It retries without a time limit. Only a refusal
+/// that concerns the record itself moves the record to the dead letters.</summary>
 internal sealed class Forwarder(
     KafkaClient client, LocalQueue queue, CompressionCodec codec, StoreRefused storeRefused, Action onForwarded, ILogger logger)
 {
     private readonly string _topic = queue.Name.Topic;
     private ProducerIdentity _identity = ProducerIdentity.None;
-    private MetadataResponse.Topic? _metadata; // Null: to be requested again.
+    private MetadataResponse.Topic? _metadata; // Null means that the metadata must be requested again.
     private long _refreshedAt;
     private bool _isWaiting;
     private int _windows;
@@ -85,7 +83,7 @@ internal sealed class Forwarder(
         }
     }
 
-    /// <param name="hasKeyless">False: the records without a key are already forwarded.</param>
+    /// <param name="hasKeyless">False if the records without a key are already forwarded.</param>
     private async Task<ForwardedWindow> NextWindowAsync(Offset from, Offset upTo, bool hasKeyless, CancellationToken stopping)
     {
         using var records = new PooledBuffer();
@@ -113,9 +111,9 @@ internal sealed class Forwarder(
         return new(from, to, count, keyless, _identity.Id, _identity.Epoch);
     }
 
-    /// <summary>Returns when each record of the window is acknowledged or refused, or only partitions without a leader are left while
-    /// others have one.</summary>
-    /// <param name="isIncluded">The other partitions are not forwarded.</param>
+    /// <summary>Forwards a window. Returns when each record is acknowledged or refused, or when only leaderless partitions are left while
+    /// other partitions have a leader.</summary>
+    /// <param name="isIncluded">Selects the partitions to forward.</param>
     /// <returns>The partitions that are left.</returns>
     private async Task<List<int>> ForwardAsync(ForwardedWindow window, Predicate<int> isIncluded, CancellationToken stopping)
     {
@@ -147,7 +145,7 @@ internal sealed class Forwarder(
                     _isWaiting = false;
                     continue;
                 }
-                // At first, a new leader may be elected soon.
+                // The forwarder leaves a partition behind only after the longest backoff, because a new leader may be elected soon.
                 if (backoff >= client.Options.MaxRetryBackoff && queue.TargetPartition is null && !hasMoved
                     && Array.Exists(topic.Partitions, p => !p.LeaderId.IsNone)
                     && partitions.TrueForAll(p => LeaderOf(topic, p.Partition).IsNone))
@@ -164,7 +162,7 @@ internal sealed class Forwarder(
     }
 
     /// <summary>Sends the next batch of each partition.</summary>
-    /// <returns>Null: all were answered. Else the reason why a batch has to be sent again.</returns>
+    /// <returns>The reason why a batch must be sent again, or null if all batches were settled.</returns>
     private async Task<string?> SendNextAsync(
         MetadataResponse.Topic topic, List<PartitionBatches> partitions, CancellationToken stopping)
     {
@@ -261,7 +259,7 @@ internal sealed class Forwarder(
         return _metadata;
     }
 
-    /// <summary>Waits before the next attempt. Only the first one of an outage is logged.</summary>
+    /// <summary>Waits before the next attempt. Only the first failure of an outage is logged.</summary>
     private async Task WaitAsync(Exception? cause, string problem, TimeSpan time, CancellationToken stopping)
     {
         _metadata = null;

@@ -7,27 +7,25 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Client.Forwarding;
 
 /// <summary>How far the records of a queue are forwarded.</summary>
-/// <remarks>
-/// A partition that has no leader falls behind the others: it keeps the window in which it was left, and they go on. When it has a leader
-/// again, it gets windows of its own until it has reached the others.
-/// </remarks>
-/// <param name="Window">Of all partitions that are not behind.</param>
-/// <param name="Behind">The windows of the others, which end at or before the start of that window.</param>
+/// <remarks>A partition without a leader falls behind. It keeps the window in which it was left, while the other partitions continue. When
+/// it has a leader again, it gets its own windows until it has caught up.</remarks>
+/// <param name="Window">The window of all partitions that are not behind.</param>
+/// <param name="Behind">The window of each partition that is behind. It ends at or before the start of the common window.</param>
 internal sealed record ForwardingProgress(ForwardedWindow Window, ImmutableSortedDictionary<int, ForwardedWindow> Behind)
 {
     private const int WindowFields = 6;
 
-    /// <summary>The brokers have all records below it.</summary>
+    /// <summary>The offset below which the brokers have all records.</summary>
     public Offset Forwarded => Behind.Values.Aggregate(Window.From, static (first, window) => Offset.Min(first, window.From));
 
     public static ForwardingProgress StartingAt(Offset offset) =>
         new(new(offset, offset), ImmutableSortedDictionary<int, ForwardedWindow>.Empty);
 
-    /// <summary>The window is forwarded, except for these partitions.</summary>
+    /// <summary>Returns the progress after the window was forwarded to all partitions except these.</summary>
     public ForwardingProgress Next(IEnumerable<int> left) =>
         new(new(Window.To, Window.To), Behind.AddRange(left.Select(partition => KeyValuePair.Create(partition, Window))));
 
-    /// <summary>The same progress in a log that has only these offsets.</summary>
+    /// <summary>Returns the progress clamped to a log that has only these offsets.</summary>
     public ForwardingProgress Within(Offset start, Offset end)
     {
         return new(Clamp(Window), Behind.ToImmutableSortedDictionary(behind => behind.Key, behind => Clamp(behind.Value)));
@@ -39,7 +37,7 @@ internal sealed record ForwardingProgress(ForwardedWindow Window, ImmutableSorte
         }
     }
 
-    /// <summary>A batch with one record, whose CRC reveals a write that was torn by a power cut.</summary>
+    /// <summary>Encodes the progress as a batch with one record, whose CRC reveals a write that was torn by a power cut.</summary>
     public byte[] Encode()
     {
         var fields = new StringBuilder();
@@ -59,7 +57,7 @@ internal sealed record ForwardingProgress(ForwardedWindow Window, ImmutableSorte
             + $"{window.ProducerId} {window.ProducerEpoch}");
     }
 
-    /// <returns>Null: the file is new or damaged.</returns>
+    /// <returns>The progress, or null if the file is new or damaged.</returns>
     public static ForwardingProgress? Decode(ReadOnlySpan<byte> file)
     {
         if (!RecordBatchValidator.CheckStored(file, out _).IsNone) return null;

@@ -16,7 +16,7 @@ namespace ActorBroker.Client.Forwarding;
 /// </remarks>
 internal sealed class LocalQueue : IDisposable
 {
-    /// <summary>Records that are forwarded together. Below the broker's default of <c>max.message.bytes</c>, which is 1 MB.</summary>
+    /// <summary>The size of the records that are forwarded together. It is below the default <c>max.message.bytes</c> of 1 MB.</summary>
     public const int WindowBytes = 512 << 10;
 
     /// <summary>Smaller files are kept until the store is full, because creating a file takes longer than storing a record.</summary>
@@ -39,20 +39,20 @@ internal sealed class LocalQueue : IDisposable
         Progress = LoadProgress();
     }
 
-    /// <summary>The local log's name: partition 0 has the records whose partition the forwarder chooses, and partition n + 1 those for
-    /// partition n.</summary>
+    /// <summary>The name of the local log. Partition 0 has the records whose partition the forwarder chooses, and partition n + 1 has the
+    /// records for partition n.</summary>
     public TopicPartition Name { get; }
 
-    /// <summary>Another log after a failed flush.</summary>
+    /// <summary>The local log. The writer replaces it after a failed flush.</summary>
     public PartitionLog Journal => Volatile.Read(ref _journal);
 
     /// <summary>The end of the stored records. Those after it are being written.</summary>
     public Offset StoredEnd => new(Volatile.Read(ref _end));
 
-    /// <summary>Null: each record's key decides.</summary>
+    /// <summary>The partition of all records, or null if each record's key decides.</summary>
     public int? TargetPartition => Name.Partition > 0 ? Name.Partition - 1 : null;
 
-    /// <summary>Set when there are new records.</summary>
+    /// <summary>Signals that there are new records.</summary>
     public Signal Written { get; } = new();
 
     public ForwardingProgress Progress { get; private set; }
@@ -65,7 +65,7 @@ internal sealed class LocalQueue : IDisposable
     /// <summary>The size of the records that are not written yet.</summary>
     public long PendingBytes { get; private set; }
 
-    /// <returns>Completes when the record is stored.</returns>
+    /// <returns>A task that completes when the record is stored.</returns>
     public Task Add(in ProducerRecord record, long nowMs)
     {
         if (_pending.Count == 0 || _pending[^1].Records.UncompressedBytes >= WindowBytes) _pending.Add(new());
@@ -100,10 +100,10 @@ internal sealed class LocalQueue : IDisposable
     }
 
     /// <summary>Deletes the files whose records are all forwarded.</summary>
-    /// <param name="allFiles">Also small ones, because the store is full.</param>
+    /// <param name="allFiles">True to delete small files too, because the store is full.</param>
     public void DeleteForwarded(bool allFiles, long nowMs)
     {
-        Journal.HighWatermark = Forwarded; // Retention keeps the records above it.
+        Journal.HighWatermark = Forwarded; // Retention keeps the records from the high watermark on.
         if (allFiles || Journal.SegmentCount > 1 || Journal.SizeBytes >= MinDeletedBytes) Journal.ApplyRetention(nowMs);
     }
 
@@ -127,8 +127,8 @@ internal sealed class LocalQueue : IDisposable
 
     public void Dispose() => _windowFile.Dispose();
 
-    /// <summary>After a failed flush it is unknown what the disk has of the last records, and their callers got an exception. They are
-    /// removed, so that the next flush covers all that is written then.</summary>
+    /// <summary>Reopens the log after a failed flush. It is unknown which of the last records are on disk, and their callers got an
+    /// exception, so the method truncates them. The next flush then covers everything that is written.</summary>
     private void Reopen(long nowMs)
     {
         Journal.Dispose();
@@ -157,7 +157,8 @@ internal sealed class LocalQueue : IDisposable
         }
     }
 
-    /// <summary>After a power cut the log may end before the saved window. New records must not get into it.</summary>
+    /// <summary>Loads the progress and clamps it to the log. After a power cut, the log may end before the saved window, which must not
+    /// cover new records.</summary>
     private ForwardingProgress LoadProgress()
     {
         var file = new byte[_windowFile.LengthBytes];

@@ -6,12 +6,12 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Client.Forwarding;
 
 /// <summary>The configs of the local store, which hocon/client.conf explains.</summary>
-/// <param name="Settings">The values.</param>
+/// <param name="Settings">The settings from which the properties are read.</param>
 internal sealed record LocalStoreOptions(ClientSettings Settings)
 {
     private const int MinStoreBytes = 1 << 20;
 
-    /// <summary>With the default of each other config.</summary>
+    /// <summary>Creates options with the default of every other config.</summary>
     public LocalStoreOptions(string directory) : this(new ClientSettings { ["store.dir"] = directory })
     {
     }

@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Records.Compression;
 
 namespace ActorBroker.Client.Forwarding;
 
-/// <summary>The records of a window for one partition, as batches that are sent one after the other. Pure.</summary>
+/// <summary>The records of a window for one partition, as batches that are sent one at a time. The class does no I/O.</summary>
 /// <remarks>At first there is one batch. If the broker refuses it, it is halved, until the refused record is alone.</remarks>
 internal sealed class PartitionBatches(int partition, ProducerIdentity identity, CompressionCodec codec) : IDisposable
 {
@@ -19,14 +19,14 @@ internal sealed class PartitionBatches(int partition, ProducerIdentity identity,
 
     /// <summary>Divides the records of a window. The result depends only on the arguments.</summary>
     /// <param name="records">Whole batches of the local log.</param>
-    /// <param name="target">The partition of all records; null: that of their keys.</param>
+    /// <param name="target">The partition of all records, or null if their keys decide.</param>
     public static List<PartitionBatches> Of(
         ReadOnlySpan<byte> records, ForwardedWindow window, int? target, CompressionCodec codec)
     {
         var partitions = new Dictionary<int, PartitionBatches>();
         foreach (var batch in new RecordBatches(records))
         {
-            if (!RecordBatchHeader.IsWholeBatch(batch.Bytes)) continue; // The disk has damaged it.
+            if (!RecordBatchHeader.IsWholeBatch(batch.Bytes)) continue; // The batch is damaged on disk.
             using var reader = RecordBatchReader.Open(batch.Bytes, int.MaxValue);
             foreach (var record in reader)
             {
@@ -61,8 +61,8 @@ internal sealed class PartitionBatches(int partition, ProducerIdentity identity,
         _sequence += done.RecordCount;
     }
 
-    /// <summary>The broker refuses the next batch for good: halves it.</summary>
-    /// <returns>Null, or the refused record if it was alone, as a batch. The caller disposes it.</returns>
+    /// <summary>Handles a permanent refusal of the next batch by halving it.</summary>
+    /// <returns>The refused batch if it has only one record, otherwise null. The caller disposes it.</returns>
     public RecordBatchBuilder? Refuse()
     {
         var refused = _batches.Pop();
@@ -93,7 +93,7 @@ internal sealed class PartitionBatches(int partition, ProducerIdentity identity,
         return Of(records.WrittenSpan, new(default, default, partitions, 0, producer.Id, producer.Epoch), target: null, codec);
     }
 
-    /// <summary>The broker does not accept batches of the producer any more: the next ones are those of another producer.</summary>
+    /// <summary>Sends the next batches with a new producer identity, because the broker no longer accepts the old identity.</summary>
     public void ChangeProducer(ProducerIdentity identity) => (_identity, _sequence) = (identity, 0);
 
     public void Dispose()

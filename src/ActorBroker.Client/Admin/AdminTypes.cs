@@ -29,20 +29,17 @@ public sealed record TopicOptions
 public sealed record TopicInfo(string Name, TopicId Id, IReadOnlyList<PartitionInfo> Partitions);
 
 /// <summary>A partition with its leader and replicas.</summary>
-/// <param name="Leader">The broker id of the leader, or null if the partition
-/// has no leader at the moment.</param>
+/// <param name="Leader">The broker id of the leader, or null if the partition has no leader at the moment.</param>
 /// <param name="Replicas">The ids of the brokers that have the partition.</param>
 public sealed record PartitionInfo(int Partition, int? Leader, IReadOnlyList<int> Replicas, IReadOnlyList<int> InSyncReplicas);
 
 /// <summary>The value of a config and its source.</summary>
-/// <param name="Value">The value, or null if the config has no value or is a
-/// secret.</param>
+/// <param name="Value">The value, or null if the config has no value or is a secret.</param>
 /// <param name="Source">Whether the resource itself has the value, or from which default it comes.</param>
 public sealed record ConfigEntry(string? Value, ConfigSource Source);
 
 /// <summary>The name, type and state of a group.</summary>
-/// <param name="Type">The type: <c>classic</c>, <c>consumer</c> (KIP-848) or
-/// <c>share</c>.</param>
+/// <param name="Type">The type: <c>classic</c>, <c>consumer</c> (KIP-848) or <c>share</c>.</param>
 /// <param name="State">The state by its Kafka name, such as <c>Stable</c> or <c>Empty</c>.</param>
 public sealed record GroupSummary(string Name, string Type, string State);
 
@@ -51,8 +48,7 @@ public sealed record GroupSummary(string Name, string Type, string State);
 public sealed record GroupInfo(string Name, string Type, string State, IReadOnlyList<GroupMemberInfo> Members);
 
 /// <summary>A member of a group and its assigned partitions.</summary>
-/// <param name="InstanceId">The <c>group.instance.id</c> of a static
-/// member, otherwise null.</param>
+/// <param name="InstanceId">The <c>group.instance.id</c> of a static member, otherwise null.</param>
 public sealed record GroupMemberInfo(string Id, string? InstanceId, string ClientId, string Host, IReadOnlyList<TopicPartition> Partitions);
 
 /// <summary>There is no topic of this name.</summary>

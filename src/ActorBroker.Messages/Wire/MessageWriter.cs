@@ -36,8 +36,8 @@ internal sealed class MessageWriter
         return this;
     }
 
-    /// <summary>A null, or a string that is no valid UTF-16, is written so that the reader refuses it. An exception here would leave the
-    /// sender without an answer.</summary>
+    /// <summary>Writes a string. Null and invalid UTF-16 are written so that the reader refuses them, because an exception here would leave
+    /// the sender without an answer.</summary>
     public MessageWriter Text(string? value)
     {
         try

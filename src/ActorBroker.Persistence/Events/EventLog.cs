@@ -9,7 +9,8 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Persistence.Events;
 
-/// <summary>The events of persistence ids in a topic: appends them under a condition, reads them, and deletes them. Thread-safe.</summary>
+/// <summary>Appends the events of persistence ids to a topic under a condition, reads them, and deletes them. The class is
+/// thread-safe.</summary>
 internal sealed class EventLog(KeyedTopic topic)
 {
     /// <summary>An id with half of a surrogate pair would get the key of another id.</summary>
@@ -20,8 +21,9 @@ internal sealed class EventLog(KeyedTopic topic)
     /// <exception cref="EncoderFallbackException">The id is not valid Unicode.</exception>
     public static byte[] KeyOf(string persistenceId) => StrictUtf8.GetBytes(persistenceId);
 
-    /// <summary>The highest sequence number of an id, and the one up to which its events are deleted.</summary>
-    /// <param name="from">The second number is exact for the events from this one on. A higher value makes the search shorter.</param>
+    /// <summary>Returns the highest sequence number of an id, and the number up to which its events are deleted.</summary>
+    /// <param name="from">The deletion number is exact for the events from this sequence number on. A higher value makes the search
+    /// shorter.</param>
     public Task<ReadKeyResponse> NumbersAsync(string persistenceId, long from, CancellationToken cancellation) =>
         topic.ReadAsync(topic.Request(KeyOf(persistenceId)) with { FromSequence = from, MaxBytes = 0 }, cancellation);
 
@@ -41,16 +43,16 @@ internal sealed class EventLog(KeyedTopic topic)
 
     /// <summary>Appends events of one id and one writer as one batch, so all of them are stored or none.</summary>
     /// <param name="expected">The last stored sequence number that the writer knows.</param>
-    /// <param name="isBehind">Gets the journal's last number if that is lower. No other writer can cause this, so the append goes
-    /// on.</param>
-    /// <exception cref="ConcurrentWriterException">The journal has a higher number, of another writer.</exception>
+    /// <param name="isBehind">Receives the journal's last number if that is lower than expected. No other writer can cause this, so the
+    /// append continues.</param>
+    /// <exception cref="ConcurrentWriterException">Another writer has stored a higher sequence number.</exception>
     public async Task AppendAsync(List<StoredEvent> events, long expected, Action<long> isBehind, CancellationToken cancellation)
     {
         var (first, key) = (events[0], KeyOf(events[0].PersistenceId));
         var writer = (await topic.OpenAsync(cancellation).ConfigureAwait(false)).Writers[topic.PartitionOf(key)];
         while (await writer.AppendAsync(BatchOf(key, events, expected), cancellation).ConfigureAwait(false) is { } refusal)
         {
-            // The leader refuses only when the records in the way are committed, so this read has them.
+            // The leader refuses only when the conflicting records are committed, so this read returns them.
             var (found, response) =
                 await ReadAsync(first.PersistenceId, first.SequenceNr, Offset.Zero, cancellation, maxBytes: 1).ConfigureAwait(false);
             // The answer to an earlier attempt was lost.

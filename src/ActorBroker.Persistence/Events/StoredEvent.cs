@@ -9,14 +9,14 @@ namespace ActorBroker.Persistence.Events;
 
 /// <summary>An event as a record. The key is the persistence id, the value is what the serializer wrote, and headers have the
 /// rest.</summary>
-/// <param name="Manifest">The one of an event adapter.</param>
+/// <param name="Manifest">The manifest of an event adapter.</param>
 internal sealed record StoredEvent(
     string PersistenceId, long SequenceNr, long TimestampMs, string Writer, string Manifest, string[] Tags, Payload Payload)
 {
-    /// <summary>In ticks, as Akka's other journals have it.</summary>
+    /// <summary>The timestamp in ticks, as in Akka's other journals.</summary>
     public long Timestamp => RecordView.TimeOf(TimestampMs).UtcTicks;
 
-    /// <exception cref="Exception">What the serializer throws.</exception>
+    /// <exception cref="Exception">The serializer threw this exception.</exception>
     public static StoredEvent Of(IPersistentRepresentation persistent, ExtendedActorSystem system, string? serializer, long nowMs)
     {
         var (value, tags) = persistent.Payload is Tagged tagged ? (tagged.Payload, tagged.Tags.ToArray()) : (persistent.Payload, []);
@@ -25,7 +25,7 @@ internal sealed record StoredEvent(
             Payload.Of(system, value, serializer));
     }
 
-    /// <returns>Null: the record has no sequence number, so it is a deletion marker or no part of the journal.</returns>
+    /// <returns>The event, or null if the record has no sequence number, such as a deletion marker or a foreign record.</returns>
     public static StoredEvent? Read(in RecordView record)
     {
         if (!record.HasKey || !KeyHeaders.TryRead(record, out var known) || known.Sequence == 0) return null;
@@ -48,8 +48,8 @@ internal sealed record StoredEvent(
         return false;
     }
 
-    /// <param name="expected">The key's last sequence number, without which the leader refuses the batch; null: the record has no such
-    /// condition, because it follows another one in its batch.</param>
+    /// <param name="expected">The last sequence number that the key must have for the leader to accept the batch. It is null for all but
+    /// the first record of a batch.</param>
     public List<RecordHeader> Headers(long? expected)
     {
         List<RecordHeader> headers = [Payload.Header(KeyHeaders.SequenceName, SequenceNr)];

@@ -1,9 +1,7 @@
 namespace ActorBroker.Persistence.Events;
 
-/// <summary>
-/// Knows the last stored sequence number of each writer whose latest write was rejected. Akka uses up the numbers of rejected events, so
-/// the number before that writer's next event may be one that another writer has stored. Thread-safe.
-/// </summary>
+/// <summary>Remembers the last stored sequence number of each writer whose latest write was rejected. Akka uses up the numbers of rejected
+/// events, so another writer may have stored the number before that writer's next event. The class is thread-safe.</summary>
 internal sealed class UnstoredNumbers
 {
     /// <summary>A writer that stops after a rejection leaves its entry behind, so all are dropped at this number.</summary>
@@ -20,7 +18,7 @@ internal sealed class UnstoredNumbers
         }
     }
 
-    /// <returns>Null: the writer's latest write was stored.</returns>
+    /// <returns>The number, or null if the writer's latest write was stored.</returns>
     public long? Take((string PersistenceId, string? Writer) writer)
     {
         lock (_lastStored) return _lastStored.Remove(writer, out var last) ? last : null;

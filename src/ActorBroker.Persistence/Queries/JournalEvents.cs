@@ -19,7 +19,7 @@ internal sealed class JournalEvents : IQueryReader<(StoredEvent Event, Offset Of
     private readonly long[] _next;
 
     /// <param name="next">For each partition, the first Kafka offset to read.</param>
-    /// <param name="tag">Null: all events.</param>
+    /// <param name="tag">The tag, or null for all events.</param>
     public JournalEvents(EventLog log, IReadOnlyList<long> next, string? tag, bool isLive)
     {
         (_log, _next) = (log, [.. next]);

@@ -8,7 +8,7 @@ namespace ActorBroker.Persistence.Queries;
 /// <summary>One run of a query. It has one caller at a time.</summary>
 internal interface IQueryReader<T> : IAsyncDisposable
 {
-    /// <returns>The next results, which may be none; null: the query is complete.</returns>
+    /// <returns>The next results, which may be empty, or null if the query is complete.</returns>
     Task<IReadOnlyList<T>?> ReadAsync(CancellationToken cancellation);
 }
 

@@ -8,17 +8,17 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Persistence.Queries;
 
-/// <summary>Returns what a query wants of a record; null: nothing.</summary>
+/// <summary>Returns the value that a query selects from a record, or null to skip the record.</summary>
 internal delegate T? RecordSelector<out T>(in RecordView record);
 
 /// <summary>A selected record.</summary>
-/// <param name="IsOld">It was stored before the scan began.</param>
+/// <param name="IsOld">Whether the record was stored before the scan began.</param>
 internal readonly record struct Scanned<T>(int Partition, Offset Offset, bool IsOld, T Value);
 
 /// <summary>Reads partitions of a topic in order, by a consumer without a group. A live scan waits in a fetch, so it does not poll. It has
 /// connections of its own, because a broker answers the requests of a connection in order.</summary>
 /// <param name="from">The first offset of each partition to read.</param>
-/// <param name="isLive">False: the scan ends with the records that were committed when it began.</param>
+/// <param name="isLive">False if the scan ends with the records that were committed when it began.</param>
 internal sealed class TopicScan<T>(KeyedTopic topic, IReadOnlyDictionary<int, long> from, bool isLive, RecordSelector<T> select)
     : IQueryReader<Scanned<T>>
     where T : class
@@ -54,7 +54,8 @@ internal sealed class TopicScan<T>(KeyedTopic topic, IReadOnlyDictionary<int, lo
         await _client.DisposeAsync();
     }
 
-    /// <summary>A consumer fetches by name, so it would go on in a new topic, and skip the records before its offset.</summary>
+    /// <summary>Fails if the topic was re-created. A consumer fetches by name, so it would continue in the new topic and skip the records
+    /// before its offset.</summary>
     private async Task RequireSameTopicAsync(CancellationToken cancellation)
     {
         var id = (await topic.OpenAsync(cancellation)).Id;

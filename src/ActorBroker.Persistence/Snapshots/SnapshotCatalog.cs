@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 namespace ActorBroker.Persistence.Snapshots;
 
 /// <summary>One snapshot in the catalog of its persistence id. Its bytes are in records of their own, which are called parts.</summary>
-/// <param name="Id">It is in the keys of the parts, so a save that fails halfway damages no other snapshot.</param>
+/// <param name="Id">The id in the keys of the parts, so that a save that fails halfway damages no other snapshot.</param>
 /// <param name="IsWhole">All parts are stored. Otherwise the entry only lets a deletion find the parts after a crash.</param>
 internal readonly record struct CatalogEntry(long SequenceNr, DateTime Timestamp, Guid Id, int Parts, bool IsWhole)
 {

@@ -9,10 +9,9 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Persistence.Snapshots;
 
-/// <summary>
-/// The snapshots of persistence ids in a compacted topic. Each id has one record with its <see cref="SnapshotCatalog"/>, which conditional
-/// appends change. A save adds an entry to the catalog, stores the parts, and then marks the entry as whole. Thread-safe.
-/// </summary>
+/// <summary>The snapshots of persistence ids in a compacted topic. Each id has one record with its <see cref="SnapshotCatalog"/>, which
+/// conditional appends change. A save adds an entry to the catalog, stores the parts, and then marks the entry as whole. The class is
+/// thread-safe.</summary>
 internal sealed class SnapshotLog(KeyedTopic topic)
 {
     /// <summary>Beside its bytes and the manifest, the batch of a part needs at most this many bytes.</summary>
@@ -20,7 +19,7 @@ internal sealed class SnapshotLog(KeyedTopic topic)
 
     private const int TombstoneBytes = 40;
 
-    /// <returns>Null: the catalog has no snapshot that matches.</returns>
+    /// <returns>The newest matching snapshot, or null if there is none.</returns>
     /// <exception cref="UnreadableRecordException">A part is missing.</exception>
     public async Task<(CatalogEntry Entry, Payload Payload)?> LoadAsync(
         string persistenceId, Func<CatalogEntry, bool> matches, CancellationToken cancellation)
@@ -71,8 +70,8 @@ internal sealed class SnapshotLog(KeyedTopic topic)
 
     /// <summary>Replaces the catalog, and deletes the parts of the snapshots that leave it. As many of their tombstones as fit are in the
     /// catalog's batch, so that a crash leaves no parts behind.</summary>
-    /// <param name="change">It is applied again if another node was faster or an answer was lost, and must then change nothing
-    /// twice.</param>
+    /// <param name="change">Changes the catalog. It must be idempotent, because it is applied again if another node was faster or an answer
+    /// was lost.</param>
     /// <returns>The new catalog.</returns>
     private async Task<List<CatalogEntry>> ChangeAsync(
         byte[] key, Func<List<CatalogEntry>, List<CatalogEntry>> change, CancellationToken cancellation)
@@ -122,7 +121,7 @@ internal sealed class SnapshotLog(KeyedTopic topic)
         return (payload is null ? [] : SnapshotCatalog.Read(payload.Bytes), version);
     }
 
-    /// <returns>Null: a part is deleted.</returns>
+    /// <returns>The snapshot's payload, or null if a part is deleted.</returns>
     private async Task<Payload?> ReadPartsAsync(CatalogEntry entry, int partition, CancellationToken cancellation)
     {
         var (whole, last) = (new MemoryStream(), default(Payload));

@@ -11,7 +11,7 @@ using Akka.Persistence;
 
 namespace ActorBroker.Persistence.Topics;
 
-/// <summary>A topic with a key index, as the plugins use it. The first use creates it, or checks its configs. Thread-safe.</summary>
+/// <summary>A thread-safe handle for a plugin's topic with a key index. The first use creates the topic, or checks its configs.</summary>
 internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsyncDisposable
 {
     /// <summary>A probe would give up long before the client's retries end, and never show the reason.</summary>
@@ -49,7 +49,7 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
         return await KeyReads.ReadAsync(client, request, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Akka's own check asks the circuit breaker, which these plugins never open.</summary>
+    /// <summary>Reads from each partition. Akka's own check only asks the circuit breaker, which these plugins never open.</summary>
     public async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -128,7 +128,8 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
             ", ", expected.Where(each => configs.GetValueOrDefault(each.Key) != each.Value).Select(each => $"{each.Key}={each.Value}"));
     }
 
-    /// <summary>Brokers that are down count, or a start during their outage would leave the journal with fewer replicas for good.</summary>
+    /// <summary>Returns the replication factor. Brokers that are down count too, or a start during their outage would leave the journal
+    /// with fewer replicas permanently.</summary>
     private async Task<int> DefaultReplicasAsync() =>
         Math.Min((await new ClusterAdmin(client).DescribeAsync(_closing.Token)).Brokers.Count(broker => !broker.IsDraining), 3);
 
@@ -168,5 +169,5 @@ internal sealed class KeyedTopic(KafkaClient client, PluginTopic options) : IAsy
 }
 
 /// <param name="MaxBatchBytes">The size of the largest batch that the topic accepts.</param>
-/// <param name="Writers">One for each partition.</param>
+/// <param name="Writers">One writer for each partition.</param>
 internal sealed record OpenTopic(TopicId Id, int MaxBatchBytes, PartitionWriter[] Writers);

@@ -34,8 +34,8 @@ internal sealed class PartitionWriter
         for (var i = 0; i < RequestsInFlight; i++) _ = RunAsync(closing);
     }
 
-    /// <param name="cancellation">Ends the attempts. The batch may be stored all the same.</param>
-    /// <returns>Null: the batch is stored. Otherwise the reason why a condition does not hold.</returns>
+    /// <param name="cancellation">Ends the attempts. The batch may still be stored.</param>
+    /// <returns>Null if the batch is stored, otherwise the reason why its condition does not hold.</returns>
     /// <exception cref="KafkaException">The leader refuses the batch for another reason.</exception>
     public Task<string?> AppendAsync(byte[] batch, CancellationToken cancellation)
     {
@@ -56,7 +56,7 @@ internal sealed class PartitionWriter
                 var attempts = 0;
                 await Retry.RunAsync(_client.Options, token => SendAsync(writes, refreshes: attempts++ > 0, token), closing);
             }
-            catch (Exception e) // The callers get it, and the next writes try again.
+            catch (Exception e) // The callers get the exception, and the next writes try again.
             {
                 foreach (var write in writes) write.TrySetException(e);
             }
@@ -65,7 +65,7 @@ internal sealed class PartitionWriter
     }
 
     /// <summary>Sends the writes that have no result yet.</summary>
-    /// <exception cref="Exception">Some still have none.</exception>
+    /// <exception cref="Exception">Some writes still have no result.</exception>
     private async Task<bool> SendAsync(List<Write> writes, bool refreshes, CancellationToken closing)
     {
         foreach (var write in writes)
@@ -97,7 +97,8 @@ internal sealed class PartitionWriter
         return retriable is null ? true : throw retriable;
     }
 
-    /// <summary>Continuations run on the writer's thread. They are short, and the next request is larger for it.</summary>
+    /// <summary>A pending write. Its continuations run on the writer's thread, because they are short and make the next request
+    /// larger.</summary>
     private sealed class Write(byte[] batch, CancellationToken cancellation) : TaskCompletionSource<string?>
     {
         public byte[] Batch => batch;

@@ -12,11 +12,11 @@ internal sealed record Payload(byte[] Bytes, int SerializerId, string Manifest)
     public const string SerializerHeader = "akka-serializer";
     public const string ManifestHeader = "akka-manifest";
 
-    /// <param name="fallback">The name of the serializer for types without a binding; null: the system's own.</param>
-    /// <exception cref="Exception">What the serializer throws.</exception>
+    /// <param name="fallback">The name of the serializer for types without a binding, or null for the system's default.</param>
+    /// <exception cref="Exception">The serializer threw this exception.</exception>
     public static Payload Of(ExtendedActorSystem system, object value, string? fallback) => Serialization.WithTransport(system, () =>
     {
-        ArgumentNullException.ThrowIfNull(value); // Akka would serialize it, but no recovery could offer it.
+        ArgumentNullException.ThrowIfNull(value); // Akka would serialize null, but no recovery could offer it.
         var serializer = system.Serialization.FindSerializerFor(value, fallback);
         return new Payload(serializer.ToBinary(value), serializer.Identifier, Serialization.ManifestFor(serializer, value) ?? "");
     });
@@ -47,7 +47,7 @@ internal sealed record Payload(byte[] Bytes, int SerializerId, string Manifest)
         return new(record.Value.ToArray(), serializer, manifest);
     }
 
-    /// <param name="what">"event" or "snapshot", for the exception.</param>
+    /// <param name="what">The word "event" or "snapshot", for the exception.</param>
     /// <exception cref="UnreadableRecordException">The serializer is unknown, or has failed.</exception>
     public object Deserialize(ExtendedActorSystem system, string persistenceId, long sequenceNr, string what)
     {

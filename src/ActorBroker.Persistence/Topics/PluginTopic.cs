@@ -4,7 +4,7 @@ namespace ActorBroker.Persistence.Topics;
 
 /// <summary>The topic of a plugin, from the plugin's section of the configuration. hocon/persistence.conf explains the keys.</summary>
 /// <param name="Strategy">The topic's <c>compaction.strategy</c>.</param>
-/// <param name="Configs">The value of <c>topic-configs</c>, one on each line.</param>
+/// <param name="Configs">The entries of <c>topic-configs</c>, one on each line.</param>
 internal sealed record PluginTopic(string Name, int Partitions, short ReplicationFactor, string Strategy, string Configs)
 {
     /// <summary>The configs without which the plugin would lose events or accept two writers.</summary>
