@@ -84,6 +84,7 @@ public sealed class LocalStore : IAsyncDisposable
         {
             _stopping.Cancel();
             _directory.Dispose();
+            foreach (var queue in _queues.Values) queue.Dispose();
             throw;
         }
         _writer = Task.Run(WriteAsync);

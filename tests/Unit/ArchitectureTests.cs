@@ -9,7 +9,11 @@ public class ArchitectureTests
 {
     private const int MaxLineLength = 140;
 
-    private static readonly string[] OfBroker = ["ActorBroker.Protocol", "ActorBroker.Journal", "ActorBroker.Core", "ActorBroker.Broker"];
+    private static readonly string[] ThatLog =
+    [
+        "ActorBroker.Protocol", "ActorBroker.Journal", "ActorBroker.Core", "ActorBroker.Broker", "actorbroker", "ActorBroker.Client",
+        "ActorBroker.Client.StoreAndForward", "ActorBroker.Persistence",
+    ];
 
     /// <summary>Only the appender fills in a request's header, and a replica can append nothing without it. The
     /// <c>VoterStore</c> has the controller's journal, which is no topic and has neither a leader nor a topic's rules.</summary>
@@ -57,7 +61,7 @@ public class ArchitectureTests
     public void Each_kind_of_log_event_has_its_own_id()
     {
         const BindingFlags Methods = BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.Static | BindingFlags.DeclaredOnly;
-        var ids = OfBroker.SelectMany(name => Assembly.Load(name).GetTypes())
+        var ids = ThatLog.SelectMany(name => Assembly.Load(name).GetTypes())
             .SelectMany(type => type.GetMethods(Methods)).Select(method => method.GetCustomAttribute<LoggerMessageAttribute>())
             .OfType<LoggerMessageAttribute>().Select(message => message.EventId).ToList();
         Assert.True(ids.Count > 100);

@@ -21,12 +21,10 @@ internal sealed class SystemClient : IExtension
 
     private SystemClient(ExtendedActorSystem system)
     {
-        var settings = new ClientSettings();
-        if (system.Settings.Config.GetConfig(ClientKeys.Section) is { } section) settings = settings.With(ClientKeys.Of(section));
-        var setup = system.Settings.Setup.Get<ClientSetup>() is { HasValue: true, Value: var given } ? given : null;
-        if (setup is not null) settings = settings.With(setup.Settings.Given);
-        var options =
-            setup?.Gateway is { } gateway ? InProcessConnector.OptionsFor(gateway(system), settings) : new ClientOptions(settings);
+        var setup = system.Settings.Setup.Get<ClientSetup>().GetOrElse(new(new(), gateway: null));
+        var configured = system.Settings.Config.GetConfig(ClientKeys.Section) is { } section ? ClientKeys.Of(section) : [];
+        var settings = setup.Settings.With(configured.Concat(setup.Settings.Given));
+        var options = setup.Gateway is { } gateway ? InProcessConnector.OptionsFor(gateway(system), settings) : new ClientOptions(settings);
         Client = new ActorBrokerClient(options with { Logging = LoggingOf(system) });
         var shutdown = CoordinatedShutdown.Get(system);
         var isUnreachable = false;

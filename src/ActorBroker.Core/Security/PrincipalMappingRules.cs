@@ -49,27 +49,22 @@ internal sealed class PrincipalMappingRules
         return new(rules.DrainToImmutable());
     }
 
-    /// <summary>Returns null if no rule matches.</summary>
+    /// <summary>Returns null if no rule matches, or if a rule takes too long. A later rule could make the subject another user.</summary>
     public string? Map(string subject)
-    {
-        foreach (var rule in _rules)
-        {
-            if (MatchOf(rule.Pattern, subject) is not { Success: true } match) continue;
-            var name = match.Result(rule.Name);
-            return rule.Case switch { "L" => name.ToLowerInvariant(), "U" => name.ToUpperInvariant(), _ => name };
-        }
-        return null;
-    }
-
-    private static Match? MatchOf(Regex pattern, string subject)
     {
         try
         {
-            return pattern.Match(subject);
+            foreach (var rule in _rules)
+            {
+                if (rule.Pattern.Match(subject) is not { Success: true } match) continue;
+                var name = match.Result(rule.Name);
+                return rule.Case switch { "L" => name.ToLowerInvariant(), "U" => name.ToUpperInvariant(), _ => name };
+            }
+            return null;
         }
         catch (RegexMatchTimeoutException)
         {
-            return null; // A rule that takes too long counts as not matching.
+            return null;
         }
     }
 }

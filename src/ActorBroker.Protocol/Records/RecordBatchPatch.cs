@@ -22,14 +22,6 @@ internal static class RecordBatchPatch
         Rewrite(batch, (short)(attributes | RecordBatchAttributes.LogAppendTimeBit), baseTimestampMs: null, nowMs);
     }
 
-    /// <summary>Sets the maximum timestamp (CreateTime) and updates the CRC.</summary>
-    /// <param name="batch">The whole batch, with a valid CRC.</param>
-    public static void SetMaxTimestamp(Span<byte> batch, long maxTimestampMs)
-    {
-        var attributes = BinaryPrimitives.ReadInt16BigEndian(batch[RecordBatchHeader.AttributesAt..]);
-        Rewrite(batch, (short)(attributes & ~RecordBatchAttributes.LogAppendTimeBit), baseTimestampMs: null, maxTimestampMs);
-    }
-
     /// <summary>Sets both timestamps of the header (CreateTime) and updates the CRC. The records' timestamps move with the base.</summary>
     /// <param name="batch">The whole batch, with a valid CRC.</param>
     public static void SetTimestamps(Span<byte> batch, long baseTimestampMs, long maxTimestampMs)

@@ -66,6 +66,6 @@ internal sealed class ActorLogger : ReceiveActor
 
 internal static partial class ActorSystemLog
 {
-    [LoggerMessage(EventId = 9001, Message = "{Message} [{Source}]")]
+    [LoggerMessage(EventId = 15001, Message = "{Message} [{Source}]")]
     public static partial void Logged(ILogger log, LogLevel level, Exception? cause, string message, string source);
 }

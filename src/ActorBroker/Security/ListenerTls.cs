@@ -53,7 +53,7 @@ internal sealed class ListenerTls
             var name = DistinguishedName.Of(certificate.SubjectName);
             return tls._options.Names.Map(name) is { } user
                 ? new KafkaPrincipal(KafkaPrincipal.User, user)
-                : throw new LoginException($"no rule of ssl.principal.mapping.rules matches {name}");
+                : throw new LoginException($"no rule of ssl.principal.mapping.rules matches {name} within the time limit");
         }
     }
 }

@@ -183,7 +183,7 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
 
     private static int SeverityOf(PartitionHistory partition, int minInSync) =>
         partition.Metadata.LeaderId.IsNone ? 3
-        : partition.Metadata.IsrNodes.Length < minInSync ? 2
+        : partition.Metadata.IsrNodes.Length < ClusterHealth.MinInSync(partition.Metadata, minInSync) ? 2
         : partition.Metadata.IsrNodes.Length < partition.Metadata.ReplicaNodes.Length ? 1 : 0;
 
     private static string? ProblemOf(TopicHistory topic) =>

@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Hosting;
+using ActorBroker.Protocol.Records;
 using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -28,6 +29,22 @@ public sealed class HostingTests
         var greeter = await host.Services.GetRequiredService<IRequiredActor<Greeter>>().GetAsync(_limit);
         Assert.Equal(0, (await greeter.Ask<Stored>("hello", _limit)).Offset);
         await host.StopAsync(_limit);
+    }
+
+    [Fact]
+    public async Task The_client_of_an_actor_system_has_the_objects_of_its_settings_and_the_keys_of_both_sources()
+    {
+        var own = new Unused();
+        var settings = new ClientSettings { Partitioner = own, TokenProvider = _ => Task.FromResult("jwt"), ["linger.ms"] = "7" };
+        settings.Interceptors.Add(own);
+        using var host = Build(services => services.AddAkka("shop", akka => akka
+            .AddHocon("actorbroker.client { linger.ms = 3, retries = 5 }", HoconAddMode.Prepend)
+            .WithActorBroker("127.0.0.1:1", settings)));
+        await host.StartAsync(_limit);
+        var used = ActorBrokerClient.Get(host.Services.GetRequiredService<ActorSystem>()).Options.Settings;
+        await host.StopAsync(_limit);
+        Assert.Equal(("7", "5", own, settings.TokenProvider), (used["linger.ms"], used["retries"], used.Partitioner, used.TokenProvider));
+        Assert.Equal([own], used.Interceptors);
     }
 
     [Fact]
@@ -145,6 +162,11 @@ public sealed class HostingTests
         await using var consumer = client.CreateConsumer<string>("test", options => options with { OffsetReset = OffsetReset.Earliest });
         consumer.Subscribe("greetings");
         return (await consumer.ReadAsync(_limit).FirstAsync(_limit)).Value;
+    }
+
+    private sealed class Unused : IPartitioner, IProducerInterceptor
+    {
+        public int PartitionOf(string topic, OptionalBytes key, int partitions, ReadOnlySpan<int> available) => 0;
     }
 
     private sealed class Greeter : ReceiveActor

@@ -26,8 +26,8 @@ public sealed class PrincipalMappingRulesTests
     }
 
     [Fact]
-    public void A_pattern_that_needs_too_long_does_not_match() =>
-        Assert.Null(PrincipalMappingRules.Parse("RULE:(a+)+b/x/").Map(new string('a', 60)));
+    public void A_pattern_that_needs_too_long_refuses_the_subject_and_leaves_it_to_no_later_rule() =>
+        Assert.Null(PrincipalMappingRules.Parse("RULE:(a+)+b/x/,DEFAULT").Map(new string('a', 60)));
 
     [Theory]
     [InlineData("CN=x")]

@@ -84,15 +84,4 @@ public sealed class RecordBatchHeaderTests
         Assert.True(RecordBatchValidator.CheckStored(batch, out _).IsNone);
         Assert.All(Batch.Read(batch), r => Assert.Equal(123_456_789, r.TimestampMs));
     }
-
-    [Fact]
-    public void A_new_maximum_timestamp_does_not_change_those_of_the_records()
-    {
-        var batch = Batch.Of("a", "b").With(h => h with { MaxTimestampMs = 5 });
-        RecordBatchPatch.SetMaxTimestamp(batch, 1001);
-
-        Assert.Equal(1001, Batch.HeaderOf(batch).MaxTimestampMs);
-        Assert.True(RecordBatchValidator.CheckStored(batch, out _).IsNone);
-        Assert.Equal([1000, 1001], Batch.Read(batch).Select(r => r.TimestampMs));
-    }
 }

@@ -126,6 +126,14 @@ public sealed class DashboardRulesTests
     }
 
     [Fact]
+    public void A_topic_with_fewer_replicas_than_its_minimum_in_sync_has_no_problem()
+    {
+        var history = HistoryOf("single");
+        history.Topics["single"].Update(history.Topics["single"].Metadata, minInSync: 2);
+        Assert.Null(new RowBuilder(history, nowMs: 0).Topic(history.Topics["single"]).Problem);
+    }
+
+    [Fact]
     public void The_advisor_names_what_helps()
     {
         Assert.Empty(Advise(2, (0, 5, 0, 0, 10), (1, 0, 0, 1, 10)));
