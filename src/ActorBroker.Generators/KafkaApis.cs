@@ -13,8 +13,9 @@ internal static class KafkaApis
         var (request, response) = (api.Type, (INamedTypeSymbol)api.Attribute.AttributeClass!.TypeArguments[0]);
         if (!request.Name.EndsWith("Request", StringComparison.Ordinal))
             throw new SchemaException(request, "the name must end with Request");
-        request.Versions((string)api.Attribute.Argument(1)!);
-        var structures = Structures.OfKafka(api);
+        var newest = request.Versions((string)api.Attribute.Argument(1)!).Max;
+        if (newest == short.MaxValue) throw new SchemaException(request, "an API needs a last version. Write \"0\" or \"0-3\"");
+        var structures = Structures.OfKafka(api, newest);
         var key = $"public static global::ActorBroker.Protocol.ApiKey Key => global::ActorBroker.Protocol.ApiKey.{NameOf(request)};\n";
         return structures.File(
             request.Part($"IRequest<{request.FullName()}, {response.FullName()}>", key + Methods(request, structures)),

@@ -9,12 +9,13 @@ internal sealed class Structures
 {
     private readonly Compilation _compilation;
     private readonly Values _values;
+    private readonly short _newest;
     private readonly Dictionary<(string Type, bool EndsWithTags), Code> _known = [];
     private readonly List<string> _methods = [];
 
-    private Structures(Compilation compilation, bool isKafka, string flexible)
+    private Structures(Compilation compilation, bool isKafka, string flexible, short newest)
     {
-        (_compilation, IsKafka, Flexible) = (compilation, isKafka, flexible);
+        (_compilation, IsKafka, Flexible, _newest) = (compilation, isKafka, flexible, newest);
         _values = new(this, compilation.GetTypeByMetadataName("ActorBroker.Protocol.Kafka.WireReader"));
     }
 
@@ -24,10 +25,10 @@ internal sealed class Structures
     /// <summary>The expression that is true in the versions with compact lengths.</summary>
     public string Flexible { get; }
 
-    public static Structures OfKafka(Declaration root) =>
-        new(root.Compilation, isKafka: true, root.Type.Condition(root.Attribute.Argument("Flexible")) ?? "false");
+    public static Structures OfKafka(Declaration root, short newest = short.MaxValue) =>
+        new(root.Compilation, isKafka: true, root.Type.Condition(root.Attribute.Argument("Flexible")) ?? "false", newest);
 
-    public static Structures OfBrokers(Declaration root) => new(root.Compilation, isKafka: false, "true");
+    public static Structures OfBrokers(Declaration root) => new(root.Compilation, isKafka: false, "true", short.MaxValue);
 
     /// <summary>The generated file: these parts of types, and the methods that they call.</summary>
     public string File(params string[] parts) => string.Join("\n", [FileHeader, .. parts, Block("file static class Fields", _methods)]);
@@ -45,6 +46,7 @@ internal sealed class Structures
 
         var all = Field.Of(type, _compilation);
         var sent = all.Where(field => field.Attribute("NotSent") is null).ToList();
+        sent.ForEach(RefuseIfNeverSent);
         List<string> read = [], write = [];
         if (type.Method("BeforeWrite") is not null) write.Add("value = value.BeforeWrite(version);");
         foreach (var field in all.Except(sent)) read.Add(field.Declaration(field.Default()));
@@ -64,6 +66,13 @@ internal sealed class Structures
         var check = type.Method("AfterRead") is null ? "" : ".AfterRead(version)";
         read.Add($"return new {type.FullName()}({string.Join(", ", arguments)}) {{ {string.Join(", ", properties)} }}{check};");
         return _known[key] = Add(type, read, write);
+    }
+
+    private void RefuseIfNeverSent(Field field)
+    {
+        if (field.Tag is not null && Flexible == "false") throw new SchemaException(field.Symbol, "[Tag] needs flexible versions");
+        if (field.Attribute("Versions").Argument() is string versions && field.Symbol.Versions(versions).Min > _newest)
+            throw new SchemaException(field.Symbol, $"the API ends with version {_newest}, so the field is never sent");
     }
 
     private void AddField(Field field, List<Field> fields, List<string> read, List<string> write)

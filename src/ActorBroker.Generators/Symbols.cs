@@ -36,6 +36,7 @@ internal static class Symbols
     /// <summary>Parses versions in the notation of Kafka's schemas: <c>3</c>, <c>3+</c> or <c>3-5</c>.</summary>
     public static (short Min, short Max) Versions(this ISymbol owner, string text) =>
         Regex.Match(text, @"^(\d{1,4})(\+|-(\d{1,4}))?$") is { Success: true, Groups: var parts }
+        && (!parts[3].Success || Number(parts[1]) <= Number(parts[3]))
             ? (Number(parts[1]), parts[2].Value == "+" ? short.MaxValue : Number(parts[parts[3].Success ? 3 : 1]))
             : throw new SchemaException(owner, $"\"{text}\" is no range of versions. Write \"3\", \"3+\" or \"3-5\"");
 

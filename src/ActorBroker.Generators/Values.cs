@@ -86,7 +86,7 @@ internal sealed class Values(Structures structures, INamedTypeSymbol? reader)
         INamedTypeSymbol { IsAbstract: false, TypeKind: TypeKind.Class or TypeKind.Struct } named
             when named.Name == "KeyValuePair" || named.FullName().StartsWith("global::ActorBroker", StringComparison.Ordinal) =>
             structures.Of(named, endsWithTags: structures.IsKafka),
-        _ => throw new SchemaException(field.Symbol, $"{type} has no encoding. Choose one with [Codec]"),
+        _ => throw new SchemaException(field.Symbol, $"{type} has no encoding. Use T[] for a list, TopicId for a UUID, or [Codec]"),
     };
 
     /// <summary>The reader and the writer have a method with the name of each primitive type.</summary>

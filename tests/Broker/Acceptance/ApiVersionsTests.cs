@@ -85,6 +85,7 @@ public sealed class ApiVersionsTests : AcceptanceTest
         var advertised = (await Client.AskAsync(new ApiVersionsRequest("test", "1"))).ApiKeys;
         // Listeners with a login have tests of their own.
         var expected = advertised.Select(a => a.ApiKey).Except([ApiKey.SaslHandshake, ApiKey.SaslAuthenticate]);
+        Assert.All(expected, api => Assert.True(_requested.Contains(api), $"Add a request of {api} to this test."));
         Assert.Equal(expected.Order(), _requested.Order());
     }
 
