@@ -1,5 +1,4 @@
 using ActorBroker.Client.Connections;
-using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Hosting;
 using ActorBroker.Client.Producing;
 using ActorBroker.Client.Shares;

@@ -2,7 +2,6 @@ using ActorBroker.Tests.Interop.Chaos;
 using ActorBroker.Tests.Interop.Clients;
 using ActorBroker.Tests.Interop.Processes;
 using Confluent.Kafka;
-using Confluent.Kafka.Admin;
 
 namespace ActorBroker.Tests.Interop;
 

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using ActorBroker.Client.Connections;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Sasl;
 

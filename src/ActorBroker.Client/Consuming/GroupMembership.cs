@@ -1,6 +1,5 @@
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Client.Consuming;

@@ -3,7 +3,6 @@ using ActorBroker.Client.Streams;
 using Akka;
 using Akka.Actor;
 using Akka.Actor.Setup;
-using Akka.Configuration;
 using Akka.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

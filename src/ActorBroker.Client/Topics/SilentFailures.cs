@@ -1,5 +1,3 @@
-using ActorBroker.Client.Producing;
-
 namespace ActorBroker.Client;
 
 /// <summary>Reports the failures of records whose senders get no answer. An exception that concerns many records is reported

@@ -1,4 +1,3 @@
-using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Akka.Delivery;

@@ -5,7 +5,6 @@ using ActorBroker.Core.Groups.Records;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Partitioning;
 
 namespace ActorBroker.Core.Groups;
 

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-
 namespace ActorBroker.Core.Metadata;
 
 /// <summary>The controller's last events, for brokers that lack no more than these.</summary>

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Files;
 
 namespace ActorBroker.Journal.Directories;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;

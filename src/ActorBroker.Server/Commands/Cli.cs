@@ -2,8 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using ActorBroker.Client;
-using ActorBroker.Client.Admin;
-using ActorBroker.Client.Connections;
 using ActorBroker.Protocol.Configs;
 using ActorBroker.Protocol.Records;
 

@@ -1,5 +1,3 @@
-using System.CommandLine;
-
 namespace ActorBroker.Server.Commands;
 
 /// <summary>Accepts the command lines of Kafka's scripts: <c>kafka-topics.sh --create --topic t</c> is <c>topics create --topic t</c>. The

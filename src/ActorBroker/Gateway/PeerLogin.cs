@@ -1,5 +1,4 @@
 using ActorBroker.Messages;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Sasl;
 using ActorBroker.Security;
 

@@ -17,7 +17,6 @@ using ActorBroker.Security.Handlers;
 using ActorBroker.Security.Quotas;
 using ActorBroker.Shares.Handlers;
 using ActorBroker.Transactions.Handlers;
-using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Hosting;
 

@@ -1,5 +1,4 @@
 using System.Net;
-using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Kafka;

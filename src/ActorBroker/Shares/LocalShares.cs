@@ -1,5 +1,5 @@
-using ActorBroker.Protocol;
 using ActorBroker.Metadata;
+using ActorBroker.Protocol;
 using Akka.Actor;
 
 namespace ActorBroker.Shares;

@@ -4,7 +4,6 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
-using ActorBroker.Protocol;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit.Xunit2;

@@ -1,6 +1,5 @@
 using System.Runtime.Serialization;
 using ActorBroker.Controller;
-using ActorBroker.Controller.Quorum;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Membership;
@@ -9,8 +8,6 @@ using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Membership;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
-using Akka.Actor;
 using Akka.Serialization;
 using Akka.TestKit.Xunit2;
 using static ActorBroker.Controller.ControllerMessages;

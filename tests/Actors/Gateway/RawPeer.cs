@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using ActorBroker.Gateway.Remoting;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Wire;
 using static ActorBroker.Gateway.Remoting.AkkaFrames;

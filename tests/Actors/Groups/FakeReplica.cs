@@ -1,7 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using Akka.Actor;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -2,7 +2,6 @@ using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
-using ActorBroker.Leading;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;

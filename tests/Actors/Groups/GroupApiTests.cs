@@ -1,4 +1,3 @@
-using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Assignors;

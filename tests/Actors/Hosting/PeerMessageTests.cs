@@ -7,7 +7,6 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Tests.Support;
 using Akka.Serialization;
 
 namespace ActorBroker.Tests.Actors.Hosting;

@@ -4,7 +4,6 @@ using ActorBroker.InProcess;
 using ActorBroker.Kafka;
 using ActorBroker.Metadata.Handlers;
 using ActorBroker.Protocol.Connections;
-using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,6 @@
 using ActorBroker.Core.Replicas;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
-using ActorBroker.Journal.Files;
 using ActorBroker.Logs;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;

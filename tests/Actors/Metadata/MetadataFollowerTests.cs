@@ -1,4 +1,3 @@
-using ActorBroker.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;

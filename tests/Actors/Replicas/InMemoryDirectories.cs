@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorBroker.Journal;
-using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
 using Microsoft.Extensions.Logging.Abstractions;

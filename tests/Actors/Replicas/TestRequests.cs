@@ -1,6 +1,5 @@
 using System.Text;
 using ActorBroker.Appending;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using ActorBroker.Threads;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Event;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.Actors.Threads;

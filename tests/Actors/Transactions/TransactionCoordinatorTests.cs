@@ -11,7 +11,6 @@ using ActorBroker.Tests.Actors.Appending;
 using ActorBroker.Tests.Actors.Groups;
 using ActorBroker.Transactions;
 using Akka.Actor;
-using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -3,9 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Hosting.Options;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
-using ActorBroker.Tests.Benchmarks.Sockets;
 
 namespace ActorBroker.Tests.Benchmarks.Cluster;
 

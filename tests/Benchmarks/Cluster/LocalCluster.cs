@@ -4,7 +4,6 @@ using System.Net;
 using System.Net.Sockets;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
-using ActorBroker.Tests.Benchmarks.Sockets;
 
 namespace ActorBroker.Tests.Benchmarks.Cluster;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Producing;

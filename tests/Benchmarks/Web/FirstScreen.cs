@@ -1,6 +1,5 @@
 using System.Globalization;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Benchmarks.Cluster;
 using ActorBroker.Tests.Benchmarks.Groups;
 using ActorBroker.Tests.Benchmarks.Harness;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Tests.Broker.Acceptance;

@@ -1,6 +1,5 @@
 using System.Net;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Broker.Kafka;
 

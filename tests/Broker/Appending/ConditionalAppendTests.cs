@@ -1,7 +1,6 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
-using ActorBroker.Protocol.Records.Compression;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 using static ActorBroker.Tests.Broker.Appending.KeyedClient;

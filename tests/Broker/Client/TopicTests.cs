@@ -7,8 +7,6 @@ using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Broker.Client.Support;
 using Akka.Actor;
 using Akka.Delivery;
-using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 
 namespace ActorBroker.Tests.Broker.Client;
 

@@ -1,7 +1,6 @@
 using System.Net.NetworkInformation;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
-using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using Akka.Actor;

@@ -7,7 +7,6 @@ using Akka;
 using Akka.Actor;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using ConfigResource = Confluent.Kafka.Admin.ConfigResource;
 
 namespace ActorBroker.Tests.Broker.Embedding;
 

@@ -3,7 +3,6 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
-using ActorBroker.Protocol;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Broker.Hosting;

@@ -1,8 +1,5 @@
 using System.Globalization;
 using ActorBroker.Core.Controller;
-using ActorBroker.Core.Metadata;
-using ActorBroker.Hosting.Options;
-using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;

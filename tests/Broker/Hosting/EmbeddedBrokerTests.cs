@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

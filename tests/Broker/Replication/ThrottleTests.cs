@@ -1,7 +1,5 @@
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
-using ActorBroker.Protocol;
-using ActorBroker.Tests.Broker.Acceptance;
 
 namespace ActorBroker.Tests.Broker.Replication;
 

@@ -1,7 +1,5 @@
 using System.Reflection;
 using ActorBroker.Client;
-using Aspire.Hosting;
-using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
 
 namespace ActorBroker.Tests.Interop.AppHost;

@@ -1,4 +1,3 @@
-using ActorBroker.Protocol;
 using ActorBroker.Tests.Interop.Chaos.Network;
 using ActorBroker.Tests.Interop.Processes;
 

@@ -1,5 +1,4 @@
 using ActorBroker.Journal.Files;
-using ActorBroker.Protocol;
 using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Interop.Chaos;

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Support.Checker;
-using ActorBroker.Tests.Support.Librdkafka;
 using Confluent.Kafka;
 using ErrorCode = ActorBroker.Protocol.ErrorCode;
 

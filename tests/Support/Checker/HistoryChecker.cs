@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ActorBroker.Protocol;
 
 namespace ActorBroker.Tests.Support.Checker;
 

@@ -1,6 +1,5 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
-using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
 using Akka.Configuration;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Producing;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Tests.Unit.Client;

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using ActorBroker.Client.Admin;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 

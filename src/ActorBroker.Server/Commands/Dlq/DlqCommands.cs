@@ -2,11 +2,7 @@ using System.Collections.Concurrent;
 using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
-using ActorBroker.Client.Connections;
-using ActorBroker.Client.Consuming;
 using ActorBroker.Core.Configs;
-using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Server.Commands;

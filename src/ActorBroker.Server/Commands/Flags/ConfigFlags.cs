@@ -1,4 +1,3 @@
-using System.CommandLine;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text;
-using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;

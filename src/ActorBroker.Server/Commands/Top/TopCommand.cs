@@ -2,7 +2,6 @@ using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using Spectre.Console;
-using Spectre.Console.Rendering;
 
 namespace ActorBroker.Server.Commands;
 

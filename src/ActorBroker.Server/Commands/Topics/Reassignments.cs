@@ -1,4 +1,3 @@
-using System.CommandLine;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Core.Balancing;

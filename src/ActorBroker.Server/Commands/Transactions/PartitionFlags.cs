@@ -1,4 +1,3 @@
-using System.CommandLine;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Server.Commands;

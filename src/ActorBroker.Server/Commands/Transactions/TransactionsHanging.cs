@@ -1,6 +1,5 @@
 using System.CommandLine;
 using ActorBroker.Client.Admin;
-using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Server.Commands;

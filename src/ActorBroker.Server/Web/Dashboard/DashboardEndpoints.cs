@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using ActorBroker.Client.Connections;
 using ActorBroker.Server.Commands;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

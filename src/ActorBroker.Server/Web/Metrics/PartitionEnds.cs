@@ -2,7 +2,6 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas;
 
 namespace ActorBroker.Server.Web.Metrics;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorBroker.Client;
-using ActorBroker.Protocol;
 using ActorBroker.Tests.Broker.Client.Support;
 
 namespace ActorBroker.Tests.Broker.Client.Consuming;

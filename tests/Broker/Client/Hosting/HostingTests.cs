@@ -1,5 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Client.Consuming;
 using ActorBroker.Hosting;
 using ActorBroker.Protocol.Records;
 using Akka.Actor;

@@ -1,5 +1,4 @@
 using System.Text;
-using ActorBroker.Client;
 using ActorBroker.Persistence;
 using Akka.Actor;
 using Akka.Configuration;

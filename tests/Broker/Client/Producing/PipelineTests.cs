@@ -4,7 +4,6 @@ using System.Diagnostics.Metrics;
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
-using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Broker.Client.Support;

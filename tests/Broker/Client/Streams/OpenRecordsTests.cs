@@ -1,4 +1,3 @@
-using ActorBroker.Client;
 using ActorBroker.Client.Streams;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Broker.Client.Support;

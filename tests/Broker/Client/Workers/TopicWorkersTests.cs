@@ -9,7 +9,6 @@ using ActorBroker.Protocol.Records;
 using Akka.Actor;
 using Akka.Delivery;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 
 namespace ActorBroker.Tests.Broker.Client.Workers;
 

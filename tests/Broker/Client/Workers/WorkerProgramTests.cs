@@ -4,7 +4,6 @@ using ActorBroker.Client;
 using Akka.Actor;
 using Akka.Delivery;
 using Akka.Hosting;
-using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

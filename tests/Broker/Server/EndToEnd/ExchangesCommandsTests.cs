@@ -1,5 +1,3 @@
-using ActorBroker.Tests.Broker.Server.Support;
-
 namespace ActorBroker.Tests.Broker.Server.EndToEnd;
 
 public sealed class ExchangesCommandsTests(RunningBroker broker) : IClassFixture<RunningBroker>

@@ -1,5 +1,4 @@
 using System.Text;
-using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;

@@ -1,8 +1,6 @@
 using ActorBroker.Tests.Simulation.Simulator.World;
-using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
-using Akka.Event;
 
 namespace ActorBroker.Tests.Simulation.Simulator.ActorSystems;
 

@@ -3,7 +3,6 @@ using ActorBroker.Tests.Simulation.Simulator.Network;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Remote;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 

@@ -4,7 +4,6 @@ using System.Diagnostics.Metrics;
 using System.Globalization;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
-using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas.Fetching;

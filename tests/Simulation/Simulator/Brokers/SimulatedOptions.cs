@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using ActorBroker.Hosting.Options;
-using ActorBroker.Protocol.Assignors;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using Akka.Configuration;
 

@@ -1,5 +1,4 @@
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Clients;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Assignors;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Clients;

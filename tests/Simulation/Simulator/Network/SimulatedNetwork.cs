@@ -1,5 +1,4 @@
 using ActorBroker.Tests.Simulation.Simulator.World;
-using Akka.Actor;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Network;
 

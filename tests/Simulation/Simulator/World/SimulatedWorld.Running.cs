@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Akka.Dispatch;
 
 namespace ActorBroker.Tests.Simulation.Simulator.World;

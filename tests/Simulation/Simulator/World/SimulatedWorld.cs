@@ -1,7 +1,5 @@
 using ActorBroker.Tests.Simulation.Simulator.ActorSystems;
 using ActorBroker.Tests.Simulation.Simulator.Network;
-using Akka.Actor;
-using Akka.Configuration;
 using Akka.Dispatch;
 
 namespace ActorBroker.Tests.Simulation.Simulator.World;

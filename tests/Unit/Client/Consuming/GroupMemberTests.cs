@@ -1,8 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Consuming;
-using ActorBroker.Core.Groups.Consumers;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Kafka;
 using FsCheck;
 using FsCheck.Fluent;
 

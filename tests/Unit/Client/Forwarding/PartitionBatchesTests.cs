@@ -1,7 +1,6 @@
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Client.Forwarding;
-using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using ActorBroker.Client;
 using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Records;
 using FsCheck;
 using FsCheck.Fluent;
 

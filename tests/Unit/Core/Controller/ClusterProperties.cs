@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;

@@ -1,6 +1,4 @@
-using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Protocol;
 using FsCheck;
 using FsCheck.Fluent;
 

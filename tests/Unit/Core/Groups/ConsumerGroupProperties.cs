@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Groups;
-using ActorBroker.Core.Groups.Consumers;
-using ActorBroker.Core.Groups.Records;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Tests.Unit.Core.Groups;

@@ -1,4 +1,3 @@
-using ActorBroker.Core.Groups;
 using ActorBroker.Core.Groups.Records;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;

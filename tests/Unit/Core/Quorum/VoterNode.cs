@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Protocol;
 

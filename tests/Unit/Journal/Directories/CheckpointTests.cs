@@ -1,5 +1,4 @@
 using ActorBroker.Journal.Checkpoints;
-using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Tests.Unit.Journal.Directories;

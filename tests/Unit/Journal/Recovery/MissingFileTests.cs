@@ -1,7 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
-using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Support;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,4 @@
 using ActorBroker.Journal;
-using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Support;
 using static ActorBroker.Tests.Unit.Journal.Support.Seeds;
 

@@ -1,5 +1,4 @@
 using ActorBroker.Journal;
-using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Retention;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Support;

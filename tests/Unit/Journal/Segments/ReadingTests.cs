@@ -1,6 +1,5 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
-using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Support;
 using FsCheck;
 using FsCheck.Fluent;

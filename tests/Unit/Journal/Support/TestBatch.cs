@@ -1,6 +1,4 @@
 using System.Text;
-using ActorBroker.Journal;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using FsCheck;
 using FsCheck.Fluent;

@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Tests.Unit.Protocol.Kafka;

@@ -1,4 +1,3 @@
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Tests.Unit.Protocol.Records;

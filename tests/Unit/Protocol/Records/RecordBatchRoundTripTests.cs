@@ -1,6 +1,5 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
-using ActorBroker.Protocol.Records.Compression;
 using FsCheck;
 using FsCheck.Fluent;
 
