@@ -11,6 +11,7 @@ public static class DeadLetterHeaders
     public const string Topic = DeadLetterNames.Topic;
     public const string Partition = DeadLetterNames.Partition;
     public const string Offset = DeadLetterNames.Offset;
+    public const string Group = DeadLetterNames.Group;
 
     /// <summary>The header with the number of attempts to process the record.</summary>
     public const string Attempts = DeadLetterNames.DeliveryCount;
@@ -34,6 +35,9 @@ public static class DeadLetterHeaders
             .. Reason(error),
         ],
     };
+
+    internal static Record<byte[]> OfGroup(Record<byte[]> letter, string group) =>
+        letter with { Headers = [.. letter.Headers, Header(Group, group)] };
 
     internal static RecordHeader[] Reason(Exception error) =>
         [Header(ExceptionType, error.GetType().FullName!), Header(ExceptionMessage, error.Message)];

@@ -31,7 +31,7 @@ internal static class Placement
     internal static PartitionImage New(MetadataImage image, int index, ImmutableArray<BrokerId> replicas, Epoch epoch)
     {
         var running = replicas.RemoveAll(replica => !image.IsActive(replica));
-        return PartitionImage.New(index, replicas, running) with { LeaderEpoch = epoch };
+        return new(index, replicas, running, running[0], epoch, PartitionEpoch: 0);
     }
 
     internal static bool IsUsable(BrokerImage broker) => broker is { IsActive: true, IsDraining: false, IsOnlyController: false };

@@ -69,11 +69,8 @@ internal sealed partial record PartitionImage(
         Isr.IsEmpty ? Elr.Contains(replica) || (Elr.IsEmpty && LastLeader == replica) : Isr is [var only] && only == replica;
 
     /// <summary>Creates a partition. All replicas are in sync, because it has no records, and the first replica leads.</summary>
-    public static PartitionImage New(int index, ImmutableArray<BrokerId> replicas) => New(index, replicas, replicas);
-
-    /// <param name="isr">Replicas whose brokers run, in the order of <paramref name="replicas"/>.</param>
-    public static PartitionImage New(int index, ImmutableArray<BrokerId> replicas, ImmutableArray<BrokerId> isr) =>
-        new(index, replicas, isr, isr[0], Epoch.Zero, 0);
+    public static PartitionImage New(int index, ImmutableArray<BrokerId> replicas) =>
+        new(index, replicas, replicas, replicas[0], Epoch.Zero, 0);
 }
 
 /// <summary>A replica that a leader proposes for the ISR.</summary>

@@ -7,14 +7,12 @@ namespace ActorBroker.Core.Shares;
 internal static class DeadLetterTopic
 {
     /// <returns>Why the topic can't be used, or null if it can.</returns>
-    public static string? ProblemWith(string topic, MetadataImage image)
-    {
-        return image.Topic(topic) is not { } found ? "the topic does not exist"
+    public static string? ProblemWith(string topic, MetadataImage image) =>
+        image.Topic(topic) is not { } found ? "the topic does not exist"
             : found.IsInternal ? "the topic is internal"
             : !TopicConfigs.AcceptsDeadLetters.Of(image, topic)
                 ? $"the topic does not have the config {TopicConfigs.AcceptsDeadLetters}=true"
             : null;
-    }
 
     /// <summary>Keeps the letters of a source partition together in one partition, unless that partition accepts no records now.</summary>
     public static int PartitionFor(TopicImage topic, int source)

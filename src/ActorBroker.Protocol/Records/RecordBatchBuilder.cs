@@ -65,13 +65,6 @@ internal sealed class RecordBatchBuilder : IDisposable
             Begin(_lastOffsetDelta + 1, record.TimestampMs, key, value, record.HeaderCount, record.HeaderBytes.Length));
     }
 
-    /// <summary>Sets a last offset above that of the last record: compaction does not change a batch's last offset.</summary>
-    public void EndAt(int lastOffsetDelta)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(lastOffsetDelta, _lastOffsetDelta);
-        _lastOffsetDelta = lastOffsetDelta;
-    }
-
     /// <summary>Returns the batch in a new array.</summary>
     public byte[] Build()
     {
@@ -87,7 +80,7 @@ internal sealed class RecordBatchBuilder : IDisposable
         output.GetSpan(RecordBatchHeader.SizeBytes);
         output.Advance(RecordBatchHeader.SizeBytes);
         var records = _batch.WrittenSpan[RecordBatchHeader.SizeBytes..];
-        if (Options.Codec == CompressionCodec.None || RecordCount == 0) output.Write(records);
+        if (Options.Codec == CompressionCodec.None) output.Write(records);
         else Compressors.For(Options.Codec).Compress(records, output);
         WriteHeader(output.Written[start..]);
     }

@@ -1,4 +1,5 @@
 using ActorBroker.Messages;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Sasl;
 using ActorBroker.Security;
 

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security.Acls;
 

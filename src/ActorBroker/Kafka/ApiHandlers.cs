@@ -1,4 +1,5 @@
 using ActorBroker.Appending.Handlers;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
 using ActorBroker.Security.Acls;

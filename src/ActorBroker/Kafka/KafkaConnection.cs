@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Kafka.Sockets;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Connections;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas;

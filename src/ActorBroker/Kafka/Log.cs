@@ -1,4 +1,5 @@
 using System.Net;
+using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Kafka;

@@ -2,6 +2,7 @@ using System.Text;
 using ActorBroker.Core.Security;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka.Sockets;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
 using ActorBroker.Security.Acls;

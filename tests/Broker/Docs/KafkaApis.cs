@@ -1,3 +1,4 @@
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using static ActorBroker.Tests.Support.GeneratedText;
 

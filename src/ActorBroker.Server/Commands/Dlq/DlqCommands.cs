@@ -47,7 +47,7 @@ internal static class DlqCommands
     public static Command Show(CommandIo io)
     {
         var command = new ClusterVerb(io, "show", "Show the records of a dead-letter topic, and why they are there");
-        var group = command.Flag<string?>("--group, -g", "Only records that this share group has given up", "GROUP");
+        var group = command.Flag<string?>("--group, -g", "Only records that this group has given up", "GROUP");
         var max = command.Flag<int>("--max-messages", "Show at most so many records", otherwise: () => 100);
         var topic = Names.One(command, "TOPIC", "The dead-letter topic", "-t");
         return command.Runs(async (client, output, cancellation) =>

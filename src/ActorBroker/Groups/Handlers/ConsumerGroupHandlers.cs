@@ -88,12 +88,10 @@ internal sealed class ConsumerGroupDescribeHandler(GroupGateway groups)
         request with { GroupIds = [.. request.GroupIds.Distinct()] };
 
     protected override async ValueTask<ConsumerGroupDescribeResponse> HandleAsync(
-        ConsumerGroupDescribeRequest request, RequestContext context)
-    {
-        return new(await groups.DescribeAsync(
+        ConsumerGroupDescribeRequest request, RequestContext context) =>
+        new(await groups.DescribeAsync(
             request.GroupIds, request.IncludeAuthorizedOperations, "group with the consumer protocol",
             static group => group.DescribeConsumers(), MemberOf, context.Closed).ConfigureAwait(false));
-    }
 
     private ConsumerGroupDescribeResponse.Member MemberOf(ConsumerDescription member) => new()
     {

@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Kafka.Sockets;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Sasl;
 using ActorBroker.Protocol.Tls;

@@ -42,6 +42,7 @@ public sealed class WorkerProgramTests : IAsyncLifetime
         Assert.Equal((Poison, -1), (dead.Key?.Text, dead.Value));
         var reasons = dead.Headers.ToDictionary(h => h.Key, h => Encoding.UTF8.GetString(h.Value!));
         Assert.Equal(("numbers", "3"), (reasons[DeadLetterHeaders.Topic], reasons[DeadLetterHeaders.Attempts]));
+        Assert.Equal("workers", reasons[DeadLetterHeaders.Group]);
         Assert.Equal(("System.FormatException", "below zero"),
             (reasons[DeadLetterHeaders.ExceptionType], reasons[DeadLetterHeaders.ExceptionMessage]));
         await program.StopAsync(_limit);

@@ -8,7 +8,7 @@ public class GrowingPartitionTests
 {
     private static readonly BrokerId Self = TestPartition.One, Second = new(7), Third = new(8);
 
-    private static readonly PartitionImage Alone = PartitionImage.New(0, [Self, Second, Third], [Self]);
+    private static readonly PartitionImage Alone = PartitionImage.New(0, [Self, Second, Third]) with { Isr = [Self] };
 
     [Fact]
     public void Replicas_that_are_being_added_do_not_count_for_min_insync_replicas()

@@ -213,8 +213,8 @@ public sealed class RecoveryTests
         var bases = log.Segments.All.Select(segment => segment.BaseOffset.Value).ToArray();
         using var compacted = new RecordBatchBuilder();
         compacted.Append(TestBatch.Time, default, "last value"u8.ToArray());
-        compacted.EndAt((int)bases[2] - 1);
-        _disk.Files.WriteAll(_disk.PathOf(0, ".log.swap"), compacted.Build());
+        var batch = Protocol.Records.Batch.With(compacted.Build(), header => header with { LastOffsetDelta = (int)bases[2] - 1 });
+        _disk.Files.WriteAll(_disk.PathOf(0, ".log.swap"), batch);
 
         using var reopened = _disk.OpenClean(Small with { CleanupCompact = true });
         Assert.Equal([0, .. bases[2..]], reopened.Segments.All.Select(segment => segment.BaseOffset.Value));

@@ -1,3 +1,4 @@
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Tests.Unit.Protocol.Kafka;

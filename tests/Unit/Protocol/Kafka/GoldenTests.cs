@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Tests.Unit.Protocol.Kafka;

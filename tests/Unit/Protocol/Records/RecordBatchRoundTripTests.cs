@@ -157,15 +157,14 @@ public sealed class RecordBatchRoundTripTests
     {
         using var builder = new RecordBatchBuilder(new() { BaseOffset = new(10), Codec = CompressionCodec.Gzip });
         builder.AppendAt(3, 1000, "k".Utf8(), "v".Utf8());
-        builder.EndAt(9);
-        var batch = builder.Build();
+        var batch = builder.Build().With(header => header with { LastOffsetDelta = 9 });
         Assert.Equal(new Offset(19), Batch.HeaderOf(batch).LastOffset);
         Assert.Equal(new Offset(13), Assert.Single(Batch.Read(batch)).Offset);
 
-        using var empty = new RecordBatchBuilder(new() { BaseOffset = new(10), Codec = CompressionCodec.Gzip });
-        empty.EndAt(9);
-        Assert.True(RecordBatchValidator.CheckStored(empty.Build(), out _).IsNone);
-        Assert.Empty(Batch.Read(empty.Build()));
+        var empty = batch[..RecordBatchHeader.SizeBytes].With(header =>
+            header with { RecordCount = 0, LengthAfterPrefix = RecordBatchHeader.SizeBytes - RecordBatchHeader.PrefixBytes });
+        Assert.True(RecordBatchValidator.CheckStored(empty, out _).IsNone);
+        Assert.Empty(Batch.Read(empty));
     }
 
     [Theory]
