@@ -146,7 +146,8 @@ internal sealed record PartitionEdit(
     public bool Unclean { get; init; }
 
     /// <summary>Changes only what follows from brokers and configs.</summary>
-    public static PartitionEdit Of(PartitionImage p) => new(p.Replicas, p.Isr, p.Adding, p.Removing) { Offline = p.Offline };
+    public static PartitionEdit Of(PartitionImage p) =>
+        new(p.Replicas, p.Isr, p.Adding, p.Removing) { Offline = p.Offline };
 
     /// <summary>Removes a replica from the ISR.</summary>
     public static PartitionEdit Without(PartitionImage p, BrokerId replica) => Of(p) with { Isr = p.Isr.Remove(replica) };

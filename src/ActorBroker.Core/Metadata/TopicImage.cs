@@ -67,10 +67,6 @@ internal sealed partial record PartitionImage(
     /// <summary>True if no other replica is in sync, and this replica leads or could be elected.</summary>
     public bool DependsOn(BrokerId replica) =>
         Isr.IsEmpty ? Elr.Contains(replica) || (Elr.IsEmpty && LastLeader == replica) : Isr is [var only] && only == replica;
-
-    /// <summary>Creates a partition. All replicas are in sync, because it has no records, and the first replica leads.</summary>
-    public static PartitionImage New(int index, ImmutableArray<BrokerId> replicas) =>
-        new(index, replicas, replicas, replicas[0], Epoch.Zero, 0);
 }
 
 /// <summary>A replica that a leader proposes for the ISR.</summary>

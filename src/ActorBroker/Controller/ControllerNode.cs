@@ -101,7 +101,8 @@ internal sealed partial class ControllerNode : ReceiveActor, IWithTimers
     private bool IsController => !_own.IsNobody() && _controller.Equals(_own);
 
     /// <summary>A controller that failed starts again from the journal, never with its state in memory.</summary>
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() =>
+        new OneForOneStrategy(static _ => Directive.Stop);
 
     protected override void PreStart()
     {

@@ -10,7 +10,8 @@ internal sealed class IdleClock(TimeProvider time)
     private long _since = time.GetTimestamp();
     private int _pauses;
 
-    public TimeSpan Elapsed => Volatile.Read(ref _pauses) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _since));
+    public TimeSpan Elapsed =>
+        Volatile.Read(ref _pauses) > 0 ? TimeSpan.Zero : time.GetElapsedTime(Volatile.Read(ref _since));
 
     /// <summary>Restarts the clock, because the client sent or read something.</summary>
     public void Restart() => Volatile.Write(ref _since, time.GetTimestamp());

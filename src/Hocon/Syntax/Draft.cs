@@ -92,5 +92,6 @@ internal sealed class DraftField
     }
 
     /// <summary>The items of a list may refer to the older layers.</summary>
-    private static bool RefersToSomething(Draft value) => value is DraftArray array && array.Items.Any(i => i is not DraftValue);
+    private static bool RefersToSomething(Draft value) =>
+        value is DraftArray array && array.Items.Any(i => i is not DraftValue);
 }

@@ -22,7 +22,8 @@ internal sealed partial record QuorumSnapshot(Offset End, Epoch LastEpoch, Voter
 /// <summary>The end of a log. The log whose last entry has the higher epoch is newer. With equal epochs, the longer log is newer.</summary>
 internal readonly record struct LogTail(Epoch LastEpoch, Offset End)
 {
-    public bool IsNewerThan(LogTail other) => LastEpoch > other.LastEpoch || (LastEpoch == other.LastEpoch && End > other.End);
+    public bool IsNewerThan(LogTail other) =>
+        LastEpoch > other.LastEpoch || (LastEpoch == other.LastEpoch && End > other.End);
 }
 
 /// <summary>One run of one broker's candidate.</summary>

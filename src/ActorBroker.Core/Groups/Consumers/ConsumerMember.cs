@@ -54,7 +54,8 @@ internal sealed class ConsumerMember(string id, string? instanceId)
     /// <summary>The name of the member in the group's history. The id of a classic member starts with its client id already.</summary>
     public string Name => InstanceId ?? (IsClassic || Metadata.ClientId.Length == 0 ? Id : $"{Metadata.ClientId}-{Id}");
 
-    public CurrentAssignment ToAssignment() => new(Epoch, PreviousEpoch, State, Assigned.ToTopics(), Revoking.ToTopics());
+    public CurrentAssignment ToAssignment() =>
+        new(Epoch, PreviousEpoch, State, Assigned.ToTopics(), Revoking.ToTopics());
 
     /// <summary>The member's partitions in the encoding of classic clients.</summary>
     public byte[] AssignmentBytes(MetadataImage metadata) => ConsumerProtocol.WriteAssignment([.. Assigned.Keys.WithNames(metadata)]);

@@ -5,17 +5,14 @@ namespace ActorBroker.Protocol.Kafka;
 [KafkaRequest<ReadKeyResponse>(1002, "0", Flexible = "0+")]
 internal sealed partial record ReadKeyRequest(string Topic, int Partition, byte[] RecordKey)
 {
-    /// <summary>This <see cref="FromSequence"/> asks for all records, also for deletion markers and records without a sequence
-    /// number.</summary>
-    public const long AllRecords = 0;
-
     /// <summary>This <see cref="FromSequence"/> asks only for the last record that the isolation level shows.</summary>
     public const long LastRecord = -1;
 
     /// <summary>Records before this offset are left out.</summary>
     public Offset FromOffset { get; init; } = Offset.Zero;
 
-    /// <summary>A value from 1 on asks only for the records with this sequence number or a higher one that no marker has deleted.</summary>
+    /// <summary>A value from 1 on asks only for the records with this sequence number or a higher one that no marker has deleted.
+    /// 0 asks for all records, also for deletion markers and records without a sequence number.</summary>
     public long FromSequence { get; init; }
 
     /// <summary>The response ends with the batch that exceeds this size. With 0 it has no records, but only the key's sequence

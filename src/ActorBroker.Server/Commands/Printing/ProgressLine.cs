@@ -37,7 +37,8 @@ internal sealed class ProgressLine(CommandIo io, string what, bool isShown = tru
     }
 
     /// <summary>Formats a time as hours, minutes and seconds.</summary>
-    public static string TextOf(TimeSpan time) => $"{(int)time.TotalHours}:{time.Minutes:D2}:{time.Seconds:D2}";
+    public static string TextOf(TimeSpan time) =>
+        $"{(int)time.TotalHours}:{time.Minutes:D2}:{time.Seconds:D2}";
 
     private string LineAfter(TimeSpan elapsed)
     {

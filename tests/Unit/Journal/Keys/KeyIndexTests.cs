@@ -172,7 +172,7 @@ public sealed class KeyIndexTests
             .Where(end => end >= log.HighWatermark).ToList();
         var (key, end, from) = (Keys[random.Next(Keys.Length)], ends[random.Next(ends.Count)], random.Next(1, 20));
         var visible = all.FindAll(record => record.Offset < end.Value && record.Key == key);
-        Assert.Equal(visible, Read(log, key, ReadKeyRequest.AllRecords, end, random.Next(1, 400)));
+        Assert.Equal(visible, Read(log, key, 0, end, random.Next(1, 400)));
         Assert.Equal(visible.TakeLast(1), Read(log, key, ReadKeyRequest.LastRecord, end));
         Assert.Equal(Events(visible, key).Where(record => record.Sequence >= from), Read(log, key, from, end, random.Next(1, 400)));
     }
