@@ -126,7 +126,7 @@ internal sealed class RemoteAppends : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    private TimeSpan Now => _time.GetElapsedTime(0);
+    private TimeSpan Now => _time.MonotonicNow();
 
     protected override void PreStart()
     {

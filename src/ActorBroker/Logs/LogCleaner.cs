@@ -91,7 +91,7 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    private TimeSpan Now => _parts.Time.GetElapsedTime(0);
+    private TimeSpan Now => _parts.Time.MonotonicNow();
 
     private long NowMs => _parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
 

@@ -80,7 +80,7 @@ internal sealed class LogMover : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    private TimeSpan Now => _parts.Time.GetElapsedTime(0);
+    private TimeSpan Now => _parts.Time.MonotonicNow();
 
     protected override void PreStart() => Timers.StartPeriodicTimer(new Tick(), new Tick(), Interval);
 

@@ -46,7 +46,7 @@ internal sealed record ReplicaEnvironment(
     public TimeSpan MaxLag { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The time since an arbitrary start, which is the same for all replicas.</summary>
-    public TimeSpan Now => Time.GetElapsedTime(0);
+    public TimeSpan Now => Time.MonotonicNow();
 
     public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 }

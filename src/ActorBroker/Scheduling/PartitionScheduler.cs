@@ -86,7 +86,7 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
     /// <summary>Calls the machine, and runs its effects.</summary>
     private void Step(Action<SchedulerMoment> call)
     {
-        var started = _environment.Time.GetElapsedTime(0);
+        var started = _environment.Time.MonotonicNow();
         call(new(NowMs, HasUnreadRecords: _tail.Position < _log.HighWatermark, _rules.Of(_target.Topic).MaxBatchBytes));
         while (_machine.Effects.TryDequeue(out var effect))
         {

@@ -75,7 +75,7 @@ internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    private TimeSpan Now => _environment.Time.GetElapsedTime(0);
+    private TimeSpan Now => _environment.Time.MonotonicNow();
 
     protected override void PreStart() => Continue();
 

@@ -18,7 +18,7 @@ internal static class ShareBatches
     {
         using var batches = new PooledBuffer();
         List<AcquiredRecords> acquired = [];
-        var (now, count, cursor) = (time.GetElapsedTime(0), 0L, from);
+        var (now, count, cursor) = (time.MonotonicNow(), 0L, from);
         foreach (var batch in reader.Batches)
         {
             var header = batch.Header;

@@ -49,7 +49,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    private TimeSpan Now => _environment.Time.GetElapsedTime(0);
+    private TimeSpan Now => _environment.Time.MonotonicNow();
 
     private (MetadataImage Image, ShareConfigValues Values) Configs =>
         _environment.Metadata.Current is var image && _configs is { } known && ReferenceEquals(image, known.Image)

@@ -34,7 +34,7 @@ internal sealed class ShareReads(
     /// <summary>The owner must call <see cref="Continue"/> at this time, because the turn of a member ends.</summary>
     public TimeSpan? WakeAt => _waiting.IsEmpty ? null : _waiting.TurnEndsAt;
 
-    private TimeSpan Now => environment.Time.GetElapsedTime(0);
+    private TimeSpan Now => environment.Time.MonotonicNow();
 
     public void Add(AcquireRecords acquire)
     {

@@ -259,8 +259,10 @@ public sealed class DelayedRecordsTests : IDisposable
         return message;
     }
 
-    /// <summary>Advances by the delay just before a timer with that delay starts.</summary>
-    private sealed class HastyTime(TimeSpan delay) : FakeTimeProvider(DateTimeOffset.UtcNow)
+    /// <summary>Advances by the delay just before a timer with that delay starts. It starts at a whole second, because a broker that
+    /// rounded timestamps to a <c>double</c> would then miss the deadline in every run.</summary>
+    private sealed class HastyTime(TimeSpan delay)
+        : FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds()))
     {
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
             new HastyTimer(base.CreateTimer(callback, state, dueTime, period), this, delay);

@@ -75,7 +75,7 @@ internal sealed class FetchHandler(
     {
         foreach (var part in parts)
         {
-            if (part.IsThrottled) quota?.Count(part.Bytes, time.GetElapsedTime(0));
+            if (part.IsThrottled) quota?.Count(part.Bytes, time.MonotonicNow());
             if (part is { IsFollower: false, Range: { } records })
                 part.Replica!.Traffic.Consumed(records.EndOffset - part.From, part.Bytes);
         }

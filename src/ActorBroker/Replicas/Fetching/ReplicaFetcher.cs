@@ -98,7 +98,7 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    private TimeSpan Now => _environment.Time.GetElapsedTime(0);
+    private TimeSpan Now => _environment.Time.MonotonicNow();
 
     protected override bool AroundReceive(Receive receive, object message)
     {

@@ -88,7 +88,7 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
                 (socket, _loginEnds) = (_socket = await dial(host, broker.Port, either.Token).ConfigureAwait(false), TimeSpan.Zero);
             using (either.Token.UnsafeRegister(static socket => ((ClientSocket)socket!).Dispose(), socket))
             {
-                if (options.Others.User is { } user && time.GetElapsedTime(0) >= _loginEnds)
+                if (options.Others.User is { } user && time.MonotonicNow() >= _loginEnds)
                     await LogInAsync(socket, user).ConfigureAwait(false);
                 await SendAsync<FetchRequest, FetchResponse>(socket, request, Version).ConfigureAwait(false);
                 return await ReceiveAsync(socket).ConfigureAwait(false);
@@ -116,7 +116,7 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
         var lifetime = await user.LogInAsync(
             request => AskAsync<SaslHandshakeRequest, SaslHandshakeResponse>(socket, request, version: 1),
             request => AskAsync<SaslAuthenticateRequest, SaslAuthenticateResponse>(socket, request, version: 2)).ConfigureAwait(false);
-        _loginEnds = lifetime is { } length ? time.GetElapsedTime(0) + (0.8 * length) : TimeSpan.MaxValue;
+        _loginEnds = lifetime is { } length ? time.MonotonicNow() + (0.8 * length) : TimeSpan.MaxValue;
     }
 
     private async Task<TResponse> AskAsync<TRequest, TResponse>(ClientSocket socket, TRequest request, short version)

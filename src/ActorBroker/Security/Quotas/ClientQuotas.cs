@@ -19,7 +19,7 @@ internal sealed class ClientQuotas(MetadataCache metadata, TimeProvider time)
 
     public MetadataImage Image => metadata.Current;
 
-    public TimeSpan Now => time.GetElapsedTime(0);
+    public TimeSpan Now => time.MonotonicNow();
 
     /// <param name="unit">The number of counted units in one unit of the config.</param>
     public RateQuota? Find(string key, string user, string clientId, double unit = 1) =>
