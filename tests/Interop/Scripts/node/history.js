@@ -3,11 +3,20 @@
 
 const { Kafka, logLevel } = require('kafkajs')
 const Broker = require('kafkajs/src/broker')
+const BrokerPool = require('kafkajs/src/cluster/brokerPool')
 
 // kafkajs 2.2.4 takes a broker for connected before it has answered ApiVersions. If that broker is paused or cut off just then, another
 // request fails with "Broker not connected", which kafkajs never retries, and the client ends.
 const { isConnected } = Broker.prototype
 Broker.prototype.isConnected = function () { return isConnected.call(this) && this.lookupRequest.name !== 'notInitializedLookup' }
+
+// If kafkajs 2.2.4 loses its seed broker while it waits for metadata, it gives the old seed's id to the new seed. It then leaves the
+// records for the new seed out of its requests, and reports success. A broker that it has forgotten gets its own id again.
+const { findBroker } = BrokerPool.prototype
+BrokerPool.prototype.findBroker = function ({ nodeId }) {
+  if (this.brokers[nodeId] && this.brokers[nodeId].nodeId !== Number(nodeId)) delete this.brokers[nodeId]
+  return findBroker.call(this, { nodeId })
+}
 
 const emit = (fields) => process.stdout.write(JSON.stringify(fields) + '\n')
 const now = () => Number(process.hrtime.bigint())
