@@ -115,23 +115,12 @@ internal sealed partial record FetchRequest
     {
         public static Topic Read(ref WireReader wire, short version)
         {
-            var flexible = version >= 12;
-            var topic = new Topic(
-                Name: version <= 12 ? wire.String(flexible) : "",
-                TopicId: version >= 13 ? wire.TopicId() : TopicId.None,
-                Partitions: wire.Array<Partition>(flexible, version));
-            if (flexible) wire.SkipTags();
-            return topic;
+            var (name, id, partitions) = TopicCodec.Read<Partition>(ref wire, version, flexible: version >= 12);
+            return new(name, id, partitions);
         }
 
-        public void Write(WireWriter wire, short version)
-        {
-            var flexible = version >= 12;
-            if (version <= 12) wire.String(Name, flexible);
-            else wire.TopicId(TopicId);
-            wire.Array(Partitions, flexible, version);
-            if (flexible) wire.NoTags();
-        }
+        public void Write(WireWriter wire, short version) =>
+            TopicCodec.Write(wire, version, flexible: version >= 12, Name, TopicId, Partitions);
     }
 
     public readonly record struct Partition() : IWireValue<Partition>

@@ -52,13 +52,8 @@ internal sealed partial record FetchResponse
     {
         public static Topic Read(ref WireReader wire, short version)
         {
-            var flexible = version >= 12;
-            var topic = new Topic(
-                Name: version <= 12 ? wire.String(flexible) : "",
-                TopicId: version >= 13 ? wire.TopicId() : TopicId.None,
-                Partitions: wire.Array<Partition>(flexible, version));
-            if (flexible) wire.SkipTags();
-            return topic;
+            var (name, id, partitions) = TopicCodec.Read<Partition>(ref wire, version, flexible: version >= 12);
+            return new(name, id, partitions);
         }
 
         public void Write(WireWriter wire, short version)

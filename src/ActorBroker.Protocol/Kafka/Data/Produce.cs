@@ -45,23 +45,12 @@ internal sealed partial record ProduceRequest
     {
         public static Topic Read(ref WireReader wire, short version)
         {
-            var flexible = version >= 9;
-            var topic = new Topic(
-                Name: version <= 12 ? wire.String(flexible) : "",
-                TopicId: version >= 13 ? wire.TopicId() : TopicId.None,
-                PartitionData: wire.Array<Partition>(flexible, version));
-            if (flexible) wire.SkipTags();
-            return topic;
+            var (name, id, partitions) = TopicCodec.Read<Partition>(ref wire, version, flexible: version >= 9);
+            return new(name, id, partitions);
         }
 
-        public void Write(WireWriter wire, short version)
-        {
-            var flexible = version >= 9;
-            if (version <= 12) wire.String(Name, flexible);
-            else wire.TopicId(TopicId);
-            wire.Array(PartitionData, flexible, version);
-            if (flexible) wire.NoTags();
-        }
+        public void Write(WireWriter wire, short version) =>
+            TopicCodec.Write(wire, version, flexible: version >= 9, Name, TopicId, PartitionData);
     }
 
     /// <param name="Records">The record batches, which are valid as long as the frame.</param>
@@ -129,13 +118,8 @@ internal sealed partial record ProduceResponse
     {
         public static Topic Read(ref WireReader wire, short version)
         {
-            var flexible = version >= 9;
-            var topic = new Topic(
-                Name: version <= 12 ? wire.String(flexible) : "",
-                TopicId: version >= 13 ? wire.TopicId() : TopicId.None,
-                PartitionResponses: wire.Array<Partition>(flexible, version));
-            if (flexible) wire.SkipTags();
-            return topic;
+            var (name, id, partitions) = TopicCodec.Read<Partition>(ref wire, version, flexible: version >= 9);
+            return new(name, id, partitions);
         }
 
         public void Write(WireWriter wire, short version)
