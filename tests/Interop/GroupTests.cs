@@ -2,6 +2,7 @@ using ActorBroker.Tests.Interop.Chaos;
 using ActorBroker.Tests.Interop.Clients;
 using ActorBroker.Tests.Interop.Processes;
 using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 
 namespace ActorBroker.Tests.Interop;
 
@@ -27,6 +28,7 @@ public sealed class GroupTests(SharedBroker broker) : IClassFixture<SharedBroker
         var program = (ClientProgram)ExternalClient.Confluent.OrSkip();
         var topic = $"{client}-{assignor}";
         await program.CreateTopicAsync(broker.Bootstrap, topic, Partitions);
+        await CommitStartAsync(topic, topic);
 
         await using var first = GroupMember.Join(client, assignor, broker.Bootstrap, topic, topic);
         await SharedByAsync(first);
@@ -70,6 +72,7 @@ public sealed class GroupTests(SharedBroker broker) : IClassFixture<SharedBroker
     {
         var program = (ClientProgram)ExternalClient.Confluent.OrSkip();
         await program.CreateTopicAsync(broker.Bootstrap, Topic, Partitions);
+        await CommitStartAsync(Topic, Group);
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Bootstrap }).Build();
         await using var producer = HistoryClient.Produce(broker.Bootstrap, Topic, Partitions, "p");
         var members = new List<GroupMember>();
@@ -162,6 +165,28 @@ public sealed class GroupTests(SharedBroker broker) : IClassFixture<SharedBroker
 
     private static List<string?> Values(params GroupMember[] members) =>
         [.. members.SelectMany(member => member.Records).Select(record => record.Value)];
+
+    /// <summary>With a committed offset, a member does not ask for the log's start. If librdkafka 2.16 gets that answer after a rebalance
+    /// has revoked the partition, it starts the partition again, and reads records that belong to another member.</summary>
+    private async Task CommitStartAsync(string topic, string group)
+    {
+        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Bootstrap }).Build();
+        await UntilAsync(async () =>
+        {
+            try
+            {
+                await admin.AlterConsumerGroupOffsetsAsync(
+                    [new(group, [.. Enumerable.Range(0, Partitions).Select(n => new TopicPartitionOffset(topic, n, 0))])]);
+                return true;
+            }
+            catch (AlterConsumerGroupOffsetsException e) when (e.Results[0].Partitions.Select(each => each.Error).Append(e.Results[0].Error)
+                .Any(error => error.Code is ErrorCode.GroupLoadInProgress or ErrorCode.GroupCoordinatorNotAvailable
+                    or ErrorCode.NotCoordinatorForGroup))
+            {
+                return false; // The broker's first group waits for its coordinator, and this call of librdkafka does not retry.
+            }
+        });
+    }
 
     private Task SharedByAsync(params GroupMember[] members) => UntilAsync(
         () => members.SelectMany(member => member.Assigned).Order().SequenceEqual(Enumerable.Range(0, Partitions))
