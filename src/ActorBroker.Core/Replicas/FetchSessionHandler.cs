@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Core.Replicas;
@@ -21,36 +22,36 @@ internal sealed class FetchSessionHandler
     /// <summary>The session epoch of the next request. 0 asks for a new session.</summary>
     public int Epoch { get; private set; }
 
-    /// <summary>Prepares a request that fetches exactly the partitions in <paramref name="wanted"/>.</summary>
-    /// <param name="changed">Gets the partitions that are new in the session or have another position.</param>
-    /// <param name="forgotten">Gets the partitions that leave the session.</param>
-    public void StartRequest(
-        IReadOnlyCollection<FollowedPartition> wanted, List<FollowedPartition> changed,
-        List<(TopicId Topic, int Index)> forgotten)
+    /// <summary>The number of partitions that the next request fetches, whether it names them or not.</summary>
+    public int Count => _sent.Count;
+
+    /// <summary>The partitions that the next request names, because they are new in the session or have another position.</summary>
+    public List<FollowedPartition> Changed { get; } = [];
+
+    /// <summary>The partitions that leave the session with the next request.</summary>
+    public List<(TopicId Topic, int Index)> Forgotten { get; } = [];
+
+    /// <summary>Makes the next request fetch the partition from its present position.</summary>
+    public void Fetch(FollowedPartition partition)
     {
-        var keys = new HashSet<(TopicId, int)>(wanted.Count);
-        foreach (var partition in wanted)
-        {
-            var key = (partition.Topic, partition.Index);
-            keys.Add(key);
-            var position = Position.Of(partition);
-            if (Id != 0 && _sent.TryGetValue(key, out var sent) && sent == position) continue;
-            _sent[key] = position;
-            changed.Add(partition);
-        }
-        if (_sent.Count == keys.Count) return;
-        foreach (var key in _sent.Keys) // A dictionary allows removals during an enumeration.
-        {
-            if (keys.Contains(key)) continue;
-            if (Id != 0) forgotten.Add(key);
-            _sent.Remove(key);
-        }
+        ref var sent = ref CollectionsMarshal.GetValueRefOrAddDefault(_sent, (partition.Topic, partition.Index), out var isKnown);
+        if (isKnown && sent == Position.Of(partition)) return;
+        sent = Position.Of(partition);
+        Changed.Add(partition);
+    }
+
+    /// <summary>Makes the next request not fetch the partition.</summary>
+    public void Omit(FollowedPartition partition)
+    {
+        if (_sent.Remove((partition.Topic, partition.Index))) Forgotten.Add((partition.Topic, partition.Index));
     }
 
     /// <summary>Notes the leader's response.</summary>
     /// <param name="id">The session id, or 0 if the leader keeps no session. The next request then names all partitions.</param>
     public void Responded(int id)
     {
+        Changed.Clear();
+        Forgotten.Clear();
         if (id == 0) Reset();
         else (Id, Epoch) = (id, Epoch == int.MaxValue ? 1 : Epoch + 1);
     }
@@ -60,5 +61,7 @@ internal sealed class FetchSessionHandler
     {
         (Id, Epoch) = (0, 0);
         _sent.Clear();
+        Changed.Clear();
+        Forgotten.Clear();
     }
 }

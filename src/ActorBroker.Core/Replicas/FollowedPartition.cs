@@ -29,6 +29,8 @@ internal sealed class FollowedPartition(TopicId topic, int index, Epoch leaderEp
 
     internal FetchPhase Phase { get; set; }
 
+    internal bool IsTouched { get; set; }
+
     internal TimeSpan RetryAt { get; set; }
 
     internal int Failures { get; set; }
@@ -41,8 +43,8 @@ internal enum FetchPhase : byte
     /// <summary>The partition can be part of the next request.</summary>
     Ready,
 
-    /// <summary>The partition is part of the request in flight.</summary>
-    InFlight,
+    /// <summary>The partition is part of each request, until a response has something for it.</summary>
+    Requested,
 
     /// <summary>The replica is processing the response.</summary>
     Processing,

@@ -20,17 +20,17 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
     /// starves.</summary>
     private readonly LinkedList<FollowedPartition> _order = [];
 
+    /// <summary>The partitions that the next request must look at: those that have changed, back off or are throttled. All others stay in
+    /// the session as they are, and cost nothing.</summary>
+    private readonly List<FollowedPartition> _touched = [];
+
+    public FetchSessionHandler Session { get; } = new();
+
+    /// <summary>The number of partitions that the last <see cref="StartRequest"/> looked at.</summary>
+    public int Visited { get; private set; }
+
     /// <summary>The time at which the next partition ends its backoff, or <see cref="TimeSpan.MaxValue"/> if no partition waits.</summary>
-    public TimeSpan NextRetry
-    {
-        get
-        {
-            var next = TimeSpan.MaxValue;
-            foreach (var partition in _byId.Values)
-                if (partition.Phase == FetchPhase.Ready && partition.RetryAt < next) next = partition.RetryAt;
-            return next;
-        }
-    }
+    public TimeSpan NextRetry { get; private set; } = TimeSpan.MaxValue;
 
     /// <summary>Adds the partition, or replaces its fetch position.</summary>
     public void Add(FollowedPartition partition)
@@ -38,38 +38,56 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
         Remove(partition.Topic, partition.Index);
         _byId.Add((partition.Topic, partition.Index), partition);
         partition.Node = _order.AddFirst(partition);
+        Touch(partition);
     }
 
     public FollowedPartition? Find(TopicId topic, int index) => _byId.GetValueOrDefault((topic, index));
 
     public void Remove(TopicId topic, int index)
     {
-        if (_byId.Remove((topic, index), out var partition)) _order.Remove(partition.Node!);
+        if (!_byId.Remove((topic, index), out var partition)) return;
+        _order.Remove(partition.Node!);
+        Touch(partition);
     }
 
-    /// <summary>Adds to <paramref name="request"/> the partitions that the next request names.</summary>
-    /// <param name="throttle">How long throttled partitions must wait.</param>
-    public void StartRequest(TimeSpan now, List<FollowedPartition> request, TimeSpan throttle = default)
+    public void SetThrottled(TopicId topic, int index, bool isThrottled)
     {
-        foreach (var partition in _order)
+        if (Find(topic, index) is not { } partition) return;
+        partition.IsThrottled = isThrottled;
+        Touch(partition);
+    }
+
+    public void SetCleaned(TopicId topic, int index, Offset upTo)
+    {
+        if (Find(topic, index) is not { } partition) return;
+        partition.CleanedUpTo = upTo;
+        Touch(partition);
+    }
+
+    /// <summary>Prepares the next request in <see cref="Session"/>.</summary>
+    /// <param name="throttle">How long throttled partitions must wait.</param>
+    /// <returns>False if there is no request, because no partition is ready.</returns>
+    public bool StartRequest(TimeSpan now, TimeSpan throttle = default)
+    {
+        if (Session.Count == 0) TouchAll();
+        var kept = 0;
+        (Visited, NextRetry) = (_touched.Count, TimeSpan.MaxValue);
+        for (var i = 0; i < _touched.Count; i++)
         {
-            if (partition.Phase != FetchPhase.Ready || partition.RetryAt > now) continue;
-            if (partition.IsThrottled && throttle > TimeSpan.Zero)
-            {
-                // The fetcher checks again soon, because the quota may change.
-                partition.RetryAt = now + (throttle < MaxThrottle ? throttle : MaxThrottle);
-                continue;
-            }
-            partition.Phase = FetchPhase.InFlight;
-            request.Add(partition);
+            var partition = _touched[i];
+            partition.IsTouched = Prepare(partition, now, throttle);
+            if (partition.IsTouched) _touched[kept++] = partition;
         }
+        _touched.RemoveRange(kept, _touched.Count - kept);
+        return Session.Count > 0;
     }
 
     /// <summary>Handles the leader's response for one partition. After <see cref="FetchOutcome.Append"/>, Truncate and OutOfRange, the
     /// partition is fetched again when the replica has processed the response (<see cref="Processed"/> or <see cref="Failed"/>).</summary>
     public FetchOutcome Responded(FollowedPartition partition, ErrorCode error, bool isDiverging, bool hasRecords, TimeSpan now)
     {
-        if (partition.Phase != FetchPhase.InFlight || !IsCurrent(partition)) return FetchOutcome.Outdated;
+        if (partition.Phase != FetchPhase.Requested || !IsCurrent(partition)) return FetchOutcome.Outdated;
+        Touch(partition);
         if (error is not (ErrorCode.None or ErrorCode.OffsetOutOfRange))
         {
             BackOff(partition, now);
@@ -86,16 +104,11 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
             : FetchOutcome.Append;
     }
 
-    /// <summary>Notes that the request has failed, or that the response does not name this partition.</summary>
-    public static void NotResponded(FollowedPartition partition)
-    {
-        if (partition.Phase == FetchPhase.InFlight) partition.Phase = FetchPhase.Ready;
-    }
-
     /// <summary>Notes that the replica has processed the response. The next fetch starts at the replica's new position.</summary>
     public void Processed(FollowedPartition partition, Offset fetchOffset, Epoch lastFetchedEpoch)
     {
         if (!IsCurrent(partition)) return;
+        Touch(partition);
         partition.Phase = FetchPhase.Ready;
         (partition.FetchOffset, partition.LastFetchedEpoch, partition.Failures) = (fetchOffset, lastFetchedEpoch, 0);
     }
@@ -104,8 +117,49 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
     public void Failed(FollowedPartition partition, Offset fetchOffset, Epoch lastFetchedEpoch, TimeSpan now)
     {
         if (!IsCurrent(partition)) return;
+        Touch(partition);
         (partition.FetchOffset, partition.LastFetchedEpoch) = (fetchOffset, lastFetchedEpoch);
         BackOff(partition, now);
+    }
+
+    /// <returns>Whether the next request must look at the partition again.</returns>
+    private bool Prepare(FollowedPartition partition, TimeSpan now, TimeSpan throttle)
+    {
+        if (!IsCurrent(partition))
+        {
+            if (Find(partition.Topic, partition.Index) is null) Session.Omit(partition);
+            return false;
+        }
+        if (partition.Phase == FetchPhase.Processing)
+        {
+            Session.Omit(partition);
+            return false;
+        }
+        // The fetcher checks again soon, because the quota may change.
+        if (partition.IsThrottled && throttle > TimeSpan.Zero && partition.RetryAt <= now)
+            partition.RetryAt = now + (throttle < MaxThrottle ? throttle : MaxThrottle);
+        if (partition.RetryAt > now)
+        {
+            partition.Phase = FetchPhase.Ready;
+            if (partition.RetryAt < NextRetry) NextRetry = partition.RetryAt;
+            Session.Omit(partition);
+            return true;
+        }
+        partition.Phase = FetchPhase.Requested;
+        Session.Fetch(partition);
+        return partition.IsThrottled;
+    }
+
+    private void Touch(FollowedPartition partition)
+    {
+        if (!partition.IsTouched) _touched.Add(partition);
+        partition.IsTouched = true;
+    }
+
+    private void TouchAll()
+    {
+        _touched.Clear();
+        _touched.AddRange(_order);
     }
 
     private bool IsCurrent(FollowedPartition partition) =>

@@ -197,7 +197,8 @@ internal abstract class ReplicaState
     /// <summary>Takes the oldest effect that the caller must carry out.</summary>
     public bool TryTakeEffect(out ReplicaEffect effect) => _effects.TryDequeue(out effect);
 
-    private protected void AnswerProduce(Ticket produce, ErrorCode error) =>
+    /// <summary>Answers the produce after the effects so far.</summary>
+    public void AnswerProduce(Ticket produce, ErrorCode error) =>
         _effects.Enqueue(new(ReplicaEffectKind.AnswerProduce, produce, error, 0));
 
     /// <summary>Notes that the log has grown. Fetches that read to the log end can read the new records now, and consumers when they are

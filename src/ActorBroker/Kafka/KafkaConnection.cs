@@ -115,6 +115,7 @@ internal sealed class KafkaConnection : IDisposable
         _loginLimit?.Dispose();
         _reader.Dispose();
         _produces.Dispose();
+        _context.Fetched?.Dispose();
         _context.Output.Dispose();
     }
 

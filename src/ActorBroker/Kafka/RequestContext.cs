@@ -85,6 +85,9 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     /// <summary>The stream for a handler that sends its response itself. Such a handler must leave <see cref="Output"/> empty.</summary>
     public ResponseStream Stream { get; } = stream;
 
+    /// <summary>What the handler of Fetch keeps from one request to the next. The connection disposes it at its end.</summary>
+    public IDisposable? Fetched { get; set; }
+
     /// <summary>A reader at the start of the request's body.</summary>
     public WireReader Body
     {

@@ -248,11 +248,14 @@ internal sealed class LeaderAppends
         }
     }
 
+    /// <summary>Each answer is an effect of the leader, and so follows the marks of fetches. A fetch that a client sends after the answer
+    /// must find the records.</summary>
     private void AnswerOrDelay(in Append append)
     {
-        if (append.Request.Acks != -1) Answer(append, ErrorCode.None);
-        else if (_leader.IsCommitted(append.End)) Answer(append, _leader.CommittedAnswer);
-        else _leader.DelayProduce(_uncommitted.Add(append), append.End, _environment.Now + append.Request.Timeout);
+        var ticket = _uncommitted.Add(append);
+        if (append.Request.Acks != -1) _leader.AnswerProduce(ticket, ErrorCode.None);
+        else if (_leader.IsCommitted(append.End)) _leader.AnswerProduce(ticket, _leader.CommittedAnswer);
+        else _leader.DelayProduce(ticket, append.End, _environment.Now + append.Request.Timeout);
     }
 
     private void Answer(in Append append, ErrorCode error)

@@ -18,6 +18,7 @@ internal sealed class LocalReplicas
     private readonly Lock _changes = new();
 
     private long _lostRecords;
+    private int _stuckCount;
 
     public LocalReplicas() => _byUtf8Name = _byName.GetAlternateLookup<ReadOnlySpan<byte>>();
 
@@ -38,6 +39,9 @@ internal sealed class LocalReplicas
 
     /// <summary>Records that replicas here truncated after unclean elections, since the broker started.</summary>
     public long LostRecords => Volatile.Read(ref _lostRecords);
+
+    /// <summary>How often a replica became stuck. Such a replica can't tell the fetches that wait for it.</summary>
+    public int StuckCount => Volatile.Read(ref _stuckCount);
 
     public void CountLost(long records) => Interlocked.Add(ref _lostRecords, records);
 
@@ -90,6 +94,7 @@ internal sealed class LocalReplicas
     {
         lock (_changes)
             if (_byName.GetValueOrDefault(partition.Topic)?.At(partition.Partition) is { } replica) replica.IsStuck = isStuck;
+        if (isStuck) Interlocked.Increment(ref _stuckCount);
     }
 
     private static bool TryGet(LocalReplica?[] partitions, int partition, [NotNullWhen(true)] out LocalReplica? replica)

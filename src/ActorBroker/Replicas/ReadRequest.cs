@@ -8,8 +8,8 @@ namespace ActorBroker.Replicas;
 
 /// <summary>
 /// A request to a replica for records, and its answer: a range of a file, never the bytes. The replica calls
-/// <see cref="Answered"/> exactly once. A reader that waits for more records then sends <see cref="Delay"/>, and at the end
-/// <see cref="EndDelay"/>.
+/// <see cref="Answered"/> exactly once. A reader that waits for more records sets <see cref="Watches"/> or then sends <see cref="Delay"/>,
+/// and at the end <see cref="EndDelay"/>.
 /// </summary>
 internal abstract class ReadRequest
 {
@@ -56,6 +56,16 @@ internal abstract class ReadRequest
     /// <summary>True if the batch at <see cref="From"/> is damaged. The replica then moves <see cref="From"/> to the next batch that it
     /// finds.</summary>
     public bool SkipsDamage { get; set; }
+
+    /// <summary>True if the replica reports changes after an answer without an error, as after <see cref="Delay"/>.</summary>
+    public bool Watches { get; set; }
+
+    /// <summary>An earlier request of this reader to the same replica, which this one ends as <see cref="EndDelay"/> would.</summary>
+    public ReadRequest? Replaces { get; set; }
+
+    /// <summary>True if there was nothing to read, and the same request would have the same answer and no effect until the replica calls
+    /// <see cref="Progress"/>.</summary>
+    public bool MayRest { get; internal set; }
 
     public bool IsAnswered { get; private set; }
 
@@ -112,7 +122,7 @@ internal abstract class ReadRequest
 
     internal void Answer(ErrorCode error, Offset highWatermark, Offset lastStable, Offset logStart, Offset seenUpTo)
     {
-        IsAnswered = true;
+        (IsAnswered, Replaces) = (true, null);
         (Error, HighWatermark, LastStable, LogStart, SeenUpTo) = (error, highWatermark, lastStable, logStart, seenUpTo);
         Answered();
     }
@@ -131,7 +141,8 @@ internal abstract class ReadRequest
     protected abstract void Answered();
 
     /// <summary>Reports that this many more bytes can be read. <see cref="long.MaxValue"/> means that the reader must read again, because
-    /// the role, the epoch or the start of the log has changed. The same limits apply as for <see cref="Answered"/>.</summary>
+    /// the role, the epoch or the start of the log has changed. 0 means news for a follower that need not end its wait. The same limits
+    /// apply as for <see cref="Answered"/>.</summary>
     public abstract void Progress(long bytes);
 
     internal sealed record DelayFetch(ReadRequest Request);

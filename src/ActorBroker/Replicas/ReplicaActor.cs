@@ -212,7 +212,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void Delay(ReadRequest.DelayFetch delay)
     {
         if (_state is null) delay.Request.Progress(long.MaxValue);
-        else _reads!.Delay(_state, delay.Request);
+        else _reads!.Delay(_state, delay.Request, delay.Request.SeenUpTo);
     }
 
     private void Apply(FetchedPartition fetched)
@@ -530,11 +530,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             switch (effect.Kind)
             {
                 case ReplicaEffectKind.AnswerProduce: _leaderAppends!.Answer(effect.Request, effect.Error); break;
-                case ReplicaEffectKind.FetchProgress: _reads!.Progress(effect.Request, effect.Bytes); break;
-                case ReplicaEffectKind.FetchAgain: _reads!.ReadAgain(effect.Request); break;
+                case ReplicaEffectKind.FetchProgress: _reads!.Progress(state, effect.Request, effect.Bytes); break;
+                case ReplicaEffectKind.FetchAgain: _reads!.ReadAgain(state, effect.Request); break;
                 default: throw new InvalidOperationException($"Effect {effect.Kind} is unknown.");
             }
         }
+        if (state is LeaderState leader) _reads!.MarkFollowers(leader);
         PublishOffsets(state);
         _keys!.CatchUp(isMaintenance: false);
         _replica!.Waiting = (_leaderAppends?.UncommittedCount ?? 0, _reads!.DelayedCount, _deferred.Count);

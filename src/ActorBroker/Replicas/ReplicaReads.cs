@@ -4,6 +4,7 @@ using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas;
@@ -13,6 +14,9 @@ namespace ActorBroker.Replicas;
 internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk)
 {
     private readonly TicketTable<ReadRequest> _delayed = new();
+
+    /// <summary>The delayed fetches of followers that found nothing, and have had no news since.</summary>
+    private readonly List<ReadRequest> _idleFollowers = [];
 
     /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
     private PartitionLog PartitionLog => disk.PartitionLog!;
@@ -25,6 +29,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
 
     public void Read(ReplicaState state, ReadRequest read)
     {
+        if (read.Replaces is { } earlier) EndDelay(state, earlier);
         read.CanCommit = state is not LeaderState { HasMinInSync: false };
         var error = state.CheckFetch(
             read.From, read.KnownEpoch, read.ReadsToLogEnd, out var upTo, fromFollower: read.MayReadFollower && !read.IsFollower);
@@ -35,15 +40,18 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         // Divergence takes precedence over an offset out of range, because the log of a diverging follower may be longer than this log.
         if (error is ErrorCode.None or ErrorCode.OffsetOutOfRange && Diverges(read)) error = ErrorCode.None;
         else if (error == ErrorCode.None) error = Find(state, read, upTo);
+        if (read.Watches && error == ErrorCode.None) Delay(state, read, upTo);
         if (read.Range is { IsInMemory: false }) LoadAndAnswer(state, read, upTo);
         else read.Answer(error, state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart, upTo);
     }
 
     /// <summary>Lets the fetch wait for more records.</summary>
-    public void Delay(ReplicaState state, ReadRequest read)
+    /// <param name="seenUpTo">The offset up to which the fetch could read.</param>
+    public void Delay(ReplicaState state, ReadRequest read, Offset seenUpTo)
     {
         read.Ticket = _delayed.Add(read);
-        state.DelayFetch(read.Ticket, read.SeenUpTo, read.KnownEpoch, read.ReadsToLogEnd, read.MayReadFollower);
+        state.DelayFetch(read.Ticket, seenUpTo, read.KnownEpoch, read.ReadsToLogEnd, read.MayReadFollower);
+        if (read is { IsFollower: true, Range: null }) _idleFollowers.Add(read);
     }
 
     /// <summary>Ends the wait of a fetch. This has no effect if the fetch did not wait.</summary>
@@ -51,21 +59,48 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     {
         if (read.Ticket.IsNone) return;
         state.RemoveFetch(read.Ticket);
-        Take(read.Ticket);
+        Take(state, read.Ticket);
     }
 
     /// <summary>Reports to a delayed fetch that it can read this many more bytes.</summary>
-    public void Progress(Ticket fetch, long bytes) => _delayed[fetch].Progress(bytes);
+    public void Progress(ReplicaState state, Ticket fetch, long bytes)
+    {
+        var read = _delayed[fetch];
+        EndIdle(state, read);
+        read.Progress(bytes);
+    }
 
     /// <summary>Ends the wait of a delayed fetch, which must read again.</summary>
-    public void ReadAgain(Ticket fetch) => Take(fetch).Progress(long.MaxValue);
+    public void ReadAgain(ReplicaState state, Ticket fetch) => Take(state, fetch).Progress(long.MaxValue);
 
-    private ReadRequest Take(Ticket fetch)
+    /// <summary>Marks the fetches of followers whose answer would be another now. A follower needs the high watermark, because it serves
+    /// consumers up to there (KIP-392), and the bounds of compaction. One that has left the ISR must show its position again.</summary>
+    public void MarkFollowers(LeaderState leader)
+    {
+        for (var i = _idleFollowers.Count - 1; i >= 0; i--)
+        {
+            var read = _idleFollowers[i];
+            if (read.HighWatermark != leader.HighWatermark || read.Compaction != BoundsOf(leader) || !leader.IsInSync(read.Follower))
+                Progress(leader, read.Ticket, bytes: 0);
+        }
+    }
+
+    private ReadRequest Take(ReplicaState state, Ticket fetch)
     {
         var read = _delayed.Take(fetch);
         read.Ticket = Ticket.None;
+        EndIdle(state, read);
         return read;
     }
+
+    private void EndIdle(ReplicaState state, ReadRequest read)
+    {
+        if (read.IsFollower && _idleFollowers.Remove(read) && read.MayRest)
+            (state as LeaderState)?.FollowerRested(read.Follower, environment.Now);
+    }
+
+    private CompactionBounds BoundsOf(LeaderState leader) =>
+        new(Offset.Min(leader.CleanedByOthers, PartitionLog.CleanedUpTo), PartitionLog.RemovedBelow);
 
     /// <summary>Compares the reader's log with this replica's log by the epoch of the reader's last record.</summary>
     private bool Diverges(ReadRequest read)
@@ -86,12 +121,15 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
                 var error = leader.FollowerFetched(read.Follower, read.From, read.FollowerLogStart, environment.Now, read.FollowerEpoch);
                 if (error != ErrorCode.None) return error;
                 leader.FollowerCleaned(read.Follower, read.FollowerCleanedUpTo);
-                read.Compaction = new(Offset.Min(leader.CleanedByOthers, PartitionLog.CleanedUpTo), PartitionLog.RemovedBelow);
+                read.Compaction = BoundsOf(leader);
                 if (IsOverQuota(leader, read)) return NothingFor(read);
             }
             else if (HasPreferredReplica(leader, read)) return ErrorCode.None;
         }
-        return Find(read, read.OnlyCommitted ? PartitionLog.LastStableOffset(upTo) : upTo);
+        if (read.OnlyCommitted) upTo = PartitionLog.LastStableOffset(upTo);
+        // Each fetch of a follower outside of the ISR is a chance to propose it, and the controller may have refused the last proposal.
+        read.MayRest = read.From >= upTo && (!read.IsFollower || (state as LeaderState)?.IsInSync(read.Follower) is true);
+        return Find(read, upTo);
     }
 
     /// <summary>Followers in the ISR are never throttled, so that they stay there.</summary>

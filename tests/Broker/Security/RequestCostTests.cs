@@ -66,15 +66,6 @@ public sealed class RequestCostTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_large_fetch_is_copied_only_if_it_repeats_a_partition()
-    {
-        var fetch = new FetchRequest { Topics = [FetchOf([.. Enumerable.Range(250, 250)]), FetchOf([.. Enumerable.Range(0, 250)])] };
-        Assert.Same(fetch, RequestRepeats.Without(fetch));
-        var repeating = fetch with { Topics = [.. fetch.Topics, FetchOf(499)] };
-        Assert.Equal(500, RequestRepeats.Without(repeating).Topics.Sum(topic => topic.Partitions.Length));
-    }
-
-    [Fact]
     public async Task The_configs_of_a_repeated_resource_are_described_together()
     {
         var described = await _client.AskAsync(

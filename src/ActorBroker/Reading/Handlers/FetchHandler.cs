@@ -19,10 +19,9 @@ internal sealed class FetchHandler(
     LocalReplicas replicas, int maxBytes, FetchSessions sessions, TimeProvider time, RateQuota? quota = null,
     WorkPool? pool = null) : IApiHandler
 {
-    internal const short FirstVersionWithRack = 11, FirstVersionWithTopicIds = 13;
-
-    /// <summary>A larger response is not sent on the thread of the producer that ended the fetch's wait.</summary>
-    private const int MaxBytesOnProducersThread = 1 << 20;
+    /// <summary>A waiting fetch continues on the thread of the producer that ends its wait, which is the fastest way to the consumer. The
+    /// producer must not wait for long, so a fetch of more bytes or partitions continues on the pool.</summary>
+    private const int MaxBytesOnProducersThread = 1 << 20, MaxPartitionsOnProducersThread = 100;
 
     private static readonly Need Follow = new(Right.ClusterAction, Refused.Request);
 
@@ -33,83 +32,85 @@ internal sealed class FetchHandler(
 
     public ApiKey Key => ApiKey.Fetch;
 
-    /// <summary><see cref="PendingFetch"/> checks the first right. The second right is for followers, which read all topics.</summary>
+    /// <summary><see cref="FetchTerms"/> checks the first right. The second right is for followers, which read all topics.</summary>
     public ImmutableArray<Need> Needs => [new(Right.ReadTopic, Refused.Part), Follow];
 
     public async ValueTask HandleAsync(RequestContext context)
     {
-        var asked = RequestRepeats.Without(context.Read<FetchRequest>());
-        if (!asked.ReplicaId.IsNone && context.Rights?.Check(Follow.Right, AclMatching.ClusterName) is false)
+        var request = context.Read<FetchRequest>();
+        if (!request.ReplicaId.IsNone && context.Rights?.Check(Follow.Right, AclMatching.ClusterName) is false)
         {
             context.Respond(new FetchResponse { ErrorCode = Follow.Error });
             return;
         }
-        if (!asked.ReplicaId.IsNone) replicas.Followers.Fetches(asked.ReplicaId);
-        var error = sessions.Begin(asked, isById: context.Version >= FirstVersionWithTopicIds, context.Tenant, out var plan);
+        if (!request.ReplicaId.IsNone) replicas.Followers.Fetches(request.ReplicaId);
+        var error = sessions.Begin(request, context.Version >= FetchTerms.FirstVersionWithTopicIds, context.Tenant, out var session);
         if (error != ErrorCode.None)
         {
             context.Respond(new FetchResponse { ErrorCode = error });
             return;
         }
-        var request = plan.Request;
         var quotas = request.ReplicaId.IsNone ? context.Quotas : null;
         var limit = Math.Clamp(request.MaxBytes, 0, Math.Min(maxBytes, quotas?.MaxFetchBytes ?? int.MaxValue));
-        var fetch = await ReadAsync(request, context, limit).ConfigureAwait(false);
+        var watched = (WatchedPartitions)(context.Fetched ??= new WatchedPartitions(replicas, new(_pool, time, context.Closed)));
         try
         {
-            fetch.Limit(limit);
-            Count(fetch.Parts);
-            if (quotas is not null) context.ThrottleFor(quotas.Fetched(fetch.Bytes));
-            plan.Select(fetch.Parts);
-            sessions.LimitUnknown(plan, fetch.Parts);
-            if (CallerThread.IsBorrowed && fetch.Bytes > MaxBytesOnProducersThread) await _pool.SwitchTo();
-            await SendAsync(plan, fetch, context).ConfigureAwait(false);
+            watched.Begin(request, session);
+            await ReadAsync(request, watched, context, limit).ConfigureAwait(false);
+            var partitions = watched.Select(limit);
+            Count(partitions);
+            if (quotas is not null) context.ThrottleFor(quotas.Fetched(watched.Bytes));
+            if (CallerThread.IsBorrowed && watched.Bytes > MaxBytesOnProducersThread) await _pool.SwitchTo();
+            Write(session?.Id ?? 0, partitions, watched.Bytes, context);
+            await SendAsync(partitions, context).ConfigureAwait(false);
         }
         finally
         {
-            fetch.Release();
+            if (!watched.End())
+            {
+                if (session is not null) sessions.End(session);
+                watched.Dispose();
+                context.Fetched = null;
+            }
         }
     }
 
-    private void Count(ReadOnlySpan<PartitionFetch> parts)
+    private void Count(List<WatchedPartition> partitions)
     {
-        foreach (var part in parts)
+        foreach (var partition in partitions)
         {
-            if (part.IsThrottled) quota?.Count(part.Bytes, time.MonotonicNow());
-            if (part is { IsFollower: false, Range: { } records })
-                part.Replica!.Traffic.Consumed(records.EndOffset - part.From, part.Bytes);
+            var fetch = partition.Fetch!;
+            if (fetch.Range is not { } records) continue;
+            if (fetch.IsThrottled) quota?.Count(fetch.Bytes, time.MonotonicNow());
+            if (!fetch.IsFollower) fetch.Replica!.Traffic.Consumed(records.EndOffset - fetch.From, fetch.Bytes);
         }
     }
 
     /// <summary>Reads until there are <c>fetch.min.bytes</c>, or <c>fetch.max.wait.ms</c> have passed.</summary>
-    private async ValueTask<PendingFetch> ReadAsync(FetchRequest request, RequestContext context, int limit)
+    private async ValueTask ReadAsync(FetchRequest request, WatchedPartitions watched, RequestContext context, int limit)
     {
-        var wait = TimeSpan.FromMilliseconds(Math.Clamp(request.MaxWaitMs, 0, LongestWait.TotalMilliseconds));
-        var started = time.GetTimestamp();
+        var deadline = time.MonotonicNow() + TimeSpan.FromMilliseconds(Math.Clamp(request.MaxWaitMs, 0, LongestWait.TotalMilliseconds));
+        var mayWait = request.MaxWaitMs > 0;
         while (true)
         {
-            var fetch = new PendingFetch(request, context.Version, limit, replicas, _pool, context.Rights);
-            await fetch.ReadAsync().ConfigureAwait(false);
-            var left = wait - time.GetElapsedTime(started);
-            if (fetch.IsEnough || left <= TimeSpan.Zero
-                || !await fetch.WaitAsync(left, time, context.Closed).ConfigureAwait(false)) return fetch;
-            fetch.Release();
+            await watched.ReadAsync(FetchTerms.Of(request, context, replicas), limit).ConfigureAwait(false);
+            if (!mayWait || watched.IsFinal || watched.Bytes >= request.MinBytes) return;
+            mayWait = await watched.Marks.WaitAsync(request.MinBytes - watched.Bytes, deadline).ConfigureAwait(false);
+            if (CallerThread.IsBorrowed && watched.Work > MaxPartitionsOnProducersThread) await _pool.SwitchTo();
         }
     }
 
-    private static async ValueTask SendAsync(FetchPlan plan, PendingFetch fetch, RequestContext context)
+    private static async ValueTask SendAsync(List<WatchedPartition> partitions, RequestContext context)
     {
-        Write(plan, fetch, context);
         var (bytes, stream, sent) = (context.Output.WrittenMemory, context.Stream, 0);
         try
         {
-            for (var i = 0; i < fetch.Parts.Length; i++)
+            foreach (var partition in partitions)
             {
-                var part = fetch.Parts[i];
-                if (part.Range is null) continue;
-                await stream.WriteAsync(bytes[sent..part.RecordsAt]).ConfigureAwait(false);
-                await stream.WriteAsync(part.Range).ConfigureAwait(false);
-                sent = part.RecordsAt;
+                if (partition.Fetch!.Range is not { } records) continue;
+                await stream.WriteAsync(bytes[sent..partition.RecordsAt]).ConfigureAwait(false);
+                await stream.WriteAsync(records).ConfigureAwait(false);
+                sent = partition.RecordsAt;
             }
             await stream.WriteAsync(bytes[sent..]).ConfigureAwait(false);
             await stream.FlushAsync().ConfigureAwait(false);
@@ -121,50 +122,36 @@ internal sealed class FetchHandler(
         context.Output.Clear();
     }
 
-    /// <summary>Writes the response without the records.</summary>
-    private static void Write(FetchPlan plan, PendingFetch fetch, RequestContext context)
+    /// <summary>Writes the response without the records. It names a topic again if other topics lie between its partitions.</summary>
+    private static void Write(int sessionId, List<WatchedPartition> partitions, long recordBytes, RequestContext context)
     {
-        var parts = fetch.Parts;
         var start = context.BeginResponse(context.Version);
         var writer = new FetchResponseWriter(context.Output, context.Version);
-        var topics = plan.Request.Topics;
-        writer.Begin(throttleTimeMs: 0, ErrorCode.None, plan.SessionId, CountTopics(topics, parts));
-        var next = 0;
-        foreach (var topic in topics)
+        var topics = 0;
+        for (var at = 0; at < partitions.Count; at = EndOfTopic(partitions, at)) topics++;
+        writer.Begin(throttleTimeMs: 0, ErrorCode.None, sessionId, topics);
+        for (var at = 0; at < partitions.Count;)
         {
-            var count = CountParts(parts.Slice(next, topic.Partitions.Length));
-            if (count > 0) writer.Topic(topic.Name, topic.TopicId, count);
-            for (var i = 0; i < topic.Partitions.Length; i++)
+            var end = EndOfTopic(partitions, at);
+            writer.Topic(partitions[at].Key.Topic, partitions[at].Key.TopicId, end - at);
+            for (; at < end; at++)
             {
-                var part = parts[next++];
-                if (part.IsOmitted) continue;
-                var head = part.ToHead();
-                writer.Partition(head, part.Bytes);
-                part.RecordsAt = context.Output.Length;
+                var fetch = partitions[at].Fetch!;
+                var head = fetch.ToHead();
+                writer.Partition(head, fetch.Bytes);
+                partitions[at].RecordsAt = context.Output.Length;
                 writer.EndPartition(head);
             }
-            if (count > 0) writer.EndTopic();
+            writer.EndTopic();
         }
         writer.End();
-        context.Output.EndFrame(start, bytesElsewhere: checked((int)fetch.Bytes));
+        context.Output.EndFrame(start, bytesElsewhere: checked((int)recordBytes));
     }
 
-    private static int CountTopics(FetchRequest.Topic[] topics, ReadOnlySpan<PartitionFetch> parts)
+    private static int EndOfTopic(List<WatchedPartition> partitions, int first)
     {
-        var (count, next) = (0, 0);
-        foreach (var topic in topics)
-        {
-            if (CountParts(parts.Slice(next, topic.Partitions.Length)) > 0) count++;
-            next += topic.Partitions.Length;
-        }
-        return count;
-    }
-
-    private static int CountParts(ReadOnlySpan<PartitionFetch> parts)
-    {
-        var count = 0;
-        foreach (var part in parts)
-            if (!part.IsOmitted) count++;
-        return count;
+        var (key, end) = (partitions[first].Key, first + 1);
+        while (end < partitions.Count && partitions[end].Key.TopicId == key.TopicId && partitions[end].Key.Topic == key.Topic) end++;
+        return end;
     }
 }

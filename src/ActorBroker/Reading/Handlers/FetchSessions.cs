@@ -15,10 +15,6 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int
 {
     private const int None = 0, FullEpoch = 0, FinalEpoch = -1;
 
-    /// <summary>The most partitions of a session without a replica on this broker. A client could otherwise add invented partitions
-    /// forever.</summary>
-    private const int MaxUnknownPartitions = 1000;
-
     /// <summary>This is Kafka's value, which has no config key.</summary>
     private static readonly TimeSpan EvictAfter = TimeSpan.FromMinutes(2);
 
@@ -36,56 +32,31 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int
         }
     }
 
-    /// <summary>Completes a request with the partitions of its session.</summary>
+    /// <summary>Applies a request to its session, or starts or ends a session.</summary>
     /// <param name="tenant">See <see cref="RequestContext.Tenant"/>.</param>
+    /// <param name="session">The session that continues after this request, if there is one.</param>
     /// <returns>The error of the whole request.</returns>
-    public ErrorCode Begin(FetchRequest request, bool isById, string tenant, out FetchPlan plan)
+    public ErrorCode Begin(FetchRequest request, bool isById, string tenant, out FetchSession? session)
     {
-        plan = FetchPlan.WithoutSession(request);
-        if (request.SessionEpoch is FullEpoch or FinalEpoch)
-        {
-            if (request.SessionId == None && request.SessionEpoch == FinalEpoch) return ErrorCode.None;
-            FetchSession? added;
-            lock (_gate)
-            {
-                Remove(request.SessionId);
-                added = request.SessionEpoch == FullEpoch ? TryAdd(isById, tenant) : null;
-            }
-            if (added is null) return ErrorCode.None;
-            lock (added.Gate)
-            {
-                added.Update(request.Topics);
-                plan = new FetchPlan(With(request, added.Parts), added, added.Parts, isFull: true);
-            }
-            return ErrorCode.None;
-        }
-        FetchSession? session;
+        session = null;
+        if (request.SessionId == None && request.SessionEpoch == FinalEpoch) return ErrorCode.None;
         lock (_gate)
         {
-            if (!_sessions.TryGetValue(request.SessionId, out session)) return ErrorCode.FetchSessionIdNotFound;
-            session.LastUsed = time.GetTimestamp();
+            if (request.SessionEpoch is FullEpoch or FinalEpoch)
+            {
+                Remove(request.SessionId);
+                if (request.SessionEpoch == FullEpoch) session = TryAdd(isById, tenant);
+            }
+            else if (_sessions.TryGetValue(request.SessionId, out session)) session.LastUsed = time.GetTimestamp();
+            else return ErrorCode.FetchSessionIdNotFound;
         }
-        lock (session.Gate)
-        {
-            if (session.NextEpoch != request.SessionEpoch) return ErrorCode.InvalidFetchSessionEpoch;
-            if (session.IsById != isById) return ErrorCode.FetchSessionTopicIdError;
-            session.Advance();
-            session.Forget(request.ForgottenTopicsData);
-            session.Update(request.Topics);
-            plan = new FetchPlan(With(request, session.Parts), session, session.Parts, isFull: false);
-            return ErrorCode.None;
-        }
+        return session?.Apply(request, isById) ?? ErrorCode.None;
     }
 
-    /// <summary>Ends the session of a fetch if it has too many unknown partitions. The client then sends a full request.</summary>
-    public void LimitUnknown(FetchPlan plan, ReadOnlySpan<PartitionFetch> parts)
+    /// <summary>Ends a session. Its client then sends a full request.</summary>
+    public void End(FetchSession session)
     {
-        if (plan.Session is null || parts.Length <= MaxUnknownPartitions) return;
-        var unknown = 0;
-        foreach (var part in parts)
-            if (part.Replica is null) unknown++;
-        if (unknown <= MaxUnknownPartitions) return;
-        lock (_gate) Remove(plan.SessionId);
+        lock (_gate) Remove(session.Id);
     }
 
     private FetchSession? TryAdd(bool isById, string tenant)
@@ -113,52 +84,4 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int
     {
         if (_sessions.Remove(id, out var session)) _slots.Remove(session.Tenant, session);
     }
-
-    /// <summary>Returns the full request, as it would be without a session. It may name a topic several times.</summary>
-    private static FetchRequest With(FetchRequest request, SessionPartition[] parts)
-    {
-        var topics = new List<FetchRequest.Topic>();
-        for (var first = 0; first < parts.Length;)
-        {
-            var (topic, id, end) = (parts[first].Topic, parts[first].TopicId, first + 1);
-            while (end < parts.Length && parts[end].TopicId == id && parts[end].Topic == topic) end++;
-            var partitions = new FetchRequest.Partition[end - first];
-            for (var i = 0; i < partitions.Length; i++) partitions[i] = parts[first + i].Request;
-            topics.Add(new(topic, id, partitions));
-            first = end;
-        }
-        return request with { Topics = [.. topics] };
-    }
-}
-
-/// <summary>A Fetch request with all partitions of its session.</summary>
-internal sealed class FetchPlan(FetchRequest request, FetchSession? session, SessionPartition[] parts, bool isFull)
-{
-    public FetchRequest Request { get; } = request;
-
-    public FetchSession? Session { get; } = session;
-
-    public int SessionId => Session?.Id ?? 0;
-
-    /// <summary>The session's partitions, in the order of the request.</summary>
-    public SessionPartition[] Parts { get; } = parts;
-
-    /// <summary>True if the response has all partitions, including those without changes.</summary>
-    public bool IsFull { get; } = isFull;
-
-    /// <summary>Marks the parts that the response omits. Partitions with records are read last the next time.</summary>
-    public void Select(ReadOnlySpan<PartitionFetch> parts)
-    {
-        if (Session is null) return;
-        lock (Session.Gate)
-        {
-            for (var i = 0; i < parts.Length; i++)
-            {
-                parts[i].IsOmitted = !Parts[i].HasNews(parts[i].ToHead(), parts[i].Bytes) && !IsFull;
-                if (parts[i].Bytes > 0) Session.MoveToEnd(Parts[i]);
-            }
-        }
-    }
-
-    public static FetchPlan WithoutSession(FetchRequest request) => new(request, null, [], isFull: true);
 }

@@ -4,8 +4,8 @@ using ActorBroker.Replicas;
 
 namespace ActorBroker.Reading.Handlers;
 
-/// <summary>One partition of a <see cref="PendingFetch"/>.</summary>
-internal sealed class PartitionFetch(PendingFetch fetch, int index, LocalReplica? replica) : ReadRequest
+/// <summary>One read of a <see cref="WatchedPartition"/>. The replica keeps it until the next read, and reports changes to it.</summary>
+internal sealed class PartitionFetch(WatchedPartition partition, FetchMarks marks, LocalReplica? replica) : ReadRequest
 {
     public LocalReplica? Replica { get; } = replica;
 
@@ -15,32 +15,27 @@ internal sealed class PartitionFetch(PendingFetch fetch, int index, LocalReplica
     /// <summary>True if no more records can follow: there is an error or a diverging epoch, or the records end at a limit.</summary>
     public bool IsFinal => Error != ErrorCode.None || Diverging is not null || EndsEarly;
 
-    /// <summary>True if the consumer can't read further because a transaction is open.</summary>
-    public bool IsHeldByTransaction => OnlyCommitted && LastStable < HighWatermark;
-
-    /// <summary>The response of a fetch session omits partitions without changes.</summary>
-    public bool IsOmitted { get; set; }
-
-    /// <summary>The position of the records among the other bytes of the response.</summary>
-    public int RecordsAt { get; set; }
-
     public FetchResponse.PartitionHead ToHead() => new()
     {
-        Index = index,
+        Index = partition.Key.Index,
         ErrorCode = Error,
         HighWatermark = HighWatermark,
         LastStableOffset = LastStable,
         LogStartOffset = LogStart,
-        AbortedTransactions =
-            OnlyCommitted
-                ? [.. Aborted.Select(static each => new FetchResponse.AbortedTransaction(each.ProducerId, each.FirstOffset))]
-                : null,
+        AbortedTransactions = !OnlyCommitted ? null
+            : Aborted.Count == 0 ? []
+            : [.. Aborted.Select(static each => new FetchResponse.AbortedTransaction(each.ProducerId, each.FirstOffset))],
         PreferredReadReplica = Preferred,
         DivergingEpoch = Diverging is { } end ? new(end.Epoch, end.EndOffset) : null,
         Compaction = Compaction,
     };
 
-    protected override void Answered() => fetch.PartAnswered();
+    public override void Progress(long bytes)
+    {
+        partition.Mark();
+        // The end of a transaction adds few bytes to the log, but all its records to what can be read.
+        marks.AddBytes(OnlyCommitted && LastStable < HighWatermark ? long.MaxValue : bytes);
+    }
 
-    public override void Progress(long bytes) => fetch.Progress(bytes);
+    protected override void Answered() => marks.Answered();
 }

@@ -27,8 +27,7 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
     private readonly FollowedPartitions _partitions;
     private readonly Dictionary<FollowedPartition, Follower> _followers = [];
     private readonly List<FetchedFrame> _frames = [];
-    private readonly List<FollowedPartition> _requested = [];
-    private readonly FetchSessionHandler _session = new();
+    private readonly FetchSessionHandler _session;
     private Address _address = new(null, -1);
     private IFetchSource? _connection;
     private FetchedFrame? _newest;
@@ -70,6 +69,7 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
     {
         (_environment, _leader) = (environment, leader);
         _partitions = new FollowedPartitions(environment.Options.Backoff);
+        _session = _partitions.Session;
         Receive<ReplicaFetchers.Follow>(follow =>
         {
             Remove(follow.Id);
@@ -77,15 +77,8 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
             _followers.Add(follow.Position, new Follower(follow.Partition, follow.Replica));
         });
         Receive<ReplicaFetchers.Unfollow>(unfollow => Remove(unfollow.Id));
-        Receive<ReplicaFetchers.Throttle>(throttle =>
-        {
-            if (_partitions.Find(throttle.Id.Topic, throttle.Id.Partition) is { } partition)
-                partition.IsThrottled = throttle.IsThrottled;
-        });
-        Receive<ReplicaFetchers.Cleaned>(cleaned =>
-        {
-            if (_partitions.Find(cleaned.Id.Topic, cleaned.Id.Partition) is { } partition) partition.CleanedUpTo = cleaned.UpTo;
-        });
+        Receive<ReplicaFetchers.Throttle>(set => _partitions.SetThrottled(set.Id.Topic, set.Id.Partition, set.IsThrottled));
+        Receive<ReplicaFetchers.Cleaned>(cleaned => _partitions.SetCleaned(cleaned.Id.Topic, cleaned.Id.Partition, cleaned.UpTo));
         Receive<Address>(Connect);
         Receive<Responded>(responded => On(responded.Fetched));
         Receive<Failed>(failed => On(failed.Cause));
@@ -140,8 +133,7 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
             RetryAt(_retryAt, now);
             return;
         }
-        _partitions.StartRequest(now, _requested, _environment.Quotas?.Follower.WaitAt(now) ?? TimeSpan.Zero);
-        if (_requested.Count > 0) Send(endpoint);
+        if (_partitions.StartRequest(now, _environment.Quotas?.Follower.WaitAt(now) ?? TimeSpan.Zero)) Send(endpoint);
         // Otherwise the replicas are processing all partitions, or a partition waits for its backoff.
         else if (_partitions.NextRetry is var next && next < TimeSpan.MaxValue) RetryAt(next, now);
     }
@@ -159,11 +151,8 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
 
     private FetchRequest Request()
     {
-        var changed = new List<FollowedPartition>();
-        var forgotten = new List<(TopicId Topic, int Index)>();
-        _session.StartRequest(_requested, changed, forgotten);
         var topics = new Dictionary<TopicId, List<FetchRequest.Partition>>();
-        foreach (var partition in changed)
+        foreach (var partition in _session.Changed)
         {
             if (!topics.TryGetValue(partition.Topic, out var partitions)) topics.Add(partition.Topic, partitions = []);
             partitions.Add(new FetchRequest.Partition
@@ -187,9 +176,9 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
             SessionId = _session.Id,
             SessionEpoch = _session.Epoch,
             Topics = [.. topics.Select(topic => new FetchRequest.Topic("", topic.Key, [.. topic.Value]))],
-            ForgottenTopicsData =
+            ForgottenTopicsData = _session.Forgotten.Count == 0 ? [] :
             [
-                .. forgotten.GroupBy(f => f.Topic, (topic, of) =>
+                .. _session.Forgotten.GroupBy(f => f.Topic, (topic, of) =>
                     new FetchRequest.ForgottenTopic("", topic, [.. of.Select(f => f.Index)])),
             ],
         };
@@ -206,7 +195,6 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
             {
                 // The leader's broker has restarted or dropped the session. The next request names all partitions.
                 _session.Reset();
-                EndRequest();
                 return;
             }
             On(new IOException(response.ErrorCode is ErrorCode.ClusterAuthorizationFailed
@@ -221,7 +209,6 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
         foreach (var topic in response.Responses)
             foreach (var (head, records) in topic.Partitions)
                 if (_partitions.Find(topic.TopicId, head.Index) is { } partition) Forward(partition, head, records, frame);
-        EndRequest();
         if (frame.Users == 0)
         {
             frame.ReturnIfUnused();
@@ -263,7 +250,6 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
     {
         _isInFlight = false;
         _session.Reset();
-        EndRequest();
         if (_failures == 0) Log.FetchFails(_environment.Log, cause.Message, _leader);
         else Log.FetchStillFails(_environment.Log, cause, _leader);
         _retryAt = Now + Backoff.After(_failures++, FirstBackoff, _environment.Options.Backoff);
@@ -280,11 +266,5 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
         partition.LogStart = processed.LogStart;
         if (processed.Succeeded) _partitions.Processed(partition, processed.LogEnd, processed.LastEpoch);
         else _partitions.Failed(partition, processed.LogEnd, processed.LastEpoch, Now);
-    }
-
-    private void EndRequest()
-    {
-        foreach (var partition in _requested) FollowedPartitions.NotResponded(partition);
-        _requested.Clear();
     }
 }
