@@ -8,9 +8,9 @@ namespace ActorBroker.Replicas;
 /// </summary>
 /// <remarks>
 /// A hand-off to another thread costs more than such work itself. These bounds keep the lender from waiting for long: a thread is
-/// lent explicitly; a replica that runs on it does not run another replica there; the dispatcher's throughput bounds the messages of
-/// one run; at most <see cref="MaxContinuations"/> connections respond here, the others on the thread pool; and a connection that has
-/// more to do than to respond leaves a borrowed thread first (<see cref="IsBorrowed"/>).
+/// lent explicitly; an actor that runs on it runs only as many others there as the lender allows; the dispatcher's throughput bounds
+/// the messages of one run; at most <see cref="MaxContinuations"/> connections respond here, the others on the thread pool; and a
+/// connection that has more to do than to respond leaves a borrowed thread first (<see cref="IsBorrowed"/>).
 /// </remarks>
 internal static class CallerThread
 {
@@ -32,25 +32,39 @@ internal static class CallerThread
     [ThreadStatic]
     private static Queue<(IThreadPoolWorkItem Work, WorkPool Pool)>? t_continuations;
 
+    [ThreadStatic]
+    private static int t_followUpsLeft;
+
+    [ThreadStatic]
+    private static Queue<IThreadPoolWorkItem>? t_followUps;
+
     /// <summary>True if another connection waits until this thread returns.</summary>
     public static bool IsBorrowed => t_continues;
 
     /// <summary>Lends the thread until the scope is disposed. The scope must end on the same thread, so it has no <c>await</c>.</summary>
-    public static Loan Lend()
+    /// <param name="followUps">How many actors that get a message from an actor on this thread may run here after it.</param>
+    public static Loan Lend(int followUps = 0)
     {
         if (t_mode != Mode.NotLent) return new Loan(outermost: false);
-        t_mode = Mode.Lent;
+        (t_mode, t_followUpsLeft) = (Mode.Lent, followUps);
         return new Loan(outermost: true);
     }
 
-    /// <summary>Runs the mailbox here, if the thread is lent and runs no other mailbox.</summary>
+    /// <summary>Runs the mailbox here, if the thread is lent: at once, or as a follow-up of the mailbox that runs now.</summary>
     public static bool TryRun(IThreadPoolWorkItem mailbox)
     {
+        if (t_mode == Mode.RunsMailbox && t_followUpsLeft > 0)
+        {
+            t_followUpsLeft--;
+            (t_followUps ??= new()).Enqueue(mailbox);
+            return true;
+        }
         if (t_mode != Mode.Lent) return false;
         t_mode = Mode.RunsMailbox;
         try
         {
             mailbox.Execute();
+            while (t_followUps is { Count: > 0 } followUps) followUps.Dequeue().Execute();
         }
         finally
         {
@@ -107,7 +121,7 @@ internal static class CallerThread
         public void Dispose()
         {
             if (!outermost) return;
-            t_mode = Mode.NotLent;
+            (t_mode, t_followUpsLeft) = (Mode.NotLent, 0);
             Continue(isLent: true);
         }
     }

@@ -16,9 +16,13 @@ namespace ActorBroker.Replicas.Fetching;
 /// The records of a response stay in memory while a replica processes them. A slow replica holds up the others for at most
 /// <see cref="FetchOptions.Wait"/>, and there is no new request while <see cref="MaxFrames"/> responses are in memory.
 /// </remarks>
-internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
+internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
 {
     private const int MaxFrames = 4;
+
+    /// <summary>The thread that receives a small response also appends its records and sends the next request, because a hand-off would
+    /// cost more than that work. It may serve other connections too, so larger responses and further replicas go to the pool.</summary>
+    private const int MaxBytesOnReceivingThread = 256 << 10, MaxActorsOnReceivingThread = 32;
 
     private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(50);
 
@@ -35,6 +39,9 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
     private int _failures;
     private TimeSpan _retryAt;
 
+    /// <summary>From this time on, the next request no longer waits for the replicas that process the newest response.</summary>
+    private TimeSpan _slowAt;
+
     /// <param name="Endpoint">Where the leader's broker listens, or null if that broker is not registered.</param>
     /// <param name="OwnEpoch">The epoch of this broker. By it, the leader refuses requests from before this broker's last restart.</param>
     public sealed record Address(BrokerEndpoint? Endpoint, long OwnEpoch);
@@ -48,8 +55,6 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
         /// <summary>The response that the replica is processing.</summary>
         public FetchedPartition? Fetched { get; set; }
     }
-
-    private sealed record Responded(Fetched Fetched);
 
     private sealed record Failed(Exception Cause);
 
@@ -70,34 +75,32 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
         (_environment, _leader) = (environment, leader);
         _partitions = new FollowedPartitions(environment.Options.Backoff);
         _session = _partitions.Session;
-        Receive<ReplicaFetchers.Follow>(follow =>
-        {
-            Remove(follow.Id);
-            _partitions.Add(follow.Position);
-            _followers.Add(follow.Position, new Follower(follow.Partition, follow.Replica));
-        });
-        Receive<ReplicaFetchers.Unfollow>(unfollow => Remove(unfollow.Id));
-        Receive<ReplicaFetchers.Throttle>(set => _partitions.SetThrottled(set.Id.Topic, set.Id.Partition, set.IsThrottled));
-        Receive<ReplicaFetchers.Cleaned>(cleaned => _partitions.SetCleaned(cleaned.Id.Topic, cleaned.Id.Partition, cleaned.UpTo));
-        Receive<Address>(Connect);
-        Receive<Responded>(responded => On(responded.Fetched));
-        Receive<Failed>(failed => On(failed.Cause));
-        Receive<FetchProcessed>(On);
-        Receive<Timer>(timer =>
-        {
-            if (timer == Timer.Slow) _newest = null;
-        });
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
     private TimeSpan Now => _environment.Time.MonotonicNow();
 
-    protected override bool AroundReceive(Receive receive, object message)
+    protected override void OnReceive(object message)
     {
-        var isHandled = base.AroundReceive(receive, message);
+        switch (message)
+        {
+            case Fetched fetched: On(fetched); break;
+            case FetchProcessed processed: On(processed); break;
+            case Failed failed: On(failed.Cause); break;
+            case ReplicaFetchers.Follow follow:
+                Remove(follow.Id);
+                _partitions.Add(follow.Position);
+                _followers.Add(follow.Position, new Follower(follow.Partition, follow.Replica));
+                break;
+            case ReplicaFetchers.Unfollow(var id): Remove(id); break;
+            case ReplicaFetchers.Throttle(var id, var isThrottled): _partitions.SetThrottled(id.Topic, id.Partition, isThrottled); break;
+            case ReplicaFetchers.Cleaned(var id, var upTo): _partitions.SetCleaned(id.Topic, id.Partition, upTo); break;
+            case Address address: Connect(address); break;
+            case Timer: break;
+            default: Unhandled(message); break;
+        }
         SendIfReady();
-        return isHandled;
     }
 
     protected override void PostStop() => _connection?.Dispose();
@@ -125,9 +128,15 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
 
     private void SendIfReady()
     {
-        if (_isInFlight || _newest is { Users: > 0 } || _frames.Count >= MaxFrames) return;
+        if (_isInFlight || _frames.Count >= MaxFrames) return;
         if (_address is not { Endpoint: { } endpoint, OwnEpoch: >= 0 }) return;
         var now = Now;
+        if (_newest is { Users: > 0 } && now < _slowAt)
+        {
+            // The timer of an earlier response ends sooner, and is then started again. That costs less than a timer for each response.
+            if (!Timers.IsTimerActive(Timer.Slow)) Timers.StartSingleTimer(Timer.Slow, Timer.Slow, _slowAt - now);
+            return;
+        }
         if (_retryAt > now)
         {
             RetryAt(_retryAt, now);
@@ -145,8 +154,21 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
     {
         _isInFlight = true;
         _connection ??= _environment.Sources.Open(endpoint);
-        _connection.FetchAsync(Request()).PipeTo(
-            Self, success: fetched => new Responded(fetched), failure: cause => new Failed(cause));
+        _ = FetchAsync(_connection, Request(), Self);
+    }
+
+    private static async Task FetchAsync(IFetchSource source, FetchRequest request, IActorRef fetcher)
+    {
+        try
+        {
+            var fetched = await source.FetchAsync(request).ConfigureAwait(false);
+            using (fetched.Frame.Bytes.Length <= MaxBytesOnReceivingThread ? CallerThread.Lend(MaxActorsOnReceivingThread) : default)
+                fetcher.Tell(fetched, ActorRefs.NoSender);
+        }
+        catch (Exception e) // The fetcher logs it.
+        {
+            fetcher.Tell(new Failed(e), ActorRefs.NoSender);
+        }
     }
 
     private FetchRequest Request()
@@ -215,8 +237,7 @@ internal sealed class ReplicaFetcher : ReceiveActor, IWithTimers
             return;
         }
         _frames.Add(frame);
-        _newest = frame;
-        Timers.StartSingleTimer(Timer.Slow, Timer.Slow, _environment.Options.Wait);
+        (_newest, _slowAt) = (frame, Now + _environment.Options.Wait);
     }
 
     private void Forward(
