@@ -22,8 +22,8 @@ internal sealed class ReplicaBroker : IAsyncDisposable, IDataDirectories
 {
     private static readonly BrokerId Self = new(1);
 
-    private readonly ActorSystem _system = ActorSystem.Create("broker", ReplicaDispatchers.Config);
-    private readonly LocalReplicas _replicas = new();
+    private readonly ActorSystem _system = ActorSystem.Create("broker", CountingMailbox.Dispatchers);
+    private readonly LocalReplicas _replicas = new() { Lease = new(Self, TimeSpan.MaxValue, TimeProvider.System) };
     private readonly LocalReplicaRegion _region;
 
     private readonly ILogFileSystem _disk;
@@ -32,6 +32,7 @@ internal sealed class ReplicaBroker : IAsyncDisposable, IDataDirectories
     public ReplicaBroker(ILogFileSystem? disk = null, string folder = "/data")
     {
         (_disk, _folder) = (disk ?? new InMemoryFileSystem(TimeProvider.System), folder);
+        _replicas.Lease.Publish(TimeSpan.MaxValue);
         var disks = new DiskQueues(_system.Dispatchers.Lookup(ReplicaDispatchers.Log), threadsPerDirectory: 4, TimeProvider.System);
         var home = new ReplicaEnvironment(Self, _replicas, this, disks, TimeProvider.System, NullLogger.Instance);
         _system.ActorOf(UndeliveredRequests.Props(), "undelivered");
@@ -51,6 +52,14 @@ internal sealed class ReplicaBroker : IAsyncDisposable, IDataDirectories
     public FetchSessions Sessions { get; } = new(2, TimeProvider.System, Random.Shared.Next);
 
     public KafkaListener Listener { get; }
+
+    public LocalReplicas Replicas => _replicas;
+
+    /// <summary>The number of messages that fetches have sent to replicas.</summary>
+    public int FetchMessages => CountingMailbox.FetchMessagesOf(_system);
+
+    /// <summary>The number of fetches that the replicas watch for.</summary>
+    public int WaitingFetches => _replicas.All.Sum(replica => replica.Waiting.Fetches);
 
     public async Task CreateAsync(string topic, TopicId id, int partitions, LogConfig? log = null, TopicRecordRules? rules = null)
     {

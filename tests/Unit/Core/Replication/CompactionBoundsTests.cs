@@ -63,8 +63,8 @@ public sealed class CompactionBoundsTests
 
         List<FollowedPartition> Changed()
         {
-            List<FollowedPartition> changed = [];
-            session.StartRequest([partition], changed, []);
+            session.Fetch(partition);
+            List<FollowedPartition> changed = [.. session.Changed];
             session.Responded(id: 1);
             return changed;
         }

@@ -5,47 +5,65 @@ using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Core.Replication;
 
-/// <summary>Requests in a fetch session, against a leader that remembers the session's partitions.</summary>
+/// <summary>A follower's requests in a fetch session, against a leader that remembers the session's partitions.</summary>
 public sealed class FetchSessionHandlerTests
 {
     private static readonly TopicId Orders = new(7);
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(20);
 
     [Fact]
     public void The_leader_always_knows_the_wanted_partitions_and_their_fetch_offsets() =>
         Prop.ForAll<int[]>(steps =>
         {
-            var session = new FetchSessionHandler();
-            var partitions = Enumerable.Range(0, 4).Select(i => Partition(i, 0)).ToArray();
-            var remembered = new Dictionary<int, Offset>();
+            var (partitions, now) = (new FollowedPartitions(Backoff), TimeSpan.Zero);
+            var (session, remembered) = (partitions.Session, new Dictionary<int, (Offset, Offset)>());
+            var (processing, backingOff) = (new HashSet<FollowedPartition>(), new HashSet<FollowedPartition>());
             foreach (var step in steps)
             {
-                var (which, what) = (Math.Abs(step % 4), Math.Abs(step / 4 % 16));
-                partitions[which] = Partition(which, what);
-                FollowedPartition[] wanted = [.. partitions.Where((_, i) => (what >> i & 1) == 0)];
-                var changed = new List<FollowedPartition>();
-                var forgotten = new List<(TopicId Topic, int Index)>();
-                session.StartRequest(wanted, changed, forgotten);
+                var (which, what) = (Math.Abs(step % 4), Math.Abs(step / 4 % 10));
+                var partition = partitions.Find(Orders, which);
+                if (what < 2) partitions.Add(Partition(which, what));
+                else if (what == 2) partitions.Remove(Orders, which);
+                else if (what == 3) partitions.SetCleaned(Orders, which, new(Math.Abs((long)step)));
+                else if (what == 4) (now, backingOff) = (now + Backoff, []);
+                else if (partition is not null && processing.Remove(partition))
+                    partitions.Processed(partition, partition.FetchOffset + (what % 2), Epoch.Zero);
+
+                var wanted = Enumerable.Range(0, 4).Select(i => partitions.Find(Orders, i)).OfType<FollowedPartition>()
+                    .Except(processing).Except(backingOff).ToDictionary(p => p.Index, p => (p.FetchOffset, p.CleanedUpTo));
+                Assert.Equal(wanted.Count > 0, partitions.StartRequest(now));
+                if (wanted.Count == 0) continue;
                 if (session.Epoch == 0) remembered.Clear();
-                foreach (var partition in changed) remembered[partition.Index] = partition.FetchOffset;
-                foreach (var (_, index) in forgotten) Assert.True(remembered.Remove(index));
-                Assert.Equal(wanted.ToDictionary(p => p.Index, p => p.FetchOffset), remembered);
-                if (what == 3) session.Reset(); // The response was lost, or the leader refused the session.
-                else session.Responded(what == 7 ? 0 : 44);
+                foreach (var (_, index) in session.Forgotten) Assert.True(remembered.Remove(index));
+                foreach (var changed in session.Changed) remembered[changed.Index] = (changed.FetchOffset, changed.CleanedUpTo);
+                Assert.Equal(wanted, remembered);
+
+                if (what == 5) session.Reset(); // The response was lost, or the leader refused the session.
+                else session.Responded(what == 6 ? 0 : 44);
+                if (what < 7 || !wanted.ContainsKey(which)) continue;
+                var error = what == 7 ? ErrorCode.NotLeaderOrFollower : ErrorCode.None;
+                var outcome = partitions.Responded(partition!, error, isDiverging: false, hasRecords: true, now);
+                Assert.Equal(what == 7 ? FetchOutcome.Retry : FetchOutcome.Append, outcome);
+                (what == 7 ? backingOff : processing).Add(partition!);
             }
-        }).Check(Runs.Of(100));
+        }).Check(Runs.Of(500));
 
     [Fact]
-    public void A_request_names_only_the_partitions_that_have_changed()
+    public void A_request_visits_and_names_only_the_partitions_that_have_changed()
     {
-        var session = new FetchSessionHandler();
-        FollowedPartition[] wanted = [Partition(0, 5), Partition(1, 5)];
-        session.StartRequest(wanted, [], []);
+        var partitions = new FollowedPartitions(Backoff);
+        var session = partitions.Session;
+        for (var i = 0; i < 10_000; i++) partitions.Add(Partition(i, 5));
+        partitions.StartRequest(TimeSpan.Zero);
+        Assert.Equal(10_000, session.Changed.Count);
         session.Responded(9);
-        var changed = new List<FollowedPartition>();
-        wanted[1] = Partition(1, 6);
-        session.StartRequest(wanted, changed, []);
-        Assert.Equal((9, 1), (session.Id, session.Epoch));
-        Assert.Equal([1], changed.Select(p => p.Index));
+        var busy = partitions.Find(Orders, 1)!;
+        partitions.Responded(busy, ErrorCode.None, isDiverging: false, hasRecords: true, TimeSpan.Zero);
+        partitions.Processed(busy, new(6), Epoch.Zero);
+        partitions.StartRequest(TimeSpan.Zero);
+        Assert.Equal((9, 1, 1), (session.Id, session.Epoch, partitions.Visited));
+        Assert.Equal([busy], session.Changed);
+        Assert.Empty(session.Forgotten);
     }
 
     private static FollowedPartition Partition(int index, long fetchOffset) =>

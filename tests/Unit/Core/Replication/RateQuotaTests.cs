@@ -55,12 +55,15 @@ public sealed class RateQuotaTests
         throttled.IsThrottled = true;
         partitions.Add(free);
         partitions.Add(throttled);
-        List<FollowedPartition> requested = [];
-        partitions.StartRequest(Second, requested, throttle: TimeSpan.FromMilliseconds(100));
+        var requested = partitions.Session.Changed;
+        partitions.StartRequest(Second, throttle: TimeSpan.FromMilliseconds(100));
         Assert.Equal([free], requested);
         Assert.Equal(Second + TimeSpan.FromMilliseconds(100), partitions.NextRetry);
-        requested.Clear();
-        partitions.StartRequest(partitions.NextRetry, requested);
+        partitions.Session.Responded(id: 1);
+        partitions.StartRequest(partitions.NextRetry);
         Assert.Equal([throttled], requested);
+        partitions.Session.Responded(id: 1);
+        partitions.StartRequest(2 * Second, throttle: Second); // The partition leaves the session, although it has not changed.
+        Assert.Equal([(throttled.Topic, 1)], partitions.Session.Forgotten);
     }
 }
