@@ -78,11 +78,14 @@ internal sealed class WebServer : IAsyncDisposable
         var certificates = tls is null
             ? null
             : new TlsCertificates(tls.Settings, TimeProvider.System, e => Log.CertificatesNotRead(logging.CreateLogger<WebServer>(), e));
-        var builder = WebApplication.CreateSlimBuilder();
+        // The other builders watch the working directory for appsettings.json. They would watch each partition's folder below it too, and
+        // wake a thread for each write.
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.Services.AddRoutingCore();
         // The level Warning avoids a log line for each request.
-        builder.Logging.ClearProviders().AddProvider(new BrokerLogging(logging)).SetMinimumLevel(LogLevel.Warning)
+        builder.Logging.AddProvider(new BrokerLogging(logging)).SetMinimumLevel(LogLevel.Warning)
             .AddFilter("Microsoft.Extensions.Hosting", LogLevel.None); // StartAsync logs why it can't start.
-        builder.WebHost.ConfigureKestrel(kestrel =>
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.Limits.MaxConcurrentConnections = MaxConnections;
