@@ -83,7 +83,7 @@ internal sealed partial class PartitionLog
         {
             ThrowIfUnusable();
             TruncateTornTail();
-            _epochs.Save();
+            SaveEpochs();
             LowerCheckpoint();
             for (var first = 0; first < _staged.Count;)
             {

@@ -67,7 +67,7 @@ internal sealed partial class PartitionLog
             // After a power cut the checkpointed start must not be above the log's end: see LogRecovery.
             if (offset > RecoveryPoint) Flush(nowMs);
             MoveLogStart(offset);
-            UnlessDiskIsFull(_epochs.Save);
+            UnlessDiskIsFull(SaveEpochs);
             ApplyRetention(nowMs);
             if (LogStartOffset > FirstSegmentOffset) _saveCheckpoints?.Invoke(this);
             else _files.FlushDirectory(Directory); // The first segment's name has the log start.
@@ -117,7 +117,7 @@ internal sealed partial class PartitionLog
         Publish(segments.From(count));
         for (var i = 0; i < count; i++) MarkDeleted(segments.All[i], nowMs);
         _snapshots.DeleteBelow(segments.All[count].BaseOffset);
-        UnlessDiskIsFull(_epochs.Save);
+        UnlessDiskIsFull(SaveEpochs);
         Log.Retained(_logger, Directory, count, reason.ToString(), LogStartOffset.Value);
     }
 
@@ -158,7 +158,7 @@ internal sealed partial class PartitionLog
             change();
             _staged.Clear(LogEndOffset);
             PublishTransactions();
-            UnlessDiskIsFull(_epochs.Save);
+            UnlessDiskIsFull(SaveEpochs);
             _truncations++;
             HighWatermark = Offset.Max(LogStartOffset, Offset.Min(HighWatermark, LogEndOffset));
             // After a power cut the deleted segments must not be there beside the next records.

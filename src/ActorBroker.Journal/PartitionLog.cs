@@ -152,22 +152,17 @@ internal sealed partial class PartitionLog : IDisposable
         }
     }
 
-    /// <summary>Starts a leader epoch at the log's end.</summary>
+    /// <summary>Starts a leader epoch at the log's end. The epoch is saved with its first batch.</summary>
     public void BeginEpoch(Epoch epoch)
     {
         LimitRemovedBelow(); // An unclean election may have chosen a replica that has copied only a part of the log.
         _epochs.Epochs = Epochs.Assign(epoch, LogEndOffset);
-        Guarded("Writing", () => UnlessDiskIsFull(_epochs.Save));
     }
 
     /// <summary>
     /// Removes epochs without records, which this replica began as a leader. The next leader's records may have a lower epoch.
     /// </summary>
-    public void RemoveEmptyEpochs()
-    {
-        _epochs.Epochs = Epochs.TruncatedTo(LogEndOffset);
-        Guarded("Writing", () => UnlessDiskIsFull(_epochs.Save));
-    }
+    public void RemoveEmptyEpochs() => _epochs.Epochs = Epochs.TruncatedTo(LogEndOffset);
 
     /// <summary>The epoch of the last record, or none in an empty log.</summary>
     public Epoch LastEpoch => LogEndOffset > LogStartOffset ? Epochs.At(LogEndOffset + -1) : Epoch.None;
@@ -207,7 +202,7 @@ internal sealed partial class PartitionLog : IDisposable
     /// </summary>
     public PendingFlush BeginFlush()
     {
-        Guarded("Flushing", () => UnlessDiskIsFull(_epochs.Save));
+        Guarded("Flushing", () => UnlessDiskIsFull(SaveEpochs));
         var epochs = _epochs.TakeUnflushed() ? _epochs : null;
         var flush = new PendingFlush(_files, Directory, LogEndOffset)
         {
@@ -259,7 +254,7 @@ internal sealed partial class PartitionLog : IDisposable
                 Active.Seal();
                 _namesAreUnflushed |= Active.Aborted is not null; // The file of that index may be new.
                 if (_snapshots.Latest < LogEndOffset) _snapshots.Write(LogEndOffset, Producers.ToSnapshot());
-                _epochs.Save();
+                SaveEpochs();
                 Flush();
                 Active.FlushIndexes();
                 UnlinkDeleted(long.MaxValue);
@@ -286,6 +281,8 @@ internal sealed partial class PartitionLog : IDisposable
     private void PublishTransactions() => Volatile.Write(ref _firstOpenTransaction, Producers.FirstOpenTransaction.Value);
 
     private void Publish(SegmentList segments) => Volatile.Write(ref _segments, segments);
+
+    private void SaveEpochs() => _epochs.Save(_staged.EndOffset);
 
     /// <summary>A full disk delays a checkpoint: it is written before the next record, and without new records recovery does not
     /// need it.</summary>

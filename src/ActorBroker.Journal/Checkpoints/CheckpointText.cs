@@ -1,5 +1,7 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
+using System.Text.Unicode;
 using ActorBroker.Journal.Files;
 
 namespace ActorBroker.Journal.Checkpoints;
@@ -9,16 +11,36 @@ namespace ActorBroker.Journal.Checkpoints;
 /// </summary>
 internal static class CheckpointText
 {
+    private const int UsualLineBytes = 32;
+
     /// <summary>Parses the parts of one entry's line.</summary>
     public delegate bool ParseEntry<T>(string[] parts, out T entry);
 
-    /// <summary>Replaces the file as a whole.</summary>
+    /// <summary>Writes one entry's line, with its newline.</summary>
+    /// <returns>False if the line needs more room.</returns>
+    public delegate bool FormatEntry<in T>(T entry, Span<byte> line, out int lengthBytes);
+
+    /// <summary>Replaces the file as a whole. The text is built in a pooled buffer, because a new buffer for thousands of partitions is a
+    /// large object, and a few of those cause a collection of the whole heap.</summary>
     /// <param name="durable">The method flushes the file and the folder before it returns.</param>
-    public static void Write(ILogFileSystem files, string path, IReadOnlyCollection<string> lines, bool durable)
+    public static void Write<T>(ILogFileSystem files, string path, IReadOnlyCollection<T> entries, FormatEntry<T> format, bool durable)
     {
-        var text = new StringBuilder("0\n").Append(lines.Count).Append('\n');
-        foreach (var line in lines) text.Append(line).Append('\n');
-        WholeFile.Write(files, path, Encoding.UTF8.GetBytes(text.ToString()), durable);
+        var text = ArrayPool<byte>.Shared.Rent(UsualLineBytes * (entries.Count + 1));
+        try
+        {
+            Utf8.TryWrite(text, CultureInfo.InvariantCulture, $"0\n{entries.Count}\n", out var length);
+            foreach (var entry in entries)
+            {
+                int added;
+                while (!format(entry, text.AsSpan(length), out added)) text = Doubled(text);
+                length += added;
+            }
+            WholeFile.Write(files, path, text.AsSpan(0, length), durable);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(text);
+        }
     }
 
     /// <returns>Null if the file is damaged, and an empty list if there is no file.</returns>
@@ -41,5 +63,11 @@ internal static class CheckpointText
     public static bool TryNumber(string text, out long number) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
 
-    public static string Line(object first, object second) => string.Create(CultureInfo.InvariantCulture, $"{first} {second}");
+    private static byte[] Doubled(byte[] text)
+    {
+        var larger = ArrayPool<byte>.Shared.Rent(2 * text.Length);
+        text.CopyTo(larger, 0);
+        ArrayPool<byte>.Shared.Return(text);
+        return larger;
+    }
 }

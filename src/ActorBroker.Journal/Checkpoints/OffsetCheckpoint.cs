@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Unicode;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 
@@ -24,13 +25,8 @@ internal sealed class OffsetCheckpoint(ILogFileSystem files, string path)
 
     public string Path => path;
 
-    public void Write(IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>> offsets)
-    {
-        var lines = new List<string>(offsets.Count);
-        foreach (var (partition, offset) in offsets)
-            lines.Add(string.Create(CultureInfo.InvariantCulture, $"{partition.Topic} {partition.Partition} {offset.Value}"));
-        CheckpointText.Write(files, path, lines, durable: true);
-    }
+    public void Write(IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>> offsets) =>
+        CheckpointText.Write(files, path, offsets, TryFormat, durable: true);
 
     /// <param name="isDamaged">The file exists but can't be parsed, and no offsets are returned.</param>
     public Dictionary<TopicPartition, Offset> Read(out bool isDamaged)
@@ -41,6 +37,9 @@ internal sealed class OffsetCheckpoint(ILogFileSystem files, string path)
         foreach (var (partition, offset) in entries ?? []) offsets[partition] = offset;
         return offsets;
     }
+
+    private static bool TryFormat(KeyValuePair<TopicPartition, Offset> entry, Span<byte> line, out int lengthBytes) => Utf8.TryWrite(
+        line, CultureInfo.InvariantCulture, $"{entry.Key.Topic} {entry.Key.Partition} {entry.Value.Value}\n", out lengthBytes);
 
     private static bool TryParse(string[] parts, out KeyValuePair<TopicPartition, Offset> entry)
     {

@@ -10,14 +10,11 @@ namespace ActorBroker.Journal.Directories;
 internal sealed class DirectoryCheckpoints
 {
     private readonly Lock _writing = new();
-    private readonly OffsetCheckpoint _recoveryPointFile;
-    private readonly OffsetCheckpoint _highWatermarkFile;
-    private readonly OffsetCheckpoint _logStartFile;
-    private readonly Dictionary<TopicPartition, Offset> _recoveryPoints;
-    private readonly Dictionary<TopicPartition, Offset> _highWatermarks;
-    private readonly Dictionary<TopicPartition, Offset> _logStarts;
-    private readonly CompactionCheckpoint _cleaned;
-    private readonly CompactionCheckpoint _removedTombstones;
+    private readonly Checkpoint _recoveryPoints;
+    private readonly Checkpoint _highWatermarks;
+    private readonly Checkpoint _logStarts;
+    private readonly Checkpoint _cleaned;
+    private readonly Checkpoint _removedTombstones;
 
     /// <summary>Partitions that the files may still have, although they were removed.</summary>
     private readonly HashSet<TopicPartition> _removed = [];
@@ -25,23 +22,25 @@ internal sealed class DirectoryCheckpoints
 
     public DirectoryCheckpoints(ILogFileSystem files, string directory, ILogger logger)
     {
-        _recoveryPointFile = new(files, Path.Combine(directory, OffsetCheckpoint.RecoveryPoint));
-        _highWatermarkFile = new(files, Path.Combine(directory, OffsetCheckpoint.Replication));
-        _logStartFile = new(files, Path.Combine(directory, OffsetCheckpoint.LogStart));
-        _recoveryPoints = Read(_recoveryPointFile, "logs are read from their start", logger);
-        _highWatermarks = Read(_highWatermarkFile, "high watermarks start at the logs' start", logger);
-        _logStarts = Read(_logStartFile, "logs start at their first segments", logger);
-        _cleaned = new(new(files, Path.Combine(directory, OffsetCheckpoint.Cleaner)), "logs are compacted from their start", logger);
-        _removedTombstones = new(
-            new(files, Path.Combine(directory, OffsetCheckpoint.Removed)), "the next compactions find the offsets again", logger);
+        _recoveryPoints = Read(OffsetCheckpoint.RecoveryPoint, "logs are read from their start");
+        _highWatermarks = Read(OffsetCheckpoint.Replication, "high watermarks start at the logs' start");
+        _logStarts = Read(OffsetCheckpoint.LogStart, "logs start at their first segments");
+        _cleaned = Read(OffsetCheckpoint.Cleaner, "logs are compacted from their start");
+        _removedTombstones = Read(OffsetCheckpoint.Removed, "the next compactions find the offsets again");
+
+        Checkpoint Read(string name, string instead)
+        {
+            var file = new OffsetCheckpoint(files, Path.Combine(directory, name));
+            var offsets = file.Read(out var isDamaged);
+            if (isDamaged) Log.CheckpointDamaged(logger, file.Path, instead);
+            return new(file, offsets, isDamaged);
+        }
     }
 
     public CheckpointedOffsets Of(TopicPartition partition, bool isClean)
     {
         lock (_writing)
-            return new(
-                isClean, _recoveryPoints.GetValueOrDefault(partition), _logStarts.GetValueOrDefault(partition),
-                _highWatermarks.GetValueOrDefault(partition))
+            return new(isClean, _recoveryPoints.Of(partition), _logStarts.Of(partition), _highWatermarks.Of(partition))
             {
                 CleanedUpTo = _cleaned.Of(partition),
                 RemovedBelow = _removedTombstones.Of(partition),
@@ -64,15 +63,8 @@ internal sealed class DirectoryCheckpoints
         lock (_writing)
         {
             if (_isClosed) return;
-            var hasChanged = false;
-            foreach (var log in logs)
-            {
-                var highWatermark = log.HighWatermark;
-                if (_highWatermarks.TryGetValue(log.Partition, out var before) && before == highWatermark) continue;
-                _highWatermarks[log.Partition] = highWatermark;
-                hasChanged = true;
-            }
-            if (hasChanged) _highWatermarkFile.Write(_highWatermarks);
+            foreach (var log in logs) _highWatermarks.Set(log.Partition, log.HighWatermark);
+            _highWatermarks.WriteIfChanged();
         }
     }
 
@@ -85,8 +77,8 @@ internal sealed class DirectoryCheckpoints
         {
             if (_isClosed || !isCurrent(log)) return;
             Update(log);
-            _recoveryPointFile.Write(_recoveryPoints);
-            _logStartFile.Write(_logStarts);
+            _recoveryPoints.Write();
+            _logStarts.Write();
             WriteCleaned();
         }
     }
@@ -118,9 +110,9 @@ internal sealed class DirectoryCheckpoints
 
     private void WriteAll()
     {
-        _recoveryPointFile.Write(_recoveryPoints);
-        _highWatermarkFile.Write(_highWatermarks);
-        _logStartFile.Write(_logStarts);
+        _recoveryPoints.WriteIfChanged();
+        _highWatermarks.WriteIfChanged();
+        _logStarts.Write(); // This file is mostly empty. Writing it each time shows an idle broker that its disk has failed.
         WriteCleaned();
         _removed.Clear();
     }
@@ -133,48 +125,45 @@ internal sealed class DirectoryCheckpoints
 
     private void Update(PartitionLog log)
     {
-        _recoveryPoints[log.Partition] = log.RecoveryPoint;
-        _highWatermarks[log.Partition] = log.HighWatermark;
+        _recoveryPoints.Set(log.Partition, log.RecoveryPoint);
+        _highWatermarks.Set(log.Partition, log.HighWatermark);
         // A log that starts with a segment needs no entry: the segment's name has the offset.
-        if (log.LogStartOffset > log.FirstSegmentOffset) _logStarts[log.Partition] = log.LogStartOffset;
+        if (log.LogStartOffset > log.FirstSegmentOffset) _logStarts.Set(log.Partition, log.LogStartOffset);
         else _logStarts.Remove(log.Partition);
-        _cleaned.Set(log.Partition, log.CleanedUpTo);
-        _removedTombstones.Set(log.Partition, log.RemovedBelow);
+        // Only compacted logs need an entry in these files.
+        if (log.CleanedUpTo != _cleaned.Of(log.Partition)) _cleaned.Set(log.Partition, log.CleanedUpTo);
+        if (log.RemovedBelow != _removedTombstones.Of(log.Partition)) _removedTombstones.Set(log.Partition, log.RemovedBelow);
     }
 
-    private static Dictionary<TopicPartition, Offset> Read(OffsetCheckpoint file, string instead, ILogger logger)
+    /// <summary>One file with its offsets, which knows whether they have changed since the file was written.</summary>
+    private sealed class Checkpoint(OffsetCheckpoint file, Dictionary<TopicPartition, Offset> offsets, bool isDamaged)
     {
-        var offsets = file.Read(out var isDamaged);
-        if (isDamaged) Log.CheckpointDamaged(logger, file.Path, instead);
-        return offsets;
-    }
+        private bool _hasChanged = isDamaged;
 
-    /// <summary>Few directories have compacted logs, and their offsets rarely change. So only a change is written.</summary>
-    private sealed class CompactionCheckpoint(OffsetCheckpoint file, string instead, ILogger logger)
-    {
-        private readonly Dictionary<TopicPartition, Offset> _offsets = Read(file, instead, logger);
-        private bool _hasChanged;
-
-        public Offset Of(TopicPartition partition) => _offsets.GetValueOrDefault(partition);
+        public Offset Of(TopicPartition partition) => offsets.GetValueOrDefault(partition);
 
         public void Set(TopicPartition partition, Offset offset)
         {
-            if (offset == Of(partition)) return;
-            _offsets[partition] = offset;
+            if (offsets.TryGetValue(partition, out var before) && before == offset) return;
+            offsets[partition] = offset;
             _hasChanged = true;
         }
 
         public bool Remove(TopicPartition partition)
         {
-            var wasThere = _offsets.Remove(partition);
+            var wasThere = offsets.Remove(partition);
             _hasChanged |= wasThere;
             return wasThere;
         }
 
         public void WriteIfChanged()
         {
-            if (!_hasChanged) return;
-            file.Write(_offsets);
+            if (_hasChanged) Write();
+        }
+
+        public void Write()
+        {
+            file.Write(offsets);
             _hasChanged = false;
         }
     }

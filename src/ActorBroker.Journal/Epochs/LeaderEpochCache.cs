@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.Unicode;
 using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
@@ -15,7 +17,9 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     public const string FileName = "leader-epoch-checkpoint";
 
     private LeaderEpochs _epochs = LeaderEpochs.Empty;
-    private bool _isUnsaved;
+
+    /// <summary>The content of the file, or null if the file is damaged.</summary>
+    private LeaderEpochs? _saved = LeaderEpochs.Empty;
     private bool _isUnflushed;
 
     public string Path { get; } = System.IO.Path.Combine(directory, FileName);
@@ -23,37 +27,39 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     public LeaderEpochs Epochs
     {
         get => Volatile.Read(ref _epochs);
-        set
-        {
-            if (ReferenceEquals(value, _epochs)) return;
-            if (!value.Entries.SequenceEqual(_epochs.Entries)) _isUnsaved = _isUnflushed = true;
-            Volatile.Write(ref _epochs, value);
-        }
+        set => Volatile.Write(ref _epochs, value);
     }
 
     /// <summary>Reads the file; a missing one has no epochs.</summary>
+    /// <param name="isFlushed">False if the last process may have written the file without flushing it.</param>
     /// <returns>False if the file is damaged. The next <see cref="Save"/> replaces it.</returns>
-    public bool TryLoad()
+    public bool TryLoad(bool isFlushed)
     {
         var entries = CheckpointText.Read<EpochStart>(files, Path, TryParse);
         _epochs = LeaderEpochs.Of(entries ?? []);
-        _isUnsaved = _isUnflushed = entries is null;
+        (_saved, _isUnflushed) = (entries is null ? null : _epochs, !isFlushed);
         return entries is not null;
     }
 
-    public void Save()
+    /// <summary>Writes the epochs that start below <paramref name="end"/>, unless the file has them. Recovery drops an epoch without
+    /// records, so an election writes no file for an idle partition.</summary>
+    public void Save(Offset end)
     {
-        if (!_isUnsaved) return;
-        CheckpointText.Write(
-            files, Path, [.. _epochs.Entries.Select(entry => CheckpointText.Line(entry.Epoch, entry.StartOffset))], durable: false);
-        _isUnsaved = false;
+        var epochs = _epochs.TruncatedTo(end);
+        if (ReferenceEquals(epochs, _saved)) return;
+        if (_saved is null || !epochs.Entries.AsSpan().SequenceEqual(_saved.Entries.AsSpan()))
+        {
+            CheckpointText.Write(files, Path, epochs.Entries, TryFormat, durable: false);
+            _isUnflushed = true;
+        }
+        _saved = epochs;
     }
 
     /// <returns>True if the file was written since the last flush. The caller then flushes it.</returns>
     public bool TakeUnflushed()
     {
         var isUnflushed = _isUnflushed;
-        _isUnflushed = _isUnsaved;
+        _isUnflushed = false;
         return isUnflushed;
     }
 
@@ -64,6 +70,9 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
         using var file = files.Open(Path, LogFileMode.OpenExisting);
         file.Flush();
     }
+
+    private static bool TryFormat(EpochStart entry, Span<byte> line, out int lengthBytes) =>
+        Utf8.TryWrite(line, CultureInfo.InvariantCulture, $"{entry.Epoch.Value} {entry.StartOffset.Value}\n", out lengthBytes);
 
     private static bool TryParse(string[] parts, out EpochStart entry)
     {

@@ -87,7 +87,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
 
     private void LoadEpochs(int firstToScan)
     {
-        if (_savedEpochs.TryLoad())
+        if (_savedEpochs.TryLoad(checkpoint.IsClean))
         {
             _epochs = _savedEpochs.Epochs;
             // The scan reads the later epochs from the batches.

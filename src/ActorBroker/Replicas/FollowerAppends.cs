@@ -27,15 +27,7 @@ internal sealed class FollowerAppends(
     /// <summary>Starts to copy from the leader.</summary>
     public void Start(bool isThrottled)
     {
-        try
-        {
-            PartitionLog.RemoveEmptyEpochs();
-        }
-        catch (LogStorageException e)
-        {
-            disk.GoOffline(e);
-            return;
-        }
+        PartitionLog.RemoveEmptyEpochs();
         environment.Replicas.RoleChanges.AddFollower(replica.Partition);
         Log.Follows(environment.Log, replica.Partition, follower.Leader, follower.LeaderEpoch);
         if (follower.Leader.IsNone)

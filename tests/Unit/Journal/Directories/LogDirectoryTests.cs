@@ -32,6 +32,24 @@ public sealed class LogDirectoryTests
     }
 
     [Fact]
+    public void Checkpoints_whose_offsets_have_not_changed_are_not_written_again()
+    {
+        using var directory = Open();
+        var log = directory.OpenLog(Orders, Id, new LogConfig(), TestBatch.Time);
+        var file = Path.Combine(Data, OffsetCheckpoint.RecoveryPoint);
+        directory.WriteCheckpoints();
+        _files.DeleteFile(file);
+
+        directory.WriteCheckpoints();
+        Assert.False(_files.FileExists(file));
+
+        log.AppendMany(1);
+        log.Flush();
+        directory.WriteCheckpoints();
+        Assert.True(_files.FileExists(file));
+    }
+
+    [Fact]
     public void A_directory_in_use_is_refused()
     {
         using var directory = Open();

@@ -275,6 +275,19 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    public void A_leader_epoch_is_saved_only_with_its_first_record()
+    {
+        var file = Path.Combine(TestDisk.Folder, "leader-epoch-checkpoint");
+        using var log = _disk.Open(Small);
+        log.BeginEpoch(new Epoch(4));
+        log.Flush();
+        Assert.False(_disk.Files.FileExists(file));
+
+        log.Append(TestBatch.Of(1), epoch: 4);
+        Assert.Equal("0\n1\n4 0\n"u8.ToArray(), _disk.Files.ReadAll(file));
+    }
+
+    [Fact]
     public void If_the_file_of_the_leader_epochs_is_damaged_they_are_read_from_the_batches()
     {
         var log = _disk.Open(Small);
