@@ -71,13 +71,14 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
         var values = new List<GivenValue>();
         var problems = new List<string>();
         var akka = new AkkaSection();
+        string[] lines = [.. text.ReplaceLineEndings("\n").Split('\n').Select(line => line.TrimStart(' ', '\t', '"', '{', ','))];
         try
         {
             var folder = Path.GetDirectoryName(Path.GetFullPath(file)) ?? "";
             var root = HoconParser.Parse(text, (_, name) => File.ReadAllTextAsync(Path.Combine(folder, name)));
             foreach (var (key, field) in root.AsEnumerable())
             {
-                if (key == Root) Flatten("", field.Value, (k, v) => values.Add(new GivenValue(k, v, Where(file, text, k))));
+                if (key == Root) Flatten("", field.Value, (k, v) => values.Add(new GivenValue(k, v, Where(file, lines, k))));
                 else if (AkkaRoots.Contains(key, StringComparer.Ordinal)) akka.Add(key, field.Value);
                 else Flatten(key, field.Value, (k, _) => problems.Add(OutsideOfRoot(k)));
             }
@@ -89,7 +90,7 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
         }
 
         string OutsideOfRoot(string key) =>
-            $"{Where(file, text, key)}: the key {key} is outside of {Root}. "
+            $"{Where(file, lines, key)}: the key {key} is outside of {Root}. "
             + $"Write {Root}.{key}, or akka for settings of the actor system.";
     }
 
@@ -117,15 +118,13 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
 
     /// <summary>Finds the line of a key, which the parser does not keep: the only line that starts with the longest possible part of the
     /// key.</summary>
-    private static string Where(string file, string text, string key)
+    private static string Where(string file, string[] lines, string key)
     {
-        var lines = text.ReplaceLineEndings("\n").Split('\n');
         var rest = $"{Root}.{key}";
         while (rest.Length > 0)
         {
-            var starts = Enumerable.Range(0, lines.Length).Where(i => Starts(lines[i].TrimStart(' ', '\t', '"', '{', ','), rest))
-                .Take(2).ToArray();
-            if (starts.Length == 1) return $"{file}:{starts[0] + 1}";
+            var first = Array.FindIndex(lines, line => Starts(line, rest));
+            if (first >= 0 && first == Array.FindLastIndex(lines, line => Starts(line, rest))) return $"{file}:{first + 1}";
             rest = rest.IndexOf('.', StringComparison.Ordinal) is > 0 and var dot ? rest[(dot + 1)..] : "";
         }
         return file;
