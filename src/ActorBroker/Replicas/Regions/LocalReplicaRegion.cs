@@ -46,6 +46,7 @@ internal sealed class LocalReplicaRegion(IActorRef region) : IReplicaRegion
 
     private sealed class RegionActor : ReceiveActor
     {
+        private readonly Props _replicaProps;
         private readonly Dictionary<IActorRef, string> _ids = [];
 
         /// <summary>The messages to replicas that are stopping. The next replica with the same id receives them.</summary>
@@ -53,11 +54,12 @@ internal sealed class LocalReplicaRegion(IActorRef region) : IReplicaRegion
 
         public RegionActor(ReplicaEnvironment environment)
         {
+            _replicaProps = ReplicaSupervisor.Props(environment);
             Receive<Envelope>(envelope =>
             {
                 var id = envelope.Replica.ToString();
                 if (_stopping.TryGetValue(id, out var waiting)) waiting.Enqueue((envelope.Message, Sender));
-                else Deliver(environment, id, envelope.Message, Sender);
+                else Deliver(id, envelope.Message, Sender);
             });
             Receive<Passivate>(passivate =>
             {
@@ -66,18 +68,18 @@ internal sealed class LocalReplicaRegion(IActorRef region) : IReplicaRegion
             Receive<Terminated>(terminated =>
             {
                 if (!_ids.Remove(terminated.ActorRef, out var id) || !_stopping.Remove(id, out var waiting)) return;
-                foreach (var (message, sender) in waiting) Deliver(environment, id, message, sender);
+                foreach (var (message, sender) in waiting) Deliver(id, message, sender);
             });
             Receive<GetShardRegionState>(_ => Sender.Tell(
                 new CurrentShardRegionState([new ShardState(Shard, _ids.Values.ToImmutableHashSet())], failed: [])));
         }
 
-        private void Deliver(ReplicaEnvironment environment, string id, object message, IActorRef sender)
+        private void Deliver(string id, object message, IActorRef sender)
         {
             var replica = Context.Child(id);
             if (replica.IsNobody())
             {
-                replica = Context.Watch(Context.ActorOf(ReplicaSupervisor.Props(environment), id));
+                replica = Context.Watch(Context.ActorOf(_replicaProps, id));
                 _ids.Add(replica, id);
             }
             replica.Tell(message, sender);

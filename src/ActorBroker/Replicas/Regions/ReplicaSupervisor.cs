@@ -6,46 +6,49 @@ namespace ActorBroker.Replicas.Regions;
 /// <summary>The region's entity for one replica. Starts a <see cref="ReplicaActor"/> with the first <see cref="Replica.Assign"/>, and after
 /// a failure a new actor with the last <see cref="Replica.Assign"/>. Ends when the replica has been stopped.</summary>
 /// <remarks>The new actor starts from the log, because the state of the failed actor may be the cause of the failure.</remarks>
-internal sealed class ReplicaSupervisor : ReceiveActor, IWithTimers
+internal sealed class ReplicaSupervisor(ReplicaEnvironment environment, Props replicaProps) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
+    private static readonly OneForOneStrategy StopsFailed = new(static _ => Directive.Stop);
 
-    private readonly ReplicaEnvironment _environment;
     private IActorRef? _replica;
     private (Replica.Assign Assign, IActorRef Asker)? _assigned;
     private (ReplicaId Replica, IActorRef Asker)? _stopping;
 
-    public static Props Props(ReplicaEnvironment environment) => Akka.Actor.Props.Create(() => new ReplicaSupervisor(environment));
-
-    public ReplicaSupervisor(ReplicaEnvironment environment)
+    /// <summary>All replicas share their props, because Akka interprets an expression to create them.</summary>
+    public static Props Props(ReplicaEnvironment environment)
     {
-        _environment = environment;
-        Receive<Replica.Assign>(assign =>
-        {
-            _assigned = (assign, Sender);
-            (_replica ??= Start()).Forward(assign);
-        });
-        Receive<Replica.Stop>(Stop);
-        Receive<Replica.Stopped>(_ => { }); // The log is closed. Terminated follows, and then the actor's name is free.
-        Receive<Terminated>(_ => ReplicaEnded());
-        Receive<Restart>(_ =>
-        {
-            if (_assigned is not var (assign, asker) || _replica is not null) return;
-            _replica = Start();
-            _replica.Tell(assign, asker);
-        });
-        ReceiveAny(message =>
-        {
-            if (_replica is not null) _replica.Forward(message);
-            else if (_assigned is null) Passivate();
-        });
+        var replicaProps = ReplicaActor.Props(environment);
+        return Akka.Actor.Props.Create(() => new ReplicaSupervisor(environment, replicaProps));
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(static _ => Directive.Stop);
+    protected override SupervisorStrategy SupervisorStrategy() => StopsFailed;
 
-    private IActorRef Start() => Context.Watch(Context.ActorOf(ReplicaActor.Props(_environment), "replica"));
+    /// <summary>A <see cref="ReceiveActor"/> would build its table of handlers for each of thousands of replicas.</summary>
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case Replica.Assign assign:
+                _assigned = (assign, Sender);
+                (_replica ??= Start()).Forward(assign);
+                break;
+            case Replica.Stop stop: Stop(stop); break;
+            case Replica.Stopped: break; // The log is closed. Terminated follows, and then the actor's name is free.
+            case Terminated: ReplicaEnded(); break;
+            case Restart:
+                if (_assigned is var (last, asker) && _replica is null) (_replica = Start()).Tell(last, asker);
+                break;
+            default:
+                if (_replica is not null) _replica.Forward(message);
+                else if (_assigned is null) Passivate();
+                break;
+        }
+    }
+
+    private IActorRef Start() => Context.Watch(Context.ActorOf(replicaProps, "replica"));
 
     private void Stop(Replica.Stop stop)
     {
@@ -60,7 +63,7 @@ internal sealed class ReplicaSupervisor : ReceiveActor, IWithTimers
         _replica = null;
         if (_assigned is var (assign, _))
         {
-            Log.Restarted(_environment.Log, assign.Id);
+            Log.Restarted(environment.Log, assign.Id);
             Timers.StartSingleTimer(new Restart(), new Restart(), RestartDelay);
         }
         else End();
