@@ -49,6 +49,18 @@ internal sealed class LeaderState : ReplicaState
     /// them are enough.</summary>
     public bool HasMinInSync => IsrCount >= Math.Min(MinInSync, ReplicaCount - _adding);
 
+    /// <summary>True if all followers are in the ISR and have all records. Then <see cref="ProposeIsr"/> proposes nothing, however much
+    /// time passes.</summary>
+    public bool AreFollowersComplete
+    {
+        get
+        {
+            foreach (var follower in _followers)
+                if (!follower.InSync || follower.LogEnd < LogEnd) return false;
+            return true;
+        }
+    }
+
     /// <summary>The proposal whose outcome is not known.</summary>
     public IsrProposal? PendingProposal { get; private set; }
 

@@ -66,7 +66,8 @@ internal sealed class AlterPartitionManager : ReceiveActor, IWithTimers
         });
         Receive<Check>(_ =>
         {
-            foreach (var replica in replicas.All) replica.Actor.Tell(Replica.CheckInSync.Instance);
+            foreach (var replica in replicas.All)
+                if (replica.NeedsIsrCheck) replica.Actor.Tell(Replica.CheckInSync.Instance);
         });
     }
 

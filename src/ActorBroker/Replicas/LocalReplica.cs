@@ -57,6 +57,10 @@ internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IAct
     /// <summary>The size of the ISR by the newest metadata.</summary>
     public int InSyncCount { get; set; }
 
+    /// <summary>True if the replica leads, and time alone may change its ISR. Other replicas get no
+    /// <see cref="Replica.CheckInSync"/>.</summary>
+    public bool NeedsIsrCheck { get; set; }
+
     public PartitionTraffic Traffic { get; } = new();
 
     /// <summary>Requests that wait on purpose: for followers, for records, or for the disk that uses the log.</summary>

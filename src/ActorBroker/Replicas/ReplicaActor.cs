@@ -339,15 +339,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         StopFetching();
         _leaderAppends = new LeaderAppends(_environment, Self, leader, _disk!, _refused, new ConditionalAppends(_replica!, _disk!, _keys!));
         _isr = new IsrProposer(_environment, _replica!, leader, Timers);
-        try
-        {
-            if (_disk!.PartitionLog!.Epochs.Latest < leader.LeaderEpoch) _disk.PartitionLog.BeginEpoch(leader.LeaderEpoch);
-        }
-        catch (LogStorageException e)
-        {
-            _disk!.GoOffline(e);
-            return;
-        }
+        if (_disk!.PartitionLog!.Epochs.Latest < leader.LeaderEpoch) _disk.PartitionLog.BeginEpoch(leader.LeaderEpoch);
         _environment.Replicas.RoleChanges.AddLeader(_replica!.Partition);
         Log.Leads(
             _environment.Log, _replica.Partition, leader.LeaderEpoch, leader.LogStart, leader.LogEnd, leader.HighWatermark);
@@ -539,6 +531,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         PublishOffsets(state);
         _keys!.CatchUp(isMaintenance: false);
         _replica!.Waiting = (_leaderAppends?.UncommittedCount ?? 0, _reads!.DelayedCount, _deferred.Count);
+        _replica.NeedsIsrCheck = state is LeaderState { AreFollowersComplete: false };
         SetExpiry(state.NextDeadline);
     }
 

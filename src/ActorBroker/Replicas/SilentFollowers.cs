@@ -31,7 +31,7 @@ internal sealed class SilentFollowers : ReceiveActor, IWithTimers
             var image = replicas.Metadata.Current;
             if (!replicas.Followers.Check(replicas.Metadata.Controller.IsNone ? [] : InSyncIn(image), checks)) return;
             foreach (var replica in replicas.All)
-                if (image.Partition(replica.Partition) is { } partition && partition.Leader == self
+                if (replica.NeedsIsrCheck && image.Partition(replica.Partition) is { } partition && partition.Leader == self
                     && partition.Isr.Any(replicas.Followers.IsSilent))
                     replica.Actor.Tell(Replica.CheckInSync.Instance);
         });
