@@ -138,7 +138,8 @@ internal sealed class DirectoryCheckpoints
     /// <summary>One file with its offsets, which knows whether they have changed since the file was written.</summary>
     private sealed class Checkpoint(OffsetCheckpoint file, Dictionary<TopicPartition, Offset> offsets, bool isDamaged)
     {
-        private bool _hasChanged = isDamaged;
+        private long _changes = isDamaged ? 1 : 0;
+        private long _writtenChanges;
 
         public Offset Of(TopicPartition partition) => offsets.GetValueOrDefault(partition);
 
@@ -146,25 +147,26 @@ internal sealed class DirectoryCheckpoints
         {
             if (offsets.TryGetValue(partition, out var before) && before == offset) return;
             offsets[partition] = offset;
-            _hasChanged = true;
+            _changes++;
         }
 
         public bool Remove(TopicPartition partition)
         {
             var wasThere = offsets.Remove(partition);
-            _hasChanged |= wasThere;
+            if (wasThere) _changes++;
             return wasThere;
         }
 
         public void WriteIfChanged()
         {
-            if (_hasChanged) Write();
+            if (_changes != _writtenChanges) Write();
         }
 
         public void Write()
         {
+            var changes = _changes;
             file.Write(offsets);
-            _hasChanged = false;
+            _writtenChanges = changes;
         }
     }
 }
