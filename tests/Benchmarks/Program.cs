@@ -1,6 +1,7 @@
 using ActorBroker.Tests.Benchmarks.Bare;
 using ActorBroker.Tests.Benchmarks.Clients;
 using ActorBroker.Tests.Benchmarks.Cluster;
+using ActorBroker.Tests.Benchmarks.Disks;
 using ActorBroker.Tests.Benchmarks.Groups;
 using ActorBroker.Tests.Benchmarks.Harness;
 using ActorBroker.Tests.Benchmarks.Local;
@@ -14,6 +15,7 @@ using ActorBroker.Tests.Benchmarks.Web;
 // PARTITIONS dotnet run -c Release --project tests/Benchmarks -- rebalances [MEMBERS PARTITIONS]
 // dotnet run -c Release --project tests/Benchmarks -- delayed [RECORDS]
 // dotnet run -c Release --project tests/Benchmarks -- persistence [EVENTS]
+// dotnet run -c Release --project tests/Benchmarks -- neighbours [EXECUTABLE]
 if (args is ["bare", var mode, var folder])
 {
     BareServer.Run(mode, folder);
@@ -42,6 +44,13 @@ if (args is ["rebalances", .. var sizes])
 if (args is ["persistence", .. var stored])
 {
     await Journals.RunAsync(Console.Out, stored is [var events] ? int.Parse(events) : 10_000_000);
+    return 0;
+}
+
+if (args is ["neighbours", .. var other])
+{
+    if (other is [var executable]) ServerProcess.Executable = executable;
+    await Neighbours.RunAsync(Console.Out);
     return 0;
 }
 

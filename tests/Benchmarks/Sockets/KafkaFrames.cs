@@ -49,10 +49,10 @@ internal static class KafkaFrames
         FetchVersion);
 
     /// <summary>Creates a topic unless it exists.</summary>
-    public static void CreateTopic(FrameSocket socket, string topic, int partitions)
+    public static void CreateTopic(FrameSocket socket, string topic, int partitions, params CreateTopicsRequest.Config[] configs)
     {
         var answer = Ask(socket, new CreateTopicsRequest(
-            [new CreateTopicsRequest.Topic { Name = topic, NumPartitions = partitions, ReplicationFactor = 1 }]), version: 4);
+            [new() { Name = topic, NumPartitions = partitions, ReplicationFactor = 1, Configs = configs }]), version: 4);
         if (answer.Topics[0].ErrorCode != ErrorCode.None)
             throw new InvalidOperationException($"{topic}: {answer.Topics[0].ErrorCode}");
     }

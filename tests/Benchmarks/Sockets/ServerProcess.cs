@@ -17,7 +17,13 @@ internal sealed class ServerProcess : IDisposable
         Start();
     }
 
+    /// <summary>The broker that is measured. Another build can replace it, for a comparison.</summary>
+    public static string Executable { get; set; } =
+        Repository.PathOf("src", "ActorBroker.Server", "bin", "Release", "net10.0", "actorbroker");
+
     public int Port { get; private set; }
+
+    public string Folder => _folder.FullName;
 
     /// <summary>The time from the start of the process to the line that it prints when it is ready.</summary>
     public TimeSpan Started { get; private set; }
@@ -73,7 +79,7 @@ internal sealed class ServerProcess : IDisposable
     {
         var folder = Directory.CreateTempSubdirectory("actorbroker-bench-");
         return new(
-            Repository.PathOf("src", "ActorBroker.Server", "bin", "Release", "net10.0", "actorbroker"),
+            Executable,
             ["serve", .. http, "--data", folder.FullName, "--listen", "127.0.0.1:0",
                 .. settings.SelectMany(setting => new[] { "--set", setting })],
             folder,
