@@ -66,6 +66,9 @@ internal sealed record LogConfig
     /// <summary>A flush is due this long after the last one (<c>flush.ms</c>).</summary>
     public long FlushMs { get; init; } = long.MaxValue;
 
+    /// <summary>True if the topic asks for flushes. Otherwise the log is flushed only after a segment was closed.</summary>
+    public bool HasFlushRule => FlushMessages != long.MaxValue || FlushMs != long.MaxValue;
+
     /// <summary>The value of <c>message.timestamp.type</c>.</summary>
     public TimestampType TimestampType { get; init; } = TimestampType.CreateTime;
 

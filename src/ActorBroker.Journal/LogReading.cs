@@ -67,7 +67,7 @@ internal static class LogReading
                 if (!range.IsEmpty) aborted = AbortedIn(log, segments, range);
                 if (ReferenceEquals(segments, log.Segments)) return true;
             }
-            catch (IOException)
+            catch (Exception e) when (e is IOException or WouldWaitException)
             {
                 range.Dispose();
                 if (ReferenceEquals(segments, log.Segments)) throw;
@@ -204,7 +204,15 @@ internal static class LogReading
     {
         if (range.LengthBytes != RecordBatchHeader.SizeBytes) return false;
         Span<byte> batch = stackalloc byte[RecordBatchHeader.SizeBytes];
-        range.Read(batch);
+        try
+        {
+            range.Read(batch);
+        }
+        catch
+        {
+            range.Dispose();
+            throw;
+        }
         return RecordBatchHeader.TryRead(batch, out var header) && !header.HasProducerId;
     }
 

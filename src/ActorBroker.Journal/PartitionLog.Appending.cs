@@ -29,6 +29,10 @@ internal sealed partial class PartitionLog
     /// <summary>Writing the staged batches starts a new segment, which takes longer than a write.</summary>
     public bool WritingRolls => _staged.StartsSegment;
 
+    /// <summary>True if a write will probably wait for the disk: the kernel slows down a writer that is far ahead of the disk, and a file
+    /// that was closed as idle must be opened, and may need its last page again.</summary>
+    public bool WritingMayWait => _writeBack.IsBehind || (Active.SizeBytes > 0 && !Active.LogFile.IsOpen);
+
     /// <summary>
     /// Assigns offsets and leader epoch to a client's batch and, with <c>LogAppendTime</c>, the time: they are patched into its
     /// bytes. The batch is in the log after <see cref="WriteStaged"/>; until then the bytes must not change.
@@ -135,7 +139,9 @@ internal sealed partial class PartitionLog
         // Readers on other threads take the segment's size before the log's end (see LogReading), so here the order is reversed.
         Volatile.Write(ref _logEnd, _staged[first + count - 1].LastOffset.Value + 1);
         _producersAtEnd = null;
+        var before = segment.SizeBytes;
         for (var i = first; i < first + count; i++) segment.Added(_staged[i], Config.IndexIntervalBytes, nowMs);
+        _writeBack.Add(segment.SizeBytes - before);
         AddAborted(segment);
         return count;
     }
@@ -160,7 +166,8 @@ internal sealed partial class PartitionLog
         Active.Seal();
         _snapshots.Write(baseOffset, producers);
         Publish(_segments.With(LogSegment.Create(_files, Directory, baseOffset, nowMs)));
-        _namesAreUnflushed = _hasRolledSinceFlush = true;
+        _namesAreUnflushed = true;
+        _rollsSinceFlush++;
         Log.Rolled(_logger, Directory, baseOffset.Value);
     }
 

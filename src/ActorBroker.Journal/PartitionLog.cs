@@ -19,11 +19,15 @@ namespace ActorBroker.Journal;
 /// </remarks>
 internal sealed partial class PartitionLog : IDisposable
 {
+    /// <summary>The flush of closed segments waits for their write-back until the log has closed more than this many.</summary>
+    private const int MaxRollsBeforeFlush = 2;
+
     private readonly ILogFileSystem _files;
     private readonly ILogger _logger;
     private readonly Action<PartitionLog>? _saveCheckpoints;
     private readonly LeaderEpochCache _epochs;
     private readonly ProducerSnapshots _snapshots;
+    private readonly WriteBack _writeBack = new();
     private SegmentList _segments;
     private long _logStart;
     private long _logEnd;
@@ -32,7 +36,7 @@ internal sealed partial class PartitionLog : IDisposable
     private long _firstOpenTransaction;
     private int _truncations;
     private bool _namesAreUnflushed = true;
-    private bool _hasRolledSinceFlush;
+    private int _rollsSinceFlush;
     private long _lastFlushMs;
 
     internal PartitionLog(LogPlace place, LogConfig config, RecoveredLog recovered, ILogger logger, Action<PartitionLog>? saveCheckpoints)
@@ -48,7 +52,7 @@ internal sealed partial class PartitionLog : IDisposable
         _staged = new StagedBatches(recovered.LogEnd);
         _lastFlushMs = recovered.OpenedMs;
         // Compaction waits for the flush of closed segments, and on a quiet log no later segment would cause that flush.
-        _hasRolledSinceFlush = recovered.RecoveryPoint < Active.BaseOffset && SegmentCount > 1;
+        _rollsSinceFlush = recovered.RecoveryPoint < Active.BaseOffset && SegmentCount > 1 ? 1 : 0;
         PublishTransactions();
         foreach (var dropped in recovered.Dropped) _deleted.Enqueue(new(dropped, recovered.OpenedMs + config.FileDeleteDelayMs));
     }
@@ -178,8 +182,15 @@ internal sealed partial class PartitionLog : IDisposable
 
     /// <summary><c>flush.messages</c>, <c>flush.ms</c> or a closed segment requires a flush.</summary>
     public bool IsFlushDue(long nowMs) =>
-        _hasRolledSinceFlush
+        _rollsSinceFlush > 0
             || (UnflushedRecords > 0 && (MustFlushBeforeAcknowledging || nowMs - _lastFlushMs >= Config.FlushMs));
+
+    /// <summary>True if a step of write-back should run, and before a flush that is due: that flush would send all bytes to the disk at
+    /// once. A log with <c>flush.messages</c> or <c>flush.ms</c> has only its flushes, which a step must not delay.</summary>
+    public bool IsWriteBackDue => _writeBack.IsDue && _rollsSinceFlush <= MaxRollsBeforeFlush && !Config.HasFlushRule;
+
+    /// <summary>Works like <see cref="BeginFlush"/>, for the next step of <see cref="WriteBack"/>.</summary>
+    public PendingFlush BeginWriteBack() => new(_files, Directory, Offset.Zero) { Step = _writeBack.TakeStep(_segments) };
 
     /// <summary>Flushes the whole log, and waits for it.</summary>
     /// <exception cref="LogStorageException">The flush failed, and the log is offline now.</exception>
@@ -219,7 +230,8 @@ internal sealed partial class PartitionLog : IDisposable
             if (i == segments.Count - 1) break;
             foreach (var index in segment.IndexFiles) flush.Add(index.Shared);
         }
-        _namesAreUnflushed = _hasRolledSinceFlush = false;
+        (_namesAreUnflushed, _rollsSinceFlush) = (false, 0);
+        _writeBack.Clear();
         return flush;
     }
 
@@ -232,6 +244,7 @@ internal sealed partial class PartitionLog : IDisposable
             Log.Offline(_logger, failure, Directory);
             return;
         }
+        if (flush.Step is not null) return;
         _lastFlushMs = nowMs;
         // After a truncation meanwhile, the offsets may belong to other records.
         var flushed = Offset.Min(flush.UpTo, LogEndOffset);

@@ -6,7 +6,7 @@ using ActorBroker.Protocol;
 namespace ActorBroker.Journal;
 
 /// <summary>The files of one log that are to be flushed. They need not be open meanwhile, and files of deleted segments are
-/// skipped.</summary>
+/// skipped. A step of write-back is a flush without such files, which confirms no records.</summary>
 internal sealed class PendingFlush
 {
     private readonly ILogFileSystem _files;
@@ -20,7 +20,7 @@ internal sealed class PendingFlush
         UpTo = upTo;
     }
 
-    /// <summary>The log's end at <see cref="PartitionLog.BeginFlush"/>.</summary>
+    /// <summary>The log's end at <see cref="PartitionLog.BeginFlush"/>, or zero for a step of write-back.</summary>
     public Offset UpTo { get; }
 
     public bool IsDone { get; private set; }
@@ -31,6 +31,8 @@ internal sealed class PendingFlush
     internal LeaderEpochCache? Epochs { get; init; }
 
     internal bool FlushesNames { get; init; }
+
+    internal WriteBackStep? Step { get; init; }
 
     /// <summary>How often the log was truncated before.</summary>
     internal int Truncations { get; init; }
@@ -67,7 +69,7 @@ internal sealed class PendingFlush
     {
         try
         {
-            foreach (var file in _written) Do(file, static opened => opened.StartFlush());
+            foreach (var file in _written) Do(file, static (_, opened) => opened.StartFlush());
         }
         catch (Exception) // An exception of any type must not keep the other logs of the group from being flushed.
         {
@@ -77,13 +79,20 @@ internal sealed class PendingFlush
 
     private void FlushAll()
     {
-        foreach (var file in _written) Do(file, static opened => opened.Flush());
+        if (Step is { } step) WriteInPieces(step);
+        foreach (var file in _written) Do(file, static (shared, _) => shared.Sync(static opened => opened.Flush()));
         Epochs?.Flush();
         if (FlushesNames) _files.FlushDirectory(_directory);
         IsDone = true;
     }
 
-    private static void Do(SharedFile file, Action<ILogFile> action)
+    private static void WriteInPieces(WriteBackStep step) => Do(step.File, (shared, _) => shared.Sync(opened =>
+    {
+        for (var at = step.From; at < step.To; at += WriteBack.PieceBytes)
+            opened.WriteBack(at, Math.Min(WriteBack.PieceBytes, step.To - at));
+    }));
+
+    private static void Do(SharedFile file, Action<SharedFile, ILogFile> action)
     {
         if (file.IsDeleted) return;
         ILogFile opened;
@@ -97,7 +106,7 @@ internal sealed class PendingFlush
         }
         try
         {
-            action(opened);
+            action(file, opened);
         }
         finally
         {

@@ -9,6 +9,7 @@ internal enum FileCallKind
     Write,
     Truncate,
     Flush,
+    WriteBack,
 }
 
 /// <param name="Position">Of a truncation: the new length.</param>
@@ -299,6 +300,13 @@ internal sealed class FaultyFileSystem : ILogFileSystem
         {
             disk.BeforeStartFlush?.Invoke(path);
             file.StartFlush();
+        }
+
+        public void WriteBack(long position, long count)
+        {
+            disk.ThrowFault(path);
+            disk.Watch?.Invoke(new(FileCallKind.WriteBack, path, position, count));
+            file.WriteBack(position, count);
         }
 
         public void Flush()

@@ -11,6 +11,7 @@ internal interface ILogFile : IDisposable
     long LengthBytes { get; }
 
     /// <returns>How many bytes were read. The buffer is not full only at the file's end.</returns>
+    /// <exception cref="WouldWaitException">The bytes are not in the page cache, and <see cref="DiskWaits"/> are refused.</exception>
     int Read(Span<byte> buffer, long position);
 
     /// <exception cref="IOException">Part of the bytes may be written.</exception>
@@ -25,6 +26,13 @@ internal interface ILogFile : IDisposable
 
     /// <summary>Announces that <see cref="Flush"/> follows soon, so that the disk can write several files together.</summary>
     void StartFlush();
+
+    /// <summary>Sends bytes from the page cache to the disk, and waits for it. They survive a power cut only after a flush.</summary>
+    /// <exception cref="IOException">The same as a failed <see cref="Flush"/>.</exception>
+    void WriteBack(long position, long count)
+    {
+        // A file in memory has no disk.
+    }
 
     /// <summary>Returns when all written bytes survive a power cut.</summary>
     /// <exception cref="IOException">Bytes written since the last flush may be stored or lost.</exception>

@@ -6,6 +6,8 @@ namespace ActorBroker.Journal.Files;
 /// handle.</summary>
 internal sealed class PhysicalFile(string path, SafeFileHandle handle) : ILogFile
 {
+    private bool _hasNoCachedReads;
+
     public SafeFileHandle Handle => handle;
 
     public long LengthBytes => RandomAccess.GetLength(handle);
@@ -15,7 +17,8 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : ILogFil
         var total = 0;
         while (total < buffer.Length)
         {
-            var read = RandomAccess.Read(handle, buffer[total..], position + total);
+            var read = DiskWaits.AreRefused ? ReadCached(buffer[total..], position + total) : 0;
+            if (read == 0) read = RandomAccess.Read(handle, buffer[total..], position + total);
             if (read == 0) break;
             total += read;
         }
@@ -31,9 +34,21 @@ internal sealed class PhysicalFile(string path, SafeFileHandle handle) : ILogFil
 
     public void StartFlush() => UnixCalls.StartWriteback(handle);
 
+    public void WriteBack(long position, long count) => UnixCalls.WriteBack(handle, path, position, count);
+
     public void Flush() => RandomAccess.FlushToDisk(handle);
 
     public void Dispose() => handle.Dispose();
 
     public override string ToString() => path;
+
+    /// <returns>The number of bytes, or 0 if only an ordinary read can tell.</returns>
+    private int ReadCached(Span<byte> buffer, long position)
+    {
+        if (_hasNoCachedReads) return 0;
+        var outcome = UnixCalls.ReadCached(handle, buffer, position, out var count);
+        if (outcome == CachedRead.Missing) throw new WouldWaitException();
+        if (outcome == CachedRead.Unsupported) _hasNoCachedReads = true;
+        return count;
+    }
 }

@@ -3,16 +3,29 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Journal.Files;
 
-/// <summary>System calls that .NET does not have: flush a folder, start to write a file back without waiting, check whether a
-/// byte is in the page cache, and read the limit of open files.</summary>
+/// <summary>System calls that .NET does not have: flush a folder, write a part of a file back, read only from the page cache, check what
+/// the page cache has, and read the limit of open files.</summary>
 internal static unsafe partial class UnixCalls
 {
     private const int ReadOnlyCloseOnExec = 0x80000;
     private const uint SyncFileRangeWrite = 2;
+    private const uint SyncFileRangeWriteAndWait = 7;
     private const int ReadWithoutWaiting = 8;
+    private const int MapReadable = 1;
+    private const int MapShared = 1;
+    private const int NotPermitted = 1;
     private const int WouldWait = 11;
+    private const int NoSuchCall = 38;
+    private const int NotSupported = 95;
+    private const int PagesAtOnce = 1024;
     private const int OpenFilesOfLinux = 7;
     private const int OpenFilesOfMacOS = 8;
+
+    /// <summary>Up to this size, a copy is the cheapest check of the page cache.</summary>
+    private const int SmallBytes = 32 << 10;
+
+    /// <summary>The calls with positions are declared for 64 bits.</summary>
+    private static bool IsLinux64 => OperatingSystem.IsLinux() && Environment.Is64BitProcess;
 
     /// <summary>Does nothing on Windows, where a flush of the file includes its name.</summary>
     public static void FlushDirectory(string path)
@@ -37,20 +50,57 @@ internal static unsafe partial class UnixCalls
         _ = SyncFileRange(file, 0, 0, SyncFileRangeWrite);
     }
 
-    /// <summary>Returns whether the byte is in the page cache, and also true if the system does not support the call.</summary>
-    public static bool IsInMemory(SafeFileHandle file, long position)
+    /// <summary>Returns when the disk has received the bytes. Does nothing if the system lacks the call.</summary>
+    /// <exception cref="IOException">The kernel reports a failed write only once, so the next flush may succeed nevertheless.</exception>
+    public static void WriteBack(SafeFileHandle file, string path, long position, long count)
     {
-        if (!OperatingSystem.IsLinux()) return true;
-        byte into;
-        var vector = new Vector { Base = &into, Length = 1 };
+        if (!IsLinux64 || SyncFileRange(file, position, count, SyncFileRangeWriteAndWait) == 0) return;
+        if (Marshal.GetLastPInvokeError() is not (NoSuchCall or NotSupported or NotPermitted)) throw Failed("sync_file_range", path);
+    }
+
+    /// <summary>Reads the bytes from the position on that are in the page cache.</summary>
+    /// <param name="count">The number of bytes. With 0, only an ordinary read can tell the file's end from an error.</param>
+    public static CachedRead ReadCached(SafeFileHandle file, Span<byte> buffer, long position, out int count)
+    {
+        count = 0;
+        if (!IsLinux64) return CachedRead.Unsupported;
         try
         {
-            return PReadV2(file, &vector, 1, position, ReadWithoutWaiting) >= 0 || Marshal.GetLastPInvokeError() != WouldWait;
+            fixed (byte* into = buffer)
+            {
+                var vector = new Vector { Base = into, Length = (nuint)buffer.Length };
+                var read = (int)PReadV2(file, &vector, 1, position, ReadWithoutWaiting);
+                count = Math.Max(read, 0);
+                if (read >= 0) return CachedRead.Done;
+                return Marshal.GetLastPInvokeError() == WouldWait ? CachedRead.Missing : CachedRead.Unsupported;
+            }
         }
         catch (EntryPointNotFoundException)
         {
-            return true; // The C library lacks the call.
+            return CachedRead.Unsupported; // The C library lacks the call.
         }
+    }
+
+    /// <summary>Returns whether all bytes are in the page cache, and also true if the system can't tell.</summary>
+    public static bool IsInMemory(SafeFileHandle file, long position, int count)
+    {
+        if (!IsLinux64) return true;
+        if (count <= SmallBytes)
+            return ReadCached(file, stackalloc byte[count], position, out var read) == CachedRead.Unsupported || read == count;
+        // Only mincore answers for each page without a copy. It needs a mapping, whose pages are never touched.
+        var pageBytes = Environment.SystemPageSize;
+        var length = (nint)(position % pageBytes) + count;
+        var start = Map(0, length, MapReadable, MapShared, file, position - (position % pageBytes));
+        if (start == -1) return true;
+        var isInMemory = true;
+        Span<byte> pages = stackalloc byte[PagesAtOnce];
+        for (nint done = 0; isInMemory && done < length; done += PagesAtOnce * pageBytes)
+        {
+            var part = (int)Math.Min(length - done, PagesAtOnce * pageBytes);
+            isInMemory = InCore(start + done, part, pages) != 0 || !pages[..((part + pageBytes - 1) / pageBytes)].Contains((byte)0);
+        }
+        _ = Unmap(start, length);
+        return isInMemory;
     }
 
     /// <summary>Returns the process's soft limit (<c>ulimit -n</c>), or <see cref="int.MaxValue"/> if there is none.</summary>
@@ -82,6 +132,15 @@ internal static unsafe partial class UnixCalls
     [LibraryImport("libc", EntryPoint = "preadv2", SetLastError = true)]
     private static partial nint PReadV2(SafeFileHandle file, Vector* vectors, int count, long offset, int flags);
 
+    [LibraryImport("libc", EntryPoint = "mmap")]
+    private static partial nint Map(nint address, nint length, int protection, int flags, SafeFileHandle file, long offset);
+
+    [LibraryImport("libc", EntryPoint = "munmap")]
+    private static partial int Unmap(nint address, nint length);
+
+    [LibraryImport("libc", EntryPoint = "mincore")]
+    private static partial int InCore(nint address, nint length, Span<byte> pages);
+
     [LibraryImport("libc", EntryPoint = "getrlimit")]
     private static partial int GetResourceLimit(int resource, out ResourceLimit limit);
 
@@ -98,4 +157,16 @@ internal static unsafe partial class UnixCalls
         public void* Base;
         public nuint Length;
     }
+}
+
+/// <summary>The outcome of <see cref="UnixCalls.ReadCached"/>.</summary>
+internal enum CachedRead
+{
+    Done,
+
+    /// <summary>The first byte is not in the page cache.</summary>
+    Missing,
+
+    /// <summary>The system or the file system has no such read, or the read has failed.</summary>
+    Unsupported,
 }

@@ -56,15 +56,16 @@ internal sealed class LogRange : IDisposable
     /// </summary>
     public Offset SegmentOffset { get; }
 
-    /// <summary>The first and the last byte are in the page cache, so reading probably does not wait for the disk.</summary>
-    public bool IsInMemory =>
-        IsEmpty || Handle is not { } handle
-            || (UnixCalls.IsInMemory(handle, Position) && UnixCalls.IsInMemory(handle, Position + LengthBytes - 1));
+    /// <summary>All bytes are in the page cache, so reading does not wait for the disk.</summary>
+    public bool IsInMemory => IsEmpty || Handle is not { } handle || UnixCalls.IsInMemory(handle, Position, LengthBytes);
 
-    /// <summary>Reads the whole range into the page cache. The caller's thread may have to wait for the disk.</summary>
+    /// <summary>Reads the range into the page cache, unless it is there.</summary>
     /// <exception cref="IOException">The disk can't be read.</exception>
+    /// <exception cref="WouldWaitException">The range is not there, and <see cref="DiskWaits"/> are refused.</exception>
     public void Load()
     {
+        if (IsInMemory) return;
+        DiskWaits.ThrowIfRefused();
         var scratch = ArrayPool<byte>.Shared.Rent(LoadBytes);
         try
         {

@@ -18,6 +18,8 @@ internal sealed class SharedFile : IDisposable
     private int _users = Closed;
     private bool _isDisposed;
     private bool _isRemoved;
+    private Lock? _syncing;
+    private IOException? _syncFailure;
 
     public SharedFile(ILogFileSystem files, string path, OpenFiles? openFiles = null)
     {
@@ -38,6 +40,8 @@ internal sealed class SharedFile : IDisposable
 
     public bool IsInUse => Volatile.Read(ref _users) > 0;
 
+    public bool IsOpen => Volatile.Read(ref _users) != Closed;
+
     /// <summary>Opens the file if it is closed. Each call needs one of <see cref="Release"/>.</summary>
     /// <exception cref="FileNotFoundException">The segment was deleted and its files were removed.</exception>
     public ILogFile Acquire()
@@ -45,6 +49,7 @@ internal sealed class SharedFile : IDisposable
         _usedLately = true;
         for (var users = Volatile.Read(ref _users); users != Closed; users = Volatile.Read(ref _users))
             if (Interlocked.CompareExchange(ref _users, users + 1, users) == users) return _file!;
+        DiskWaits.ThrowIfRefused();
         var file = Open();
         _openFiles.CloseSurplus();
         return file;
@@ -53,6 +58,25 @@ internal sealed class SharedFile : IDisposable
     public void Release()
     {
         if (Interlocked.Decrement(ref _users) == 0 && Volatile.Read(ref _isDisposed)) TryClose();
+    }
+
+    /// <summary>Runs a flush or a write-back of the acquired file. The kernel reports a failed write to only one such call. So the calls
+    /// take turns, and all calls after a failure fail too: otherwise a flush could confirm bytes that are lost.</summary>
+    public void Sync(Action<ILogFile> sync)
+    {
+        lock (LazyInitializer.EnsureInitialized(ref _syncing, static () => new Lock()))
+        {
+            if (_syncFailure is { } earlier) throw new IOException(earlier.Message, earlier.HResult);
+            try
+            {
+                sync(_file!);
+            }
+            catch (IOException e)
+            {
+                _syncFailure = e;
+                throw;
+            }
+        }
     }
 
     /// <summary>Closes the file if it was not used since the last call.</summary>

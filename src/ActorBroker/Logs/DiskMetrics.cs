@@ -17,7 +17,7 @@ internal static class DiskMetrics
         AddSpace("actorbroker_disk_free_bytes", "Free space on the disk with this data directory", space => space.UsableBytes);
         DurationCounts.AddTo(
             meter, "actorbroker_flush_seconds", "Flushes",
-            () => disks.All.Select(each => (Directory(each.Directory), each.Queue.Flushes.Durations)));
+            () => disks.All.Select(each => (Directory(each.Directory), each.Queue.FlushDurations)));
         meter.CreateObservableGauge(
             "kafka_log_logmanager_offlinelogdirectorycount", () => directories.FailedCount,
             description: "Data directories that have failed");

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorBroker.Metrics;
 using Akka.Dispatch;
 
 namespace ActorBroker.Replicas;
@@ -23,6 +24,9 @@ internal sealed class DiskQueues(MessageDispatcher dispatcher, int threadsPerDir
 /// <summary>The work that waits for one data directory.</summary>
 internal sealed class DiskQueue
 {
+    /// <summary>The threads of <see cref="Flushes"/> and <see cref="BulkFlushes"/>, which are not part of the queue's limit.</summary>
+    public const int FlushThreads = 2;
+
     private readonly MessageDispatcher _dispatcher;
     private readonly int _maxThreads;
     private readonly Lock _gate = new();
@@ -33,10 +37,17 @@ internal sealed class DiskQueue
     public DiskQueue(MessageDispatcher dispatcher, int maxThreads, TimeProvider time)
     {
         (_dispatcher, _maxThreads, _run) = (dispatcher, maxThreads, Run);
-        Flushes = new FlushGroup(this, time);
+        Flushes = new FlushGroup(dispatcher, FlushDurations, time);
+        BulkFlushes = new FlushGroup(dispatcher, FlushDurations, time);
     }
 
+    /// <summary>The flushes of topics that ask for them. Producers may wait for these.</summary>
     public FlushGroup Flushes { get; }
+
+    /// <summary>The write-back of all other topics, and the flushes of their closed segments, which may take seconds.</summary>
+    public FlushGroup BulkFlushes { get; }
+
+    public DurationCounts FlushDurations { get; } = new();
 
     public int WaitingCount
     {

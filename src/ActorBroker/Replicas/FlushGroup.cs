@@ -3,25 +3,25 @@ using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Metrics;
 using Akka.Actor;
+using Akka.Dispatch;
 
 namespace ActorBroker.Replicas;
 
 /// <summary>
-/// Group commit: flushes that replicas request while another flush runs go to the disk together.
+/// Group commit: flushes that replicas request while another flush runs go to the disk together. A group has its own thread, so a
+/// flush never waits behind reads or maintenance.
 /// </summary>
-internal sealed class FlushGroup(DiskQueue disk, TimeProvider time)
+/// <param name="durations">Counts the durations of the flushes. A group counts as one flush, and write-back as none.</param>
+internal sealed class FlushGroup(MessageDispatcher dispatcher, DurationCounts durations, TimeProvider time)
 {
     private readonly ConcurrentQueue<(PendingFlush Flush, IActorRef Replica)> _waiting = new();
     private int _running;
-
-    /// <summary>The durations of the flushes. A group counts as one flush.</summary>
-    public DurationCounts Durations { get; } = new();
 
     /// <summary>Flushes, then sends <see cref="Flushed"/> to the replica.</summary>
     public void Submit(PendingFlush flush, IActorRef replica)
     {
         _waiting.Enqueue((flush, replica));
-        if (Interlocked.Exchange(ref _running, 1) == 0) disk.Schedule(Run);
+        if (Interlocked.Exchange(ref _running, 1) == 0) dispatcher.Schedule(Run);
     }
 
     private void Run()
@@ -56,7 +56,7 @@ internal sealed class FlushGroup(DiskQueue disk, TimeProvider time)
         {
             // PendingFlush.Failure has the error, and the replica takes its log offline.
         }
-        Durations.Add(time.GetElapsedTime(started));
+        if (flushes.Exists(static flush => flush.Step is null)) durations.Add(time.GetElapsedTime(started));
         for (var i = 0; i < flushes.Count; i++) replicas[i].Tell(new Flushed(flushes[i]), ActorRefs.NoSender);
     }
 

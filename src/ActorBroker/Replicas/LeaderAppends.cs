@@ -123,9 +123,10 @@ internal sealed class LeaderAppends
     }
 
     /// <summary>Writes what is staged.</summary>
-    public void Write()
+    /// <param name="isUrgent">See <see cref="ReplicaDisk.Write"/>.</param>
+    public void Write(bool isUrgent = false)
     {
-        if (_staged.Count > 0) _disk.Write(_written); // An earlier write may have included all appends.
+        if (_staged.Count > 0) _disk.Write(_written, isUrgent); // An earlier write may have included all appends.
     }
 
     public void WriteIfFull()

@@ -112,6 +112,9 @@ internal abstract class ReadRequest
     /// <summary>The message that asks the replica to stop reporting. It has no effect if the reader no longer waits.</summary>
     public EndFetchDelay EndDelay => new(this);
 
+    /// <summary>True if a thread of the disk has read the records into the page cache, and has sent this request again.</summary>
+    internal bool IsLoaded { get; set; }
+
     /// <summary>The replica's ticket while this request waits.</summary>
     internal Ticket Ticket { get; set; }
 
@@ -137,7 +140,7 @@ internal abstract class ReadRequest
         Range = null;
     }
 
-    /// <summary>Runs on a thread of the replica or of a disk, so it must neither block nor start other work.</summary>
+    /// <summary>Runs on a thread of the replica, so it must neither block nor start other work.</summary>
     protected abstract void Answered();
 
     /// <summary>Reports that this many more bytes can be read. <see cref="long.MaxValue"/> means that the reader must read again, because

@@ -359,7 +359,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (!_disk!.Flushed(flush)) return;
         _leaderAppends?.Flushed(flush.UpTo);
         _followerAppends?.Flushed(flush.UpTo);
-        _disk.FlushIfDue(); // Another segment may have been closed during the flush.
+        if (_stop is null) _disk.FlushIfDue(); // The log may have grown meanwhile. A replica that stops flushes it or deletes it.
     }
 
     private void Maintain()
@@ -443,7 +443,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     /// deferred.</summary>
     private bool WritesInBackground(object message)
     {
-        _leaderAppends?.Write();
+        _leaderAppends?.Write(isUrgent: true);
         if (_disk is not { IsBusy: true }) return false;
         _deferred.Enqueue((message, _asker));
         return true;

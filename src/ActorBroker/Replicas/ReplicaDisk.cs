@@ -157,13 +157,15 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
         done.Completed(done.Failure);
     }
 
-    /// <summary>Writes the staged batches: at once, or in the background if that starts a new segment.</summary>
+    /// <summary>Writes the staged batches: at once, or in the background if that starts a new segment or may wait for the disk.</summary>
     /// <param name="written">Runs in the actor. After a failure the log may have the first batches.</param>
-    public void Write(Action<Exception?> written)
+    /// <param name="isUrgent">True if other work needs the log next. Behind a steady producer that work would never get its turn, so only
+    /// a new segment is left to the background.</param>
+    public void Write(Action<Exception?> written, bool isUrgent = false)
     {
-        if (PartitionLog!.WritingRolls)
+        if (PartitionLog!.WritingRolls || (PartitionLog.WritingMayWait && !isUrgent && !_holdsFlushes))
         {
-            WriteToNewSegment(PartitionLog, written);
+            WriteInBackground(PartitionLog, written);
             return;
         }
         LogStorageException? failure = null;
@@ -176,16 +178,20 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
             failure = e;
         }
         Written(failure, written);
+        if (PartitionLog.IsWriteBackDue) FlushIfDue();
     }
 
     /// <summary>Starts a flush, unless one runs. The replica's actor passes the result to <see cref="Flushed"/>.</summary>
-    public void Flush()
+    /// <param name="isWriteBack">True for a step of write-back instead of a flush.</param>
+    public void Flush(bool isWriteBack = false)
     {
-        _isFlushHeld |= _holdsFlushes;
+        _isFlushHeld |= _holdsFlushes && !isWriteBack;
         if (_isFlushing || _holdsFlushes) return;
         try
         {
-            _queue.Flushes.Submit(PartitionLog!.BeginFlush(), replica.Actor);
+            var log = PartitionLog!;
+            var group = log.Config.HasFlushRule ? _queue.Flushes : _queue.BulkFlushes;
+            group.Submit(isWriteBack ? log.BeginWriteBack() : log.BeginFlush(), replica.Actor);
             _isFlushing = true;
         }
         catch (LogStorageException e)
@@ -195,10 +201,12 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     }
 
     /// <summary>Flushes if <c>flush.messages</c> or <c>flush.ms</c> asks for it, or if a segment was closed: recovery after a
-    /// crash does not read flushed segments.</summary>
+    /// crash does not read flushed segments. Write-back comes first, and leaves little to that flush.</summary>
     public void FlushIfDue()
     {
-        if (IsIdle && !PartitionLog!.IsOffline && PartitionLog.IsFlushDue(environment.NowMs)) Flush();
+        if (!IsIdle || PartitionLog!.IsOffline) return;
+        if (PartitionLog.IsWriteBackDue) Flush(isWriteBack: true);
+        else if (PartitionLog.IsFlushDue(environment.NowMs)) Flush();
     }
 
     /// <returns>Whether the flush succeeded.</returns>
@@ -266,8 +274,8 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
         _released!();
     }
 
-    private void WriteToNewSegment(PartitionLog log, Action<Exception?> written) =>
-        Run("writing to a new segment", () => WriteStaged(log), failure =>
+    private void WriteInBackground(PartitionLog log, Action<Exception?> written) =>
+        Run("writing", () => WriteStaged(log), failure =>
         {
             Written(failure, written);
             FlushIfDue();

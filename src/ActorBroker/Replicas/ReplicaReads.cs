@@ -39,10 +39,9 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
             error = ErrorCode.NotLeaderOrFollower;
         // Divergence takes precedence over an offset out of range, because the log of a diverging follower may be longer than this log.
         if (error is ErrorCode.None or ErrorCode.OffsetOutOfRange && Diverges(read)) error = ErrorCode.None;
-        else if (error == ErrorCode.None) error = Find(state, read, upTo);
+        else if (error == ErrorCode.None && !TryFind(state, read, upTo, out error)) return;
         if (read.Watches && error == ErrorCode.None) Delay(state, read, upTo);
-        if (read.Range is { IsInMemory: false }) LoadAndAnswer(state, read, upTo);
-        else read.Answer(error, state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart, upTo);
+        read.Answer(error, state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart, upTo);
     }
 
     /// <summary>Lets the fetch wait for more records.</summary>
@@ -157,16 +156,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (read.From >= upTo) return NothingFor(read);
         try
         {
-            if (read.SkipsDamage)
-            {
-                read.From = PartitionLog.AfterDamage(read.From);
-                if (read.From >= upTo) return NothingFor(read);
-            }
-            IReadOnlyList<AbortedTransaction> aborted = [];
-            var isFound = read.OnlyCommitted
-                ? PartitionLog.TryReadCommitted(read.From, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted)
-                : PartitionLog.TryRead(read.From, upTo, read.MaxBytes, read.MinOneBatch, out range);
-            if (!isFound) return ErrorCode.OffsetOutOfRange;
+            if (Search(PartitionLog, read, upTo) is not var (from, range, aborted)) return ErrorCode.OffsetOutOfRange;
+            read.From = from;
             // A coordinator's replay ignores the limit of file handles, because it treats an empty answer as the log's end.
             if (!read.ToLogEnd && range.Handle is { } file && !environment.Handles.AllowsFetch(file))
             {
@@ -196,28 +187,60 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         return ErrorCode.None;
     }
 
-    /// <summary>Loads records that have left the page cache on a thread that may wait for the disk, so that the thread that sends them does
-    /// not wait.</summary>
-    private void LoadAndAnswer(ReplicaState state, ReadRequest read, Offset upTo)
+    /// <returns>False if the records or their indexes are not in the page cache. The replica then receives the request again.</returns>
+    private bool TryFind(ReplicaState state, ReadRequest read, Offset upTo, out ErrorCode error)
     {
-        var range = read.Range!;
-        var (highWatermark, lastStable, logStart) =
-            (state.HighWatermark, PartitionLog.LastStableOffset(state.HighWatermark), state.LogStart);
-        disk.Read(() =>
+        try
         {
-            var error = ErrorCode.None;
-            try
-            {
-                range.Load();
-            }
-            catch (Exception e) // The reader needs an answer after any exception.
-            {
-                Log.ReadFailed(environment.Log, e, replica.Partition, read.From);
-                replica.Actor.Tell(new Replica.StorageFailed(e), ActorRefs.NoSender);
-                read.Release();
-                error = ErrorCode.KafkaStorageError;
-            }
-            read.Answer(error, highWatermark, lastStable, logStart, upTo);
-        });
+            // The second attempt may wait, so that a request ends even if memory is short or the disk fails.
+            using (DiskWaits.Refuse(!read.IsLoaded)) error = Find(state, read, upTo);
+            return true;
+        }
+        catch (WouldWaitException)
+        {
+            LoadAndRepeat(PartitionLog, read, read.OnlyCommitted ? PartitionLog.LastStableOffset(upTo) : upTo);
+            error = ErrorCode.None;
+            return false;
+        }
+    }
+
+    /// <summary>Searches on a thread that may wait for the disk, only to fill the page cache. That thread must not answer, because the
+    /// replica may lose its role and truncate its log meanwhile.</summary>
+    private void LoadAndRepeat(PartitionLog log, ReadRequest read, Offset upTo) => disk.Read(() =>
+    {
+        try
+        {
+            if (!log.IsClosed) Search(log, read, upTo)?.Range.Dispose();
+        }
+        catch (Exception) // The reader needs an answer after any exception.
+        {
+            // The second attempt reports the failure, unless a change of the log has caused it.
+        }
+        read.IsLoaded = true;
+        replica.Actor.Tell(read, ActorRefs.NoSender);
+    });
+
+    /// <summary>Finds the records, and makes sure that the page cache has them, so that the thread that sends them does not wait.</summary>
+    /// <returns>Null if the offset is out of range.</returns>
+    private static (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Search(
+        PartitionLog log, ReadRequest read, Offset upTo)
+    {
+        var from = read.SkipsDamage ? log.AfterDamage(read.From) : read.From;
+        IReadOnlyList<AbortedTransaction> aborted = [];
+        if (from >= upTo) return (from, LogRange.Empty(from), aborted);
+        var isFound = read.OnlyCommitted
+            ? log.TryReadCommitted(from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted)
+            : log.TryRead(from, upTo, read.MaxBytes, read.MinOneBatch, out range);
+        if (!isFound) return null;
+        try
+        {
+            range.Load();
+            return (from, range, aborted);
+        }
+        catch
+        {
+            range.Dispose();
+            throw;
+        }
     }
 }

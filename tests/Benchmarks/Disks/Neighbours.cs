@@ -8,7 +8,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ActorBroker.Tests.Benchmarks.Disks;
 
-/// <summary>The latency of a quiet topic while other clients keep the disk busy. It needs Linux, and a temporary folder on a disk.</summary>
+/// <summary>The latency of a quiet topic while other clients keep the disk busy. It needs Linux and a real disk.</summary>
 internal static partial class Neighbours
 {
     private const int BatchBytes = 500_000;

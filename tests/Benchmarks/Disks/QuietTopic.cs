@@ -13,7 +13,8 @@ internal static class QuietTopic
     private const int MaxRecords = 600_000;
 
     /// <summary>Creates the topic, and measures the time from producer to consumer for as long as the neighbour runs.</summary>
-    public static async Task<Percentiles> BesideAsync(int port, string topic, Func<Task> neighbour, params CreateTopicsRequest.Config[] configs)
+    public static async Task<Percentiles> BesideAsync(
+        int port, string topic, Func<Task> neighbour, params CreateTopicsRequest.Config[] configs)
     {
         using var producer = new FrameSocket(port);
         using var consumer = new FrameSocket(port);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Configs;
+using ActorBroker.Replicas;
 
 namespace ActorBroker.Hosting.Options;
 
@@ -31,7 +32,8 @@ internal sealed record LogOptions(ImmutableArray<string> Directories, BrokerSett
         Math.Max(MinDiskThreads / Directories.Length, BrokerConfigs.NumRecoveryThreadsPerDataDir.Of(Settings));
 
     /// <summary>The number of threads for all data directories and for partitions without a directory, plus one for actors.</summary>
-    internal int DiskThreads => ((Directories.Length > 1 ? Directories.Length + 1 : 1) * ThreadsPerDirectory) + 1;
+    internal int DiskThreads =>
+        ((Directories.Length > 1 ? Directories.Length + 1 : 1) * ThreadsPerDirectory) + (Directories.Length * DiskQueue.FlushThreads) + 1;
 
     internal static LogOptions From(BrokerSettings settings, Action<string, string> problem)
     {

@@ -12,6 +12,7 @@ namespace ActorBroker.Tests.Unit.Journal.Segments;
 /// <summary>Ranges that are in the page cache or not.</summary>
 public sealed partial class ColdRangeTests : IDisposable
 {
+    private const int NoReadAhead = 1;
     private const int DontNeed = 4;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("journal-").FullName;
@@ -55,6 +56,41 @@ public sealed partial class ColdRangeTests : IDisposable
         Assert.True(range.IsInMemory);
         Assert.Equal(before, range.ToArray());
     }
+
+    /// <summary>The search for a range reads the headers at both its ends, so these pages say nothing of the others.</summary>
+    [Fact]
+    public void A_range_whose_ends_alone_are_in_the_page_cache_is_not_loaded_by_a_thread_that_must_not_wait()
+    {
+        using var range = Read();
+        if (!TryEvict(range)) return;
+        _ = Advise(range.Handle!, 0, 0, NoReadAhead);
+        range.Read(new byte[1]);
+        range.Read(new byte[1], range.LengthBytes - 1);
+        Assert.False(range.IsInMemory);
+        using (DiskWaits.Refuse()) Assert.Throws<WouldWaitException>(range.Load);
+        range.Load();
+        using (DiskWaits.Refuse()) range.Load();
+    }
+
+    [Fact]
+    public void A_thread_that_must_not_wait_reads_what_the_page_cache_has()
+    {
+        using var range = Read();
+        var expected = range.ToArray();
+        using (DiskWaits.Refuse()) Assert.Equal(expected, range.ToArray());
+    }
+
+    [Fact]
+    public void A_thread_that_must_not_wait_opens_no_file()
+    {
+        Assert.True(_log.Segments.Active.LogFile.TryClose());
+        using (DiskWaits.Refuse()) Assert.Throws<WouldWaitException>(() => Read());
+        Read().Dispose();
+    }
+
+    /// <returns>False if the system or the file system keeps the pages.</returns>
+    private static bool TryEvict(LogRange range) =>
+        OperatingSystem.IsLinux() && Advise(range.Handle!, 0, 0, DontNeed) == 0 && !range.IsInMemory;
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
