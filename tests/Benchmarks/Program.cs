@@ -6,6 +6,7 @@ using ActorBroker.Tests.Benchmarks.Groups;
 using ActorBroker.Tests.Benchmarks.Harness;
 using ActorBroker.Tests.Benchmarks.Local;
 using ActorBroker.Tests.Benchmarks.Persistence;
+using ActorBroker.Tests.Benchmarks.Scaling;
 using ActorBroker.Tests.Benchmarks.Sockets;
 using ActorBroker.Tests.Benchmarks.Web;
 
@@ -16,6 +17,8 @@ using ActorBroker.Tests.Benchmarks.Web;
 // dotnet run -c Release --project tests/Benchmarks -- delayed [RECORDS]
 // dotnet run -c Release --project tests/Benchmarks -- persistence [EVENTS]
 // dotnet run -c Release --project tests/Benchmarks -- neighbours [EXECUTABLE]
+// dotnet run -c Release --project tests/Benchmarks -- scaling [--up-to N] [SWEEP...]
+// ACTORBROKER_SERVER names another executable of the broker.
 if (args is ["bare", var mode, var folder])
 {
     BareServer.Run(mode, folder);
@@ -58,6 +61,13 @@ if (args is ["delayed", .. var delayed])
 {
     await DelayedRecords.RunAsync(Console.Out, delayed is [var records] ? int.Parse(records) : 1_000_000);
     return 0;
+}
+
+if (args is ["scaling", .. var sweeps])
+{
+    return await (sweeps is ["--up-to", var largest, .. var chosen]
+        ? Sweep.RunAsync(Console.Out, chosen, int.Parse(largest))
+        : Sweep.RunAsync(Console.Out, sweeps, int.MaxValue));
 }
 
 var rounds = args is ["--rounds", var number, ..] ? int.Parse(number) : 5;

@@ -49,6 +49,15 @@ internal sealed class LocalCluster : IAsyncDisposable
         return process.TotalProcessorTime.TotalSeconds;
     }
 
+    public double ResidentMegabytes(int id)
+    {
+        using var process = ProcessOf(id);
+        return process.WorkingSet64 / 1e6;
+    }
+
+    public string[] SegmentsOf(int id, string topic, int partition) =>
+        Directory.GetFiles(Path.Combine(Home(id), "data", $"{topic}-{partition}"), "*.log");
+
     /// <summary>kill -9.</summary>
     /// <returns>The time of the kill.</returns>
     public long Kill(int id)

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace ActorBroker.Tests.Benchmarks.Sockets;
 
-/// <summary>Sends one frame again and again, with a limited number of requests in flight.</summary>
+/// <summary>Sends the same frames again and again, with a limited number of requests in flight.</summary>
 internal static class PipelinedLoad
 {
     /// <summary>Sends on several connections. Returns the seconds from the first request to the last response.</summary>
@@ -16,15 +16,20 @@ internal static class PipelinedLoad
         RunAsync([.. frames.Select(frame => (port, frame))], framesEach, window, check);
 
     /// <summary>Like the other overload, with several servers.</summary>
+    public static Task<double> RunAsync(
+        (int Port, byte[] Frame)[] connections, int framesEach, int window, Action<ReadOnlyMemory<byte>> check) =>
+        RunAsync([.. connections.Select(connection => (connection.Port, new[] { connection.Frame }))], framesEach, window, check);
+
+    /// <summary>Like the other overloads. Each connection sends its frames in turn.</summary>
     public static async Task<double> RunAsync(
-        (int Port, byte[] Frame)[] connections, int framesEach, int window, Action<ReadOnlyMemory<byte>> check)
+        (int Port, byte[][] Frames)[] connections, int framesEach, int window, Action<ReadOnlyMemory<byte>> check)
     {
         var sockets = connections.Select(connection => new FrameSocket(connection.Port)).ToArray();
         try
         {
             var started = Stopwatch.GetTimestamp();
             await Task.WhenAll(connections.Select(
-                (connection, n) => OnThread(() => Send(sockets[n], connection.Frame, framesEach, window, check))));
+                (connection, n) => OnThread(() => Send(sockets[n], connection.Frames, framesEach, window, check))));
             return Stopwatch.GetElapsedTime(started).TotalSeconds;
         }
         finally
@@ -33,14 +38,14 @@ internal static class PipelinedLoad
         }
     }
 
-    private static void Send(FrameSocket socket, byte[] frame, int count, int window, Action<ReadOnlyMemory<byte>> check)
+    private static void Send(FrameSocket socket, byte[][] frames, int count, int window, Action<ReadOnlyMemory<byte>> check)
     {
         var sent = 0;
         for (var answered = 0; answered < count; answered++)
         {
             while (sent < count && sent - answered < window)
             {
-                socket.Send(frame);
+                socket.Send(frames[sent % frames.Length]);
                 sent++;
             }
 

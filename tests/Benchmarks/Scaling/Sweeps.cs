@@ -1,0 +1,202 @@
+using System.Diagnostics;
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Producing;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Benchmarks.Sockets;
+
+namespace ActorBroker.Tests.Benchmarks.Scaling;
+
+/// <summary>Each method varies one thing, and reports the cost of a record for each value.</summary>
+/// <param name="largest">Larger values are left out.</param>
+/// <param name="report">Gets the series, the value and the cost.</param>
+internal sealed class Sweeps(Testbed brokers, int largest, Action<string, int, Cost> report)
+{
+    private const int BatchRecords = 100;
+    private const int Requests = 12_000;
+
+    private IEnumerable<int> Decades => UpTo(1, 10, 100, 1000, 10_000);
+
+    private int Count => brokers.Cluster.Ids.Length;
+
+    public async Task PartitionsAsync()
+    {
+        Led[] all = [];
+        foreach (var count in Decades)
+        {
+            all = await GrowAsync(all, count);
+            var trickle = new Trickle(all, all[..1]);
+            if (count == 1) await WarmUpAsync(trickle);
+            report("one is busy", count, await trickle.RunAsync(brokers));
+            report("all are busy in turn", count, await (trickle with { Busy = all }).RunAsync(brokers));
+            if (Count == 1) report("one is busy; no fetch session", count, await (trickle with { HasSession = false }).RunAsync(brokers));
+        }
+    }
+
+    public async Task SpreadAsync()
+    {
+        Led[] all = [];
+        await WarmUpAsync();
+        foreach (var count in Decades)
+            report("all are busy in turn", count, await brokers.FloodAsync(all = await GrowAsync(all, count), BatchRecords, Requests));
+    }
+
+    public async Task TopicsAsync()
+    {
+        await WarmUpAsync();
+        foreach (var topics in UpTo(1, 100, 1000))
+        {
+            report("one partition each", topics, await brokers.FloodAsync(await brokers.CreateAsync(topics, 1), BatchRecords, Requests));
+            var partitions = await brokers.CreateAsync(topics, 1000 / topics);
+            report("1000 partitions together", topics, await brokers.FloodAsync(partitions, BatchRecords, Requests));
+        }
+    }
+
+    public async Task BatchesAsync()
+    {
+        await WarmUpAsync();
+        foreach (var (records, requests) in new[] { (1, 48_000), (10, 48_000), (100, Requests), (1000, 1500), (5000, 300) })
+            if (records <= largest)
+                report("6 partitions", records, await brokers.FloodAsync(await brokers.CreateAsync(1, 6), records, requests));
+    }
+
+    public async Task ConnectionsAsync()
+    {
+        var partition = await brokers.CreateAsync(1, 1);
+        var (trickle, sockets) = (new Trickle(partition, partition), new List<FrameSocket>());
+        await WarmUpAsync(trickle);
+        foreach (var count in Decades)
+        {
+            while (sockets.Count < count)
+            {
+                // Waiting for an answer keeps the listener's backlog from overflowing.
+                sockets.Add(new(partition[0].Port));
+                KafkaFrames.Ask(sockets[^1], new ApiVersionsRequest("", ""), version: 0);
+            }
+            report("one is busy", count, await (trickle with { Producers = [sockets[0]] }).RunAsync(brokers));
+            report("all are busy in turn", count, await (trickle with { Producers = [.. sockets] }).RunAsync(brokers));
+        }
+        foreach (var socket in sockets) socket.Dispose();
+    }
+
+    public async Task ReadsAsync()
+    {
+        var partition = await brokers.CreateAsync(1, 1);
+        await brokers.FloodAsync(partition, BatchRecords, Requests);
+        Read(partition[0], 16);
+        foreach (var kilobytes in UpTo(16, 100, 1000))
+        {
+            // GNU dd writes a file to the disk, and then removes it from the page cache.
+            foreach (var segment in brokers.Cluster.SegmentsOf(1, partition[0].Topic, 0))
+            {
+                using var dd = Process.Start("dd", [$"of={segment}", "oflag=nocache", "conv=notrunc,fdatasync", "count=0", "status=none"]);
+                await dd.WaitForExitAsync();
+                if (dd.ExitCode != 0) throw new InvalidOperationException($"dd has not removed {segment} from the page cache");
+            }
+            report("from the disk", kilobytes, Read(partition[0], kilobytes));
+            report("from the page cache", kilobytes, Read(partition[0], kilobytes));
+        }
+    }
+
+    public async Task LeadersAsync()
+    {
+        await WarmUpAsync();
+        foreach (var (series, replicas) in new[] { ("one replica", 1), ("three replicas", 3) })
+            foreach (var leaders in UpTo(1, 2, 3))
+                report(series, leaders, await brokers.FloodAsync(
+                    await brokers.CreateAsync(1, 6, replicas, leaders), BatchRecords, Requests / 2));
+    }
+
+    public async Task OrderAsync()
+    {
+        ThreadPool.SetMinThreads(40, 1); // Each handler blocks a thread.
+        var (one, many) = (await brokers.CreateAsync(1, 1), await brokers.CreateAsync(1, 16));
+        await brokers.SendAsync(new[] { one, many }.SelectMany(topic => Enumerable.Range(0, 160_000).Select(
+            n => new ProducerRecord(topic[0].Topic, BitConverter.GetBytes(n % 1000), new byte[100], n % topic.Length))));
+        foreach (var count in UpTo(1, 2, 4, 8, 16))
+        {
+            report("1 partition in order", count, await ProcessAsync([one], count, ProcessingOrder.Partition));
+            report("1 partition; each key in order", count, await ProcessAsync([one], count, ProcessingOrder.Key));
+            report("16 partitions; one consumer", count, await ProcessAsync([many], count, ProcessingOrder.Partition));
+            report("16 partitions; a consumer for each handler", count,
+                await ProcessAsync([.. many.Chunk(many.Length / count)], 1, ProcessingOrder.Partition));
+        }
+    }
+
+    private IEnumerable<int> UpTo(params int[] values) => values.Where(value => value <= largest);
+
+    /// <summary>Adds topics of at most 1,000 partitions with a replica on each broker.</summary>
+    private async Task<Led[]> GrowAsync(Led[] partitions, int count)
+    {
+        while (partitions.Length < count)
+            partitions = [.. partitions, .. await brokers.CreateAsync(1, Math.Min(count - partitions.Length, 1000), Count, Count)];
+        return partitions;
+    }
+
+    /// <summary>A new process is slow until the runtime has optimized its code.</summary>
+    private Task<Cost> WarmUpAsync(Trickle trickle) =>
+        (trickle with { Pace = TimeSpan.Zero, Duration = TimeSpan.FromSeconds(2 + (4 * Count)) }).RunAsync(brokers);
+
+    private async Task WarmUpAsync()
+    {
+        var (partitions, started) = (await brokers.CreateAsync(1, 6, Count, Count), Stopwatch.GetTimestamp());
+        while (Stopwatch.GetElapsedTime(started).TotalSeconds < 2 + (3 * Count)) await brokers.FloodAsync(partitions, 1, Requests);
+    }
+
+    /// <summary>Reads a partition from its start to its end, with one request at a time.</summary>
+    private Cost Read(Led partition, int kilobytes)
+    {
+        using var socket = new FrameSocket(partition.Port);
+        var (stop, next) = (brokers.Meter(), Offset.Zero);
+        while (true)
+        {
+            socket.Send(KafkaFrames.Fetch(partition.Topic, partition.Index, next, kilobytes << 10));
+            var (head, records) =
+                KafkaFrames.Answer<FetchRequest, FetchResponse>(socket.Receive(), KafkaFrames.FetchVersion).Responses[0].Partitions[0];
+            KafkaException.ThrowIfError(head.ErrorCode);
+            foreach (var batch in new RecordBatches(records.Span)) next = batch.Header.NextOffset;
+            if (next >= head.HighWatermark) return stop(next.Value);
+        }
+    }
+
+    /// <summary>Processes a backlog for a second. The handler waits for 1 ms, as for a database.</summary>
+    /// <param name="assignments">The partitions of each consumer.</param>
+    private async Task<Cost> ProcessAsync(Led[][] assignments, int concurrency, ProcessingOrder order)
+    {
+        using var end = new CancellationTokenSource();
+        var handled = 0L;
+        Task[] consumers = [.. assignments.Select(ConsumeAsync)];
+        await Task.Delay(TimeSpan.FromSeconds(0.3));
+        var (stop, before) = (brokers.Meter(), Volatile.Read(ref handled));
+        await Task.Delay(TimeSpan.FromSeconds(1));
+        var cost = stop(Volatile.Read(ref handled) - before);
+        await end.CancelAsync();
+        await Task.WhenAll(consumers);
+        return cost;
+
+        async Task ConsumeAsync(Led[] partitions)
+        {
+            await using var consumer = new Consumer<byte[]>(
+                new KafkaClient(brokers.Client.Options), new() { OffsetReset = OffsetReset.Earliest }, Serializers.Default<byte[]>());
+            await consumer.AssignAsync(partitions.Select(led => new TopicPartition(led.Topic, led.Index)));
+            try
+            {
+                await consumer.ProcessAsync(Handle, concurrency, order, end.Token);
+            }
+            catch (OperationCanceledException)
+            {
+                // The time is over.
+            }
+        }
+
+        // The timers of Task.Delay are too coarse for 1 ms.
+        Task Handle(Record<byte[]> record, CancellationToken cancellation)
+        {
+            Thread.Sleep(1);
+            Interlocked.Increment(ref handled);
+            return Task.CompletedTask;
+        }
+    }
+}
