@@ -3,6 +3,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Benchmarks.Harness;
 using ActorBroker.Tests.Benchmarks.Sockets;
 
 namespace ActorBroker.Tests.Benchmarks.Clients;
@@ -19,27 +20,43 @@ internal static class Exchanges
 
     private static readonly string[] Bound = ["a", "b", "c"];
 
-    public static async Task RunAsync(TextWriter output)
+    public static async Task RunAsync(TextWriter output, int rounds)
     {
         using var broker = ServerProcess.Broker("num.partitions=1");
         await using var client = await ActorBrokerClient.ConnectAsync($"kafka://127.0.0.1:{broker.Port}");
         foreach (var topic in (string[])["direct", .. Bound]) await PingAsync(client, topic, topic, 1);
-        await using (var producer = OurProducer.OverTcp(broker.Port)) await producer.SendAllAsync(new byte[100], Records);
+        await using var producer = OurProducer.OverTcp(broker.Port);
+        await producer.SendAllAsync(new byte[100], Records);
 
-        var (cpu, started) = (broker.CpuSeconds, Stopwatch.GetTimestamp());
-        await using (var admin = new KafkaClient(new([new("127.0.0.1", broker.Port)])))
-            await new ConfigAdmin(admin).AlterAsync(
-                ConfigResourceType.Topic, Exchange,
-                [new("exchange.type", ConfigOperation.Set, "fanout"),
-                    new("exchange.bindings", ConfigOperation.Set, string.Join(',', Bound))], CancellationToken.None);
-        await Task.WhenAll(Bound.Select(topic => ReadAsync(client, topic, Records + 1)));
-        var seconds = Stopwatch.GetElapsedTime(started).TotalSeconds;
+        output.WriteLine($"{Records} records of 100 B to {Bound.Length} topics, each with a consumer");
+        var first = await RouteAsync(broker, client, Records + 1, () => BindAsync(broker.Port));
+        output.WriteLine($"  a new broker, a backlog: {first.Rate:N0} records/s, {first.CpuSeconds:F1} s CPU");
+        var later = new Sample[rounds];
+        for (var round = 0; round < rounds; round++)
+            later[round] = await RouteAsync(broker, client, Records, () => producer.SendAllAsync(new byte[100], Records));
         output.WriteLine(
-            $"{Records} records of 100 B to {Bound.Length} topics, each with a consumer: "
-            + $"{Records / seconds:N0} records/s, {broker.CpuSeconds - cpu:F1} s CPU");
+            $"  then, with the producer: {new Spread(later.Select(each => each.Rate))} records/s, "
+            + $"{new Spread(later.Select(each => each.CpuSeconds))} s CPU");
 
         output.WriteLine($"producer to consumer without an exchange: {await PingAsync(client, "direct", "direct", Pings)}");
         output.WriteLine($"producer to consumer by the exchange:     {await PingAsync(client, Exchange, Bound[2], Pings)}");
+    }
+
+    private static async Task BindAsync(int port)
+    {
+        await using var admin = new KafkaClient(new([new("127.0.0.1", port)]));
+        await new ConfigAdmin(admin).AlterAsync(
+            ConfigResourceType.Topic, Exchange,
+            [new("exchange.type", ConfigOperation.Set, "fanout"), new("exchange.bindings", ConfigOperation.Set, string.Join(',', Bound))],
+            CancellationToken.None);
+    }
+
+    /// <summary>Measures until each bound topic's consumer has read this many records after its committed offset.</summary>
+    private static async Task<Sample> RouteAsync(ServerProcess broker, ActorBrokerClient client, int count, Func<Task> cause)
+    {
+        var (cpu, started) = (broker.CpuSeconds, Stopwatch.GetTimestamp());
+        await Task.WhenAll([Task.Run(cause), .. Bound.Select(topic => ReadAsync(client, topic, count))]);
+        return new(Records / Stopwatch.GetElapsedTime(started).TotalSeconds, broker.CpuSeconds - cpu);
     }
 
     private static async Task ReadAsync(ActorBrokerClient client, string topic, int count)
@@ -51,7 +68,8 @@ internal static class Exchanges
         });
         consumer.Subscribe(topic);
         await foreach (var batch in consumer.ReadBatchesAsync())
-            if ((count -= batch.Count) <= 0) return;
+            if ((count -= batch.Count) <= 0) break;
+        await consumer.CommitAsync();
     }
 
     /// <returns>Median, 99th percentile and highest time.</returns>

@@ -21,6 +21,7 @@ internal static class ScalingPage
         File.WriteAllText(page, Regex.Replace(
             File.ReadAllText(page), $"(?s)(?<=<!-- sweep {sweep.Name} -->\n).*?(?=<!-- end -->)", $"\n{Table(sweep, points)}\n\n"));
 
+        Fonts.Default = Fonts.Sans;
         var plots = new Multiplot { Layout = new ScottPlot.MultiplotLayouts.Grid(rows: 3, columns: 3) };
         plots.AddPlots(Sweep.All.Length);
         foreach (var (index, each) in Sweep.All.Index())
