@@ -5,4 +5,5 @@
 - href: ports.md
 - href: logs-and-queues.md
 - href: performance.md
+- href: scaling.md
 - href: maturity.md
