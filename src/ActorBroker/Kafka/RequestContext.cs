@@ -18,6 +18,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     private ReadOnlyMemory<byte> _frame;
     private byte[] _clientIdUtf8 = [];
     private ClientRights? _rights;
+    private List<IDisposable>? _buffers;
 
     public ClientConnection Client { get; private set; } = client;
 
@@ -126,7 +127,12 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
         var start = BeginResponse(version);
         response.Write(Output, version);
         Output.EndFrame(start);
+        _buffers?.ForEach(static buffer => buffer.Dispose());
+        _buffers = null;
     }
+
+    /// <summary>Disposes a buffer to which the response refers, when <c>Respond</c> has copied its bytes.</summary>
+    public void DisposeAfterResponse(IDisposable buffer) => (_buffers ??= []).Add(buffer);
 
     /// <summary>Starts a response that the handler writes itself and ends with <see cref="WireWriter.EndFrame"/>.</summary>
     public int BeginResponse(short version)

@@ -16,7 +16,7 @@ internal static class ShareBatches
     public static Acquisition Acquire(
         AcquireRecords acquire, LogReader reader, Offset from, SharePartition partition, TimeToLive timeToLive, TimeProvider time)
     {
-        using var batches = new PooledBuffer();
+        var batches = new PooledBuffer();
         List<AcquiredRecords> acquired = [];
         var (now, count, cursor) = (time.MonotonicNow(), 0L, from);
         foreach (var batch in reader.Batches)
@@ -37,6 +37,8 @@ internal static class ShareBatches
             if (count >= acquire.MaxRecords || acquire.Size.IsFull || cursor > partition.End) break; // Too many records may be in flight.
         }
         if (cursor <= partition.End) partition.Skip(cursor, reader.Position);
-        return count == 0 ? Acquisition.None : new(ErrorCode.None, batches.WrittenSpan.ToArray(), [.. acquired]);
+        if (count > 0) return new(ErrorCode.None, batches, [.. acquired]);
+        batches.Dispose();
+        return Acquisition.None;
     }
 }

@@ -114,7 +114,8 @@ internal sealed class ShareReads(
             return;
         }
 
-        _replica.Traffic.Consumed(found.Records.Sum(static records => records.LastOffset - records.FirstOffset + 1), found.Batches.Length);
+        _replica.Traffic.Consumed(
+            found.Records.Sum(static records => records.LastOffset - records.FirstOffset + 1), found.Batches?.Length ?? 0);
         acquire.Complete(found);
         // If the member has left records, turns would only slow the other members down.
         var hasMore = !next.IsNone && next < (_reader.OnlyCommitted ? answer.LastStable : answer.HighWatermark);

@@ -1,6 +1,7 @@
 using ActorBroker.Core.Shares;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records.Compression;
 using ActorBroker.Threads;
 
 namespace ActorBroker.Shares;
@@ -65,8 +66,9 @@ internal sealed class AcquireRecords(ShareKey key, string member, int maxRecords
     public override void Refuse(ErrorCode error) => Complete(new(error, default, []));
 }
 
-/// <param name="Batches">Whole batches. The member has only the records in <paramref name="Records"/>.</param>
-internal readonly record struct Acquisition(ErrorCode Error, ReadOnlyMemory<byte> Batches, AcquiredRecords[] Records)
+/// <param name="Batches">Whole batches. The member has only the records in <paramref name="Records"/>. The receiver of the answer
+/// disposes the buffer. It is pooled, because new arrays of this size cause full garbage collections.</param>
+internal readonly record struct Acquisition(ErrorCode Error, PooledBuffer? Batches, AcquiredRecords[] Records)
 {
     public static readonly Acquisition None = new(ErrorCode.None, default, []);
 }

@@ -128,12 +128,13 @@ internal sealed class ShareFetchHandler(
             if (session.IsOver) shares.Send(new LeavePartition(request.Key, session.Member));
             acquired = await request.Answer.WaitAsync(context.Closed).ConfigureAwait(false);
         }
+        if (acquired.Batches is { } batches) context.DisposeAfterResponse(batches);
         return acquired is { Error: ErrorCode.None, Records.Length: 0 } ? null : new()
         {
             PartitionIndex = partition.Partition,
             ErrorCode = acquired.Error,
             CurrentLeader = acknowledgements.LeaderOf(partition, acquired.Error),
-            Records = acquired.Batches,
+            Records = acquired.Batches?.WrittenMemory ?? default,
             AcquiredRecords = acquired.Records,
         };
     }
