@@ -16,7 +16,7 @@ using ActorBroker.Tests.Benchmarks.Web;
 // PARTITIONS dotnet run -c Release --project tests/Benchmarks -- rebalances [MEMBERS PARTITIONS]
 // dotnet run -c Release --project tests/Benchmarks -- delayed [RECORDS]
 // dotnet run -c Release --project tests/Benchmarks -- persistence [EVENTS]
-// dotnet run -c Release --project tests/Benchmarks -- neighbours [EXECUTABLE]
+// dotnet run -c Release --project tests/Benchmarks -- neighbours
 // dotnet run -c Release --project tests/Benchmarks -- scaling [--up-to N] [SWEEP...]
 // ACTORBROKER_SERVER names another executable of the broker.
 if (args is ["bare", var mode, var folder])
@@ -50,9 +50,8 @@ if (args is ["persistence", .. var stored])
     return 0;
 }
 
-if (args is ["neighbours", .. var other])
+if (args is ["neighbours"])
 {
-    if (other is [var executable]) ServerProcess.Executable = executable;
     await Neighbours.RunAsync(Console.Out);
     return 0;
 }

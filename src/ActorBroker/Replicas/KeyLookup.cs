@@ -84,6 +84,12 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
         if (!log.Config.HasKeyIndex || _isIndexing || (_hasFailed && !isMaintenance) || disk.IsFull) return;
         if (log.IsOffline || !log.KeysAreBehind(onlyNewest: !isMaintenance)) return;
         (_isIndexing, _hasFailed) = (true, false);
+        Index(log);
+    }
+
+    /// <summary>This is a method of its own, because its closure would be allocated for each message of the replica.</summary>
+    private void Index(PartitionLog log)
+    {
         disk.Read(Step);
 
         void Step()

@@ -25,6 +25,7 @@ public sealed class LeaderAppendsTests : TestKit
     private readonly ReplicaDisk _disk;
     private readonly TestProbe _coordinators;
     private Exception? _offline;
+    private LeaderState? _leader;
 
     public LeaderAppendsTests()
         : base(ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(ReplicaDispatchers.Config))
@@ -51,7 +52,7 @@ public sealed class LeaderAppendsTests : TestKit
         ExpectMsg<LeaderAppends.WriteStaged>();
         Assert.False(first.IsAnswered || second.IsAnswered);
         Assert.Equal(Offset.Zero, _disk.PartitionLog!.LogEndOffset);
-        appends.Write();
+        Write(appends);
         Assert.Equal((new Offset(0), new Offset(3)), (first.BaseOffset, second.BaseOffset));
         Assert.Equal(new Offset(5), _disk.PartitionLog.LogEndOffset);
     }
@@ -64,7 +65,7 @@ public sealed class LeaderAppendsTests : TestKit
         var appends = Lead();
         var append = TestAppend.Of(1);
         appends.Add(append);
-        appends.Write();
+        Write(appends);
         ExpectMsg<LeaderAppends.WriteStaged>();
         Assert.False(_disk.Flushed(ExpectMsg<FlushGroup.Flushed>().Flush));
         Assert.NotNull(_offline);
@@ -80,11 +81,11 @@ public sealed class LeaderAppendsTests : TestKit
     {
         var appends = Lead();
         appends.Add(TestAppend.Of(3, acks: 1));
-        appends.Write();
+        Write(appends);
         _disk.PartitionLog!.AdvanceLogStart(new Offset(1), nowMs: 0);
         var later = TestAppend.Of(1, acks: 1, producerId: 7, sequence: 2, origin: isDelayed ? AppendOrigin.Delayed : AppendOrigin.Producer);
         appends.Add(later);
-        appends.Write();
+        Write(appends);
         Assert.Equal((true, error), (later.IsAnswered, later.Error));
     }
 
@@ -95,6 +96,7 @@ public sealed class LeaderAppendsTests : TestKit
         var (first, second, third) = (new ReusedAppend(), new ReusedAppend { Fails = true }, new ReusedAppend());
         foreach (var append in new[] { first, second, third }) appends.Add(append);
         Assert.Throws<InvalidOperationException>(() => appends.Write());
+        RunEffects(appends);
         appends.RefuseStaged(ErrorCode.NotLeaderOrFollower);
         Assert.Equal((1, 1, 1), (first.Answers, second.Answers, third.Answers));
     }
@@ -163,11 +165,23 @@ public sealed class LeaderAppendsTests : TestKit
 
     private void CompleteWork() => _disk.Complete(ExpectMsg<ReplicaDisk.WorkDone>());
 
+    /// <summary>Writes, and sends the answers as the replica's actor does.</summary>
+    private void Write(LeaderAppends appends)
+    {
+        appends.Write();
+        RunEffects(appends);
+    }
+
+    private void RunEffects(LeaderAppends appends)
+    {
+        while (_leader!.TryTakeEffect(out var effect)) appends.Answer(effect.Request, effect.Error);
+    }
+
     private LeaderAppends Lead()
     {
         var opened = new OfflineState(Self, Offset.Zero, Offset.Zero, Offset.Zero);
-        var leader = (LeaderState)opened.ChangeRole(PartitionImage.New(0, [Self]), Offset.Zero, minInSync: 1, TimeSpan.Zero);
+        _leader = (LeaderState)opened.ChangeRole(PartitionImage.New(0, [Self]), Offset.Zero, minInSync: 1, TimeSpan.Zero);
         var conditions = new ConditionalAppends(_replica, _disk, new KeyLookup(_environment, _replica, _disk));
-        return new LeaderAppends(_environment, TestActor, leader, _disk, new RefusedBatches(), conditions);
+        return new LeaderAppends(_environment, TestActor, _leader, _disk, new RefusedBatches(), conditions);
     }
 }

@@ -18,8 +18,8 @@ internal sealed class ServerProcess : IDisposable
     }
 
     /// <summary>The broker that is measured. Another build can replace it, for a comparison.</summary>
-    public static string Executable { get; set; } =
-        Repository.PathOf("src", "ActorBroker.Server", "bin", "Release", "net10.0", "actorbroker");
+    public static string Executable { get; } = Environment.GetEnvironmentVariable("ACTORBROKER_SERVER")
+        ?? Repository.PathOf("src", "ActorBroker.Server", "bin", "Release", "net10.0", "actorbroker");
 
     public int Port { get; private set; }
 
