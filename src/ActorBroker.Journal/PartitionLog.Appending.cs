@@ -31,7 +31,7 @@ internal sealed partial class PartitionLog
 
     /// <summary>True if a write will probably wait for the disk: the kernel slows down a writer that is far ahead of the disk, and a file
     /// that was closed as idle must be opened, and may need its last page again.</summary>
-    public bool WritingMayWait => _writeBack.IsBehind || (Active.SizeBytes > 0 && !Active.LogFile.IsOpen);
+    public bool WritingMayWait => (_writeBack.IsBehind && !Config.HasFlushRule) || (Active.SizeBytes > 0 && !Active.LogFile.IsOpen);
 
     /// <summary>
     /// Assigns offsets and leader epoch to a client's batch and, with <c>LogAppendTime</c>, the time: they are patched into its

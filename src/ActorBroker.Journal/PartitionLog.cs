@@ -209,7 +209,7 @@ internal sealed partial class PartitionLog : IDisposable
 
     /// <summary>
     /// Collects the files to flush. The owner runs the flush on any thread (<see cref="PendingFlush.RunAll"/> for several logs at
-    /// once) and passes it to <see cref="CompleteFlush"/>. Appends may go on meanwhile; a log has at most one pending flush.
+    /// once) and passes it to <see cref="CompleteFlush"/>. Appends may go on meanwhile; only <see cref="Flush"/> may overlap it.
     /// </summary>
     public PendingFlush BeginFlush()
     {

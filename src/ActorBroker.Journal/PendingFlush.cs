@@ -79,7 +79,8 @@ internal sealed class PendingFlush
 
     private void FlushAll()
     {
-        if (Step is { } step) WriteInPieces(step);
+        // A step is not worth a file handle, and a failure to get one would take the log offline.
+        if (Step is { File.IsOpen: true } step) WriteInPieces(step);
         foreach (var file in _written) Do(file, static (shared, _) => shared.Sync(static opened => opened.Flush()));
         Epochs?.Flush();
         if (FlushesNames) _files.FlushDirectory(_directory);

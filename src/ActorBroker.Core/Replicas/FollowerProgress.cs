@@ -58,7 +58,7 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
         (LogEnd, LogStart, _leaderEndAtLastFetch, _lastFetchAt) = (end, start, leaderEnd, now);
     }
 
-    public void CaughtUp(TimeSpan now) => _caughtUpAt = now;
+    public void CaughtUp(TimeSpan at) => _caughtUpAt = at > _caughtUpAt ? at : _caughtUpAt;
 
     /// <summary>Returns whether the follower has not caught up for <paramref name="maxLag"/>.</summary>
     public bool Lags(Offset leaderEnd, TimeSpan now, TimeSpan maxLag) => LogEnd < leaderEnd && now - _caughtUpAt > maxLag;

@@ -132,9 +132,9 @@ internal sealed class LeaderState : ReplicaState
         return ErrorCode.None;
     }
 
-    /// <summary>Notes that a follower's fetch has waited at the log's end until now. Its broker's requests did not reach this replica
-    /// meanwhile, so its lag counts from here.</summary>
-    public void FollowerRested(BrokerId id, TimeSpan now) => Find(id)?.CaughtUp(now);
+    /// <summary>Notes that a follower's fetch has rested at the log's end. Its broker's requests did not reach this replica
+    /// meanwhile, so its lag counts from the last of them.</summary>
+    public void FollowerRested(BrokerId id, TimeSpan lastRequestAt) => Find(id)?.CaughtUp(lastRequestAt);
 
     /// <summary>Notes that a follower has compacted its log up to this offset. <see cref="FollowerFetched"/> must have accepted its
     /// fetch.</summary>

@@ -11,18 +11,15 @@ internal static unsafe partial class UnixCalls
     private const uint SyncFileRangeWrite = 2;
     private const uint SyncFileRangeWriteAndWait = 7;
     private const int ReadWithoutWaiting = 8;
-    private const int MapReadable = 1;
-    private const int MapShared = 1;
     private const int NotPermitted = 1;
     private const int WouldWait = 11;
     private const int NoSuchCall = 38;
     private const int NotSupported = 95;
-    private const int PagesAtOnce = 1024;
     private const int OpenFilesOfLinux = 7;
     private const int OpenFilesOfMacOS = 8;
 
-    /// <summary>Up to this size, a copy is the cheapest check of the page cache.</summary>
-    private const int SmallBytes = 32 << 10;
+    /// <summary>The kernel reads ahead at least this many bytes by default, so gaps in the page cache are seldom smaller.</summary>
+    private const int SampleDistance = 128 << 10;
 
     /// <summary>The calls with positions are declared for 64 bits.</summary>
     private static bool IsLinux64 => OperatingSystem.IsLinux() && Environment.Is64BitProcess;
@@ -81,26 +78,15 @@ internal static unsafe partial class UnixCalls
         }
     }
 
-    /// <summary>Returns whether all bytes are in the page cache, and also true if the system can't tell.</summary>
+    /// <summary>Returns whether samples of the bytes are in the page cache, and also true if the system can't tell.</summary>
+    /// <remarks><c>mincore</c> would answer for each page, but its mapping made warm fetches a third slower.</remarks>
     public static bool IsInMemory(SafeFileHandle file, long position, int count)
     {
-        if (!IsLinux64) return true;
-        if (count <= SmallBytes)
-            return ReadCached(file, stackalloc byte[count], position, out var read) == CachedRead.Unsupported || read == count;
-        // Only mincore answers for each page without a copy. It needs a mapping, whose pages are never touched.
-        var pageBytes = Environment.SystemPageSize;
-        var length = (nint)(position % pageBytes) + count;
-        var start = Map(0, length, MapReadable, MapShared, file, position - (position % pageBytes));
-        if (start == -1) return true;
-        var isInMemory = true;
-        Span<byte> pages = stackalloc byte[PagesAtOnce];
-        for (nint done = 0; isInMemory && done < length; done += PagesAtOnce * pageBytes)
-        {
-            var part = (int)Math.Min(length - done, PagesAtOnce * pageBytes);
-            isInMemory = InCore(start + done, part, pages) != 0 || !pages[..((part + pageBytes - 1) / pageBytes)].Contains((byte)0);
-        }
-        _ = Unmap(start, length);
-        return isInMemory;
+        Span<byte> sample = stackalloc byte[1];
+        for (var at = 0L; at < count + (long)SampleDistance - 1; at += SampleDistance)
+            if (ReadCached(file, sample, position + Math.Min(at, count - 1), out _) is not CachedRead.Done and var outcome)
+                return outcome == CachedRead.Unsupported;
+        return true;
     }
 
     /// <summary>Returns the process's soft limit (<c>ulimit -n</c>), or <see cref="int.MaxValue"/> if there is none.</summary>
@@ -131,15 +117,6 @@ internal static unsafe partial class UnixCalls
 
     [LibraryImport("libc", EntryPoint = "preadv2", SetLastError = true)]
     private static partial nint PReadV2(SafeFileHandle file, Vector* vectors, int count, long offset, int flags);
-
-    [LibraryImport("libc", EntryPoint = "mmap")]
-    private static partial nint Map(nint address, nint length, int protection, int flags, SafeFileHandle file, long offset);
-
-    [LibraryImport("libc", EntryPoint = "munmap")]
-    private static partial int Unmap(nint address, nint length);
-
-    [LibraryImport("libc", EntryPoint = "mincore")]
-    private static partial int InCore(nint address, nint length, Span<byte> pages);
 
     [LibraryImport("libc", EntryPoint = "getrlimit")]
     private static partial int GetResourceLimit(int resource, out ResourceLimit limit);

@@ -56,7 +56,7 @@ internal sealed class LogRange : IDisposable
     /// </summary>
     public Offset SegmentOffset { get; }
 
-    /// <summary>All bytes are in the page cache, so reading does not wait for the disk.</summary>
+    /// <summary>Samples of the bytes are in the page cache, so reading probably does not wait for the disk.</summary>
     public bool IsInMemory => IsEmpty || Handle is not { } handle || UnixCalls.IsInMemory(handle, Position, LengthBytes);
 
     /// <summary>Reads the range into the page cache, unless it is there.</summary>

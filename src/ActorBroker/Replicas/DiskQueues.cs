@@ -31,8 +31,10 @@ internal sealed class DiskQueue
     private readonly int _maxThreads;
     private readonly Lock _gate = new();
     private readonly Queue<Action> _waiting = new();
+    private readonly Queue<Action> _writes = new();
     private readonly Action _run;
     private int _threads;
+    private bool _hasTakenWrite;
 
     public DiskQueue(MessageDispatcher dispatcher, int maxThreads, TimeProvider time)
     {
@@ -53,15 +55,17 @@ internal sealed class DiskQueue
     {
         get
         {
-            lock (_gate) return _waiting.Count;
+            lock (_gate) return _waiting.Count + _writes.Count;
         }
     }
 
-    public void Schedule(Action work)
+    /// <param name="isWrite">True if a producer waits for the work. Writes take turns with the other work, of which there may be
+    /// thousands of items.</param>
+    public void Schedule(Action work, bool isWrite = false)
     {
         lock (_gate)
         {
-            _waiting.Enqueue(work);
+            (isWrite ? _writes : _waiting).Enqueue(work);
             if (_threads == _maxThreads) return;
             _threads++;
         }
@@ -85,7 +89,8 @@ internal sealed class DiskQueue
     {
         lock (_gate)
         {
-            if (_waiting.TryDequeue(out work!)) return true;
+            _hasTakenWrite = _writes.Count > 0 && (!_hasTakenWrite || _waiting.Count == 0);
+            if ((_hasTakenWrite ? _writes : _waiting).TryDequeue(out work!)) return true;
             _threads--;
             return false;
         }

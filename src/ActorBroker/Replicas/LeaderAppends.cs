@@ -30,7 +30,7 @@ internal sealed class LeaderAppends
     private readonly Queue<Append> _staged = new();
     private readonly Queue<Append> _unflushed = new();
 
-    /// <summary>The appends that wait until their records are committed.</summary>
+    /// <summary>The appends that wait for their answer, usually until their records are committed.</summary>
     private readonly TicketTable<Append> _uncommitted = new();
 
     private readonly TransactionVerifier _transactions;
@@ -146,7 +146,7 @@ internal sealed class LeaderAppends
         if (_unflushed.Count > 0) _disk.Flush();
     }
 
-    /// <summary>Answers an append that <see cref="LeaderState"/> delayed.</summary>
+    /// <summary>Answers an append, as an effect of <see cref="LeaderState"/> asks.</summary>
     public void Answer(Ticket append, ErrorCode error) => Answer(_uncommitted.Take(append), error);
 
     /// <summary>Refuses the appends that wait for a flush, a coordinator or a key, when the leader epoch ends or the log fails.</summary>

@@ -20,7 +20,7 @@ internal static class QueueMetrics
                 new(replicas.All.Sum(static replica => (long)replica.Waiting.Produces), Operation("Produce")),
                 new(replicas.All.Sum(static replica => (long)replica.Waiting.Fetches), Operation("Fetch")),
             },
-            description: "Requests that wait for followers (Produce) or for more records (Fetch), counted at each of their partitions");
+            description: "Requests that wait for followers (Produce), and connections that wait for records (Fetch), at each partition");
         meter.CreateObservableGauge(
             "actorbroker_disk_queue_size",
             () => disks.All.Select(each => new Measurement<int>(each.Queue.WaitingCount, DiskMetrics.Directory(each.Directory))),

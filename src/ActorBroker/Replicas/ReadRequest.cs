@@ -63,9 +63,12 @@ internal abstract class ReadRequest
     /// <summary>An earlier request of this reader to the same replica, which this one ends as <see cref="EndDelay"/> would.</summary>
     public ReadRequest? Replaces { get; set; }
 
-    /// <summary>True if there was nothing to read, and the same request would have the same answer and no effect until the replica calls
-    /// <see cref="Progress"/>.</summary>
+    /// <summary>True if there was nothing to read, and the reader need not repeat the request until the replica calls
+    /// <see cref="Progress"/>. Only a nearer replica, and a marker that is not committed yet, become known with the next records.</summary>
     public bool MayRest { get; internal set; }
+
+    /// <summary>The time since the reader last showed that it still fetches.</summary>
+    public virtual TimeSpan Silence => TimeSpan.Zero;
 
     public bool IsAnswered { get; private set; }
 
@@ -114,6 +117,9 @@ internal abstract class ReadRequest
 
     /// <summary>True if a thread of the disk has read the records into the page cache, and has sent this request again.</summary>
     internal bool IsLoaded { get; set; }
+
+    /// <summary>Why that thread could not read the records. No serving thread repeats such a read, which may take many seconds.</summary>
+    internal Exception? LoadFailure { get; set; }
 
     /// <summary>The replica's ticket while this request waits.</summary>
     internal Ticket Ticket { get; set; }

@@ -398,6 +398,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private void TrySwitchLog()
     {
         var (move, asker) = _switch!.Value;
+        _disk?.HoldFlushes(true); // This also ends writes in the background, behind which the switch would never get its turn.
         if (_disk is { IsBusy: true }) return;
         if (_state is null or OfflineState || _stop is not null || _disk!.PartitionLog != move.Log || move.Log.IsOffline)
         {
@@ -406,7 +407,6 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             asker.Tell(new Replica.LogSwitched(move, IsDone: false), Self);
             return;
         }
-        _disk.HoldFlushes(true);
         _leaderAppends?.Write();
         if (!_disk.IsIdle) return;
         _switch = null;

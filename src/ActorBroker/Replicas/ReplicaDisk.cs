@@ -111,11 +111,14 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     }
 
     /// <summary>Lends the log to <paramref name="work"/>; then <paramref name="completed"/> runs in the actor.</summary>
-    public void Run(string name, Action work, Action<Exception?> completed)
+    /// <param name="isWrite">See <see cref="DiskQueue.Schedule"/>.</param>
+    public void Run(string name, Action work, Action<Exception?> completed, bool isWrite = false)
     {
         IsBusy = true;
         Volatile.Write(ref _ownership, Lent);
-        _queue.Schedule(() =>
+        _queue.Schedule(Work, isWrite);
+
+        void Work()
         {
             Exception? failure = null;
             try
@@ -135,7 +138,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
             // No actor handles the failure any more, and the log may be damaged.
             if (failure is not null) Log.LastWorkFailed(environment.Log, failure, replica.Partition, name);
             Release();
-        });
+        }
     }
 
     /// <summary>Works like <see cref="Run"/>, for work that is retried later if it fails.</summary>
@@ -275,7 +278,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     }
 
     private void WriteInBackground(PartitionLog log, Action<Exception?> written) =>
-        Run("writing", () => WriteStaged(log), failure =>
+        Run("writing", () => WriteStaged(log), isWrite: true, completed: failure =>
         {
             Written(failure, written);
             FlushIfDue();

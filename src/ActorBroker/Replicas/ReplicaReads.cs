@@ -1,3 +1,4 @@
+using System.Runtime.ExceptionServices;
 using ActorBroker.Core;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
@@ -24,7 +25,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     /// <summary>True if followers that are not in sync count against the broker's quota (KIP-73).</summary>
     public bool ThrottlesFollowers { get; set; }
 
-    /// <summary>The number of fetches that wait for more records.</summary>
+    /// <summary>The number of readers that wait for more records, also between two of their requests.</summary>
     public int DelayedCount => _delayed.Count;
 
     public void Read(ReplicaState state, ReadRequest read)
@@ -95,7 +96,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     private void EndIdle(ReplicaState state, ReadRequest read)
     {
         if (read.IsFollower && _idleFollowers.Remove(read) && read.MayRest)
-            (state as LeaderState)?.FollowerRested(read.Follower, environment.Now);
+            (state as LeaderState)?.FollowerRested(read.Follower, environment.Now - read.Silence);
     }
 
     private CompactionBounds BoundsOf(LeaderState leader) =>
@@ -156,6 +157,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (read.From >= upTo) return NothingFor(read);
         try
         {
+            if (read.LoadFailure is { } failure) ExceptionDispatchInfo.Throw(failure);
             if (Search(PartitionLog, read, upTo) is not var (from, range, aborted)) return ErrorCode.OffsetOutOfRange;
             read.From = from;
             // A coordinator's replay ignores the limit of file handles, because it treats an empty answer as the log's end.
@@ -192,7 +194,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     {
         try
         {
-            // The second attempt may wait, so that a request ends even if memory is short or the disk fails.
+            // The second attempt may wait, so that a request ends even if memory is short.
             using (DiskWaits.Refuse(!read.IsLoaded)) error = Find(state, read, upTo);
             return true;
         }
@@ -208,19 +210,21 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     /// replica may lose its role and truncate its log meanwhile.</summary>
     private void LoadAndRepeat(PartitionLog log, ReadRequest read, Offset upTo) => disk.Read(() =>
     {
+        var segments = log.Segments;
         try
         {
             if (!log.IsClosed) Search(log, read, upTo)?.Range.Dispose();
         }
-        catch (Exception) // The reader needs an answer after any exception.
+        catch (Exception e) // The reader needs an answer after any exception.
         {
-            // The second attempt reports the failure, unless a change of the log has caused it.
+            // The second attempt reports the failure, unless a change of the log may have caused it.
+            if (LogStorageException.IsStorageError(e) && !log.IsClosed && ReferenceEquals(segments, log.Segments)) read.LoadFailure = e;
         }
         read.IsLoaded = true;
         replica.Actor.Tell(read, ActorRefs.NoSender);
     });
 
-    /// <summary>Finds the records, and makes sure that the page cache has them, so that the thread that sends them does not wait.</summary>
+    /// <summary>Finds the records, and loads them into the page cache, so that the thread that sends them need not wait.</summary>
     /// <returns>Null if the offset is out of range.</returns>
     private static (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Search(
         PartitionLog log, ReadRequest read, Offset upTo)

@@ -4,6 +4,7 @@ using ActorBroker.Core.Transactions;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Replicas;
 using ActorBroker.Threads;
 using Akka.Actor;
 
@@ -17,7 +18,8 @@ internal sealed class TransactionGateway(BrokerId self, MetadataCache metadata, 
     {
         closed.ThrowIfCancellationRequested(); // The client may have a new producer, which a late InitProducerId would fence.
         var call = new TransactionCall(transactionalId, input, pool);
-        Send(transactionalId, call);
+        // The follow-ups are the journal, the replica of the coordinator's partition, and the coordinator for the journal's answer.
+        using (CallerThread.Lend(followUps: 3)) Send(transactionalId, call);
         return call.Reply.WaitAsync(closed);
     }
 

@@ -115,6 +115,35 @@ public sealed class DiskWaitTests : ReplicaTest
         await UntilAsync(() => slow.IsDone);
     }
 
+    [Fact]
+    public async Task Writes_take_turns_with_the_other_work_of_a_disk()
+    {
+        var queue = new DiskQueue(System.Dispatchers.Lookup(ReplicaDispatchers.Log), maxThreads: 1, TimeProvider.System);
+        var done = new ConcurrentQueue<char>();
+        queue.Schedule(() =>
+        {
+            foreach (var work in "oooww") queue.Schedule(() => done.Enqueue(work), isWrite: work == 'w');
+        });
+        await UntilAsync(() => done.Count == 5);
+        Assert.Equal("wowoo", string.Concat(done));
+    }
+
+    [Fact]
+    public async Task No_serving_thread_repeats_a_read_that_has_failed_on_the_disk()
+    {
+        var replica = await AssignAsync();
+        await Append(replica, TestAppend.Of(1));
+        var readers = new ConcurrentQueue<bool>();
+        Logs.Disk.WatchReads(path =>
+        {
+            DiskWaits.ThrowIfRefused();
+            readers.Enqueue(IsServingThread);
+            throw FaultyFileSystem.InputOutputError(path);
+        });
+        Assert.Equal(ErrorCode.KafkaStorageError, (await Read(replica, TestRead.At(0))).Error);
+        Assert.DoesNotContain(true, readers);
+    }
+
     /// <returns>For each write to a segment, whether a serving thread made it.</returns>
     private ConcurrentQueue<bool> WatchWrites(Action onWriteBack)
     {

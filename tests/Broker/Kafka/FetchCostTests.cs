@@ -1,6 +1,7 @@
 using ActorBroker.Journal;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Reading.Handlers;
 using ActorBroker.Tests.Broker.Acceptance;
 
 namespace ActorBroker.Tests.Broker.Kafka;
@@ -101,6 +102,13 @@ public sealed class FetchCostTests : IAsyncLifetime
 
         static IEnumerable<int> Refused(FetchResponse response) =>
             response.Responses[0].Partitions.Where(p => p.Head.ErrorCode != ErrorCode.None).Select(p => p.Head.Index);
+    }
+
+    [Fact]
+    public void Topic_ids_whose_own_hashes_collide_have_different_keys()
+    {
+        var ids = Enumerable.Range(1, 1000).Select(i => new TopicId(new UInt128((ulong)i, (ulong)i)));
+        Assert.True(ids.Select(id => new FetchKey("", id, 0).GetHashCode()).Distinct().Count() > 900);
     }
 
     private static IEnumerable<int> WithRecords(FetchResponse response) =>

@@ -13,6 +13,8 @@ internal sealed class FetchMarks : IDisposable
     private readonly TimeProvider _time;
     private readonly ITimer _timer;
     private readonly CancellationToken _closed;
+    private readonly CancellationTokenRegistration _closing;
+    private long _takenAt;
     private int _unanswered;
     private long _newBytes;
     private long _wantedBytes = long.MaxValue;
@@ -22,12 +24,15 @@ internal sealed class FetchMarks : IDisposable
     {
         (_signal, _time, _closed) = (new AsyncSignal(afterMailbox: pool), time, closed);
         _timer = time.CreateTimer(Wake, _signal, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        closed.UnsafeRegister(Wake, _signal); // The registration ends with the connection.
+        _closing = closed.UnsafeRegister(Wake, _signal);
 
         static void Wake(object? signal) => ((AsyncSignal)signal!).Set();
     }
 
     public int Count => _marked.Count;
+
+    /// <summary>The time since the last <see cref="TakeInto"/>, which each request calls.</summary>
+    public TimeSpan Silence => _time.GetElapsedTime(Volatile.Read(ref _takenAt));
 
     public void Add(WatchedPartition partition) => _marked.Enqueue(partition);
 
@@ -45,6 +50,7 @@ internal sealed class FetchMarks : IDisposable
     /// <summary>Moves the marked partitions to the list. The caller must read each of them.</summary>
     public void TakeInto(List<WatchedPartition> partitions)
     {
+        Volatile.Write(ref _takenAt, _time.GetTimestamp());
         // The count is reset first, so that no bytes are forgotten whose partition is not taken here.
         Interlocked.Exchange(ref _newBytes, 0);
         while (_marked.TryDequeue(out var partition))
@@ -75,7 +81,11 @@ internal sealed class FetchMarks : IDisposable
         return left > TimeSpan.Zero && !IsClosed;
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _timer.Dispose();
+        _closing.Unregister();
+    }
 
     private bool IsClosed => _closed.IsCancellationRequested;
 }

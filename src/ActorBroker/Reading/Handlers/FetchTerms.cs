@@ -7,7 +7,7 @@ using ActorBroker.Security.Acls;
 
 namespace ActorBroker.Reading.Handlers;
 
-/// <summary>All that decides a partition's answer, except its own request and its replica's state. No replica reports a change of these
+/// <summary>What decides a partition's answer, besides its own request and its replica's state. No replica reports a change of these
 /// terms, so a connection reads all its partitions again when they differ from those of its last read.</summary>
 /// <param name="Rights">The client's rights. Null means that the client may read all topics.</param>
 /// <param name="StuckCount">See <see cref="LocalReplicas.StuckCount"/>.</param>

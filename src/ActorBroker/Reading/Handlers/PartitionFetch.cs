@@ -15,6 +15,8 @@ internal sealed class PartitionFetch(WatchedPartition partition, FetchMarks mark
     /// <summary>True if no more records can follow: there is an error or a diverging epoch, or the records end at a limit.</summary>
     public bool IsFinal => Error != ErrorCode.None || Diverging is not null || EndsEarly;
 
+    public override TimeSpan Silence => marks.Silence;
+
     public FetchResponse.PartitionHead ToHead() => new()
     {
         Index = partition.Key.Index,

@@ -6,7 +6,15 @@ using Akka.Actor;
 namespace ActorBroker.Reading.Handlers;
 
 /// <summary>Names a partition as a fetch does: by its topic's name or by its topic's id.</summary>
-internal readonly record struct FetchKey(string Topic, TopicId TopicId, int Index);
+internal readonly record struct FetchKey(string Topic, TopicId TopicId, int Index)
+{
+    /// <summary>The hash has a random seed and uses all bits, so that no client can fill a request with keys that collide.</summary>
+    public override int GetHashCode()
+    {
+        var id = TopicId.Value;
+        return HashCode.Combine(Topic, Index, (uint)id, (uint)(id >> 32), (uint)(id >> 64), (uint)(id >> 96));
+    }
+}
 
 /// <summary>One of the <see cref="WatchedPartitions"/>: what the client asks of it, the last read, and what the client knows.</summary>
 /// <remarks>Only <see cref="Mark"/> is thread-safe.</remarks>

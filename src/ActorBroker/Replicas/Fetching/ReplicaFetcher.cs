@@ -8,7 +8,7 @@ using Akka.Actor;
 namespace ActorBroker.Replicas.Fetching;
 
 /// <summary>
-/// <c>/user/broker/fetchers/from-N</c>: copies partitions from one broker to one data directory, over one connection. One request names
+/// <c>/user/broker/fetchers/from-N</c>: copies partitions from one broker to one data directory, over one connection. One request fetches
 /// all partitions that are ready. The fetcher sends each replica its part of the response, and the next request when the replicas have
 /// processed it.
 /// </summary>

@@ -19,6 +19,17 @@ public sealed class LeaderStateTests
     }
 
     [Fact]
+    public void The_lag_of_a_follower_that_rested_counts_from_the_last_request_of_its_broker()
+    {
+        var leader = LeaderOf(Two, Three);
+        foreach (var follower in new[] { Two, Three }) leader.FollowerFetched(follower, Offset.Zero, Offset.Zero, Start);
+        leader.Appended(new(1), 100);
+        leader.FollowerRested(Two, MuchLater);
+        leader.FollowerRested(Three, Later);
+        Assert.Equal([One, Two], leader.ProposeIsr(MuchLater, MaxLag, static _ => true)!.Isr.Select(replica => replica.Broker));
+    }
+
+    [Fact]
     public void A_new_leader_without_followers_commits_its_whole_log()
     {
         var opened = Opened(logStart: 2, logEnd: 9, highWatermark: 4);

@@ -24,6 +24,16 @@ public sealed class TransactionalProducerTests
     }
 
     [Fact]
+    public void A_transaction_costs_its_coordinator_four_rounds_of_replication_whatever_its_partitions()
+    {
+        var producer = _coordinator.Init().Producer;
+        _coordinator.Add(producer, [.. Enumerable.Range(0, 100)]);
+        _coordinator.Add(producer, 7);
+        _coordinator.End(producer, commits: true);
+        Assert.Equal(["Empty", "Ongoing", "PrepareCommit", "markers", "CompleteCommit"], _coordinator.Rounds);
+    }
+
+    [Fact]
     public void Taking_over_aborts_the_open_transaction_first()
     {
         var old = _coordinator.Init().Producer;
@@ -224,6 +234,9 @@ public sealed class TransactionalProducerTests
 
         public List<(string Outcome, int Partition)> Markers { get; } = [];
 
+        /// <summary>The effects that each need a round of replication.</summary>
+        public List<string> Rounds { get; } = [];
+
         /// <summary>Null: nothing fails.</summary>
         public Random? Random { get; set; }
 
@@ -300,8 +313,14 @@ public sealed class TransactionalProducerTests
                         _replies.Add(to, message);
                         Unanswered--;
                         break;
-                    case TransactionEffect.Append(var state): Append(state); break;
-                    case TransactionEffect.WriteMarkers markers: Write(markers); break;
+                    case TransactionEffect.Append(var state):
+                        Rounds.Add($"{state?.Status}");
+                        Append(state);
+                        break;
+                    case TransactionEffect.WriteMarkers markers:
+                        Rounds.Add("markers");
+                        Write(markers);
+                        break;
                 }
             }
         }
