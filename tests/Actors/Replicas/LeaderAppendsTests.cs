@@ -95,7 +95,7 @@ public sealed class LeaderAppendsTests : TestKit
         var appends = Lead();
         var (first, second, third) = (new ReusedAppend(), new ReusedAppend { Fails = true }, new ReusedAppend());
         foreach (var append in new[] { first, second, third }) appends.Add(append);
-        Assert.Throws<InvalidOperationException>(() => appends.Write());
+        Assert.Throws<InvalidOperationException>(() => Write(appends));
         RunEffects(appends);
         appends.RefuseStaged(ErrorCode.NotLeaderOrFollower);
         Assert.Equal((1, 1, 1), (first.Answers, second.Answers, third.Answers));

@@ -42,17 +42,17 @@ public sealed class ReplicaActorTests : ReplicaTest
     }
 
     [Fact]
-    public async Task A_replica_whose_role_change_failed_is_online_again_when_the_next_role_change_succeeds()
+    public async Task No_batch_is_stored_before_its_leader_epoch_and_the_replica_works_again_when_that_can_be_saved()
     {
         var replica = await AssignAsync();
         Assert.True(Replicas.TryFind("orders", 0, out var found));
         Logs.Disk.Fault = path => path.Contains("leader-epoch", StringComparison.Ordinal) ? new IOException("Too many open files") : null;
         replica.Tell(Assignment(epoch: new Epoch(1)), ActorRefs.NoSender);
-        await UntilAsync(() => found.IsOffline);
+        Assert.Equal(ErrorCode.KafkaStorageError, (await Append(replica, TestAppend.Of(1))).Error);
         Logs.Disk.Fault = null;
         replica.Tell(Assignment(epoch: new Epoch(2)), ActorRefs.NoSender);
-        await UntilAsync(() => !found.IsOffline);
-        Assert.Equal(ErrorCode.None, (await Append(replica, TestAppend.Of(1))).Error);
+        var stored = await Append(replica, TestAppend.Of(1));
+        Assert.Equal((ErrorCode.None, Offset.Zero, false), (stored.Error, stored.BaseOffset, found.IsOffline));
     }
 
     [Fact]

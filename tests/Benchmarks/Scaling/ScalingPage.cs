@@ -55,7 +55,8 @@ internal static class ScalingPage
         // The legend needs the room above the lines.
         var (low, high) = (points.Min(Y) - 0.3, Math.Max(points.Max(Y), points.Min(Y) + 0.5));
         plot.Axes.SetLimitsY(low, high + ((high - low) * 0.4));
-        plot.Axes.Left.TickGenerator = Ticks(Enumerable.Range(-3, 12).SelectMany(_ => (int[])[1, 3], (power, n) => n * Math.Pow(10, power)));
+        plot.Axes.Left.TickGenerator = Ticks(
+            Enumerable.Range(-3, 12).SelectMany(_ => (int[])[1, 3], (power, n) => n * Math.Pow(10, power)));
         plot.Axes.Bottom.TickGenerator = Ticks(points.Select(point => (double)point.X).Distinct());
         plot.Title(sweep.Title, 15);
         plot.XLabel(sweep.Axis, 13);
