@@ -184,8 +184,11 @@ internal sealed class AssignedPartition(TopicPartition id)
     /// <param name="from">The offset of the request.</param>
     public FetchResult Receive(Offset from, in FetchResponse.Partition answer, ConsumerOptions options)
     {
-        if (Next != from || IsRevoking) return FetchResult.Ok; // The position has changed since the request.
         var head = answer.Head;
+        // The end counts for any position, and a fetch session does not repeat it.
+        if (head is { ErrorCode: ErrorCode.None, DivergingEpoch: null })
+            End = options.IsolationLevel == IsolationLevel.ReadCommitted ? head.LastStableOffset : head.HighWatermark;
+        if (Next != from || IsRevoking) return FetchResult.Ok; // The position has changed since the request.
         switch (head.ErrorCode)
         {
             case ErrorCode.None when head.DivergingEpoch is { } end:
@@ -194,7 +197,6 @@ internal sealed class AssignedPartition(TopicPartition id)
                 Seek(Offset.Min(Position, end.EndOffset));
                 return FetchResult.Truncated;
             case ErrorCode.None:
-                End = options.IsolationLevel == IsolationLevel.ReadCommitted ? head.LastStableOffset : head.HighWatermark;
                 if (!answer.Records.IsEmpty) Add(from, answer, options);
                 return FetchResult.Ok;
             case ErrorCode.OffsetOutOfRange when options.OffsetReset != OffsetReset.None:

@@ -9,7 +9,7 @@ namespace ActorBroker.Client.Consuming;
 internal sealed class FetchTargets(int maxBytes) : IEnumerable<AssignedPartition>
 {
     private readonly List<(AssignedPartition Partition, Offset From, Epoch LastEpoch)> _targets = [];
-    private int _next;
+    private readonly Dictionary<TopicPartition, int> _indexes = [];
 
     /// <summary>Whether the leader has partitions that are not fetched, because the application must first read their buffered
     /// records.</summary>
@@ -17,20 +17,16 @@ internal sealed class FetchTargets(int maxBytes) : IEnumerable<AssignedPartition
 
     public int Count => _targets.Count;
 
-    public void Add(AssignedPartition partition) => _targets.Add((partition, partition.Next, partition.LastEpoch));
-
-    /// <summary>Finds a partition of the response. The search is fastest if the response has the order of the request.</summary>
-    /// <returns>The partition and its fetch offset, or null if the request did not contain it.</returns>
-    public (AssignedPartition Partition, Offset From)? Find(string topic, int partition)
+    public void Add(AssignedPartition partition)
     {
-        for (var tried = 0; tried < _targets.Count; tried++)
-        {
-            var (found, from, _) = _targets[_next];
-            _next = (_next + 1) % _targets.Count;
-            if (found.Id.Partition == partition && found.Id.Topic == topic) return (found, from);
-        }
-        return null;
+        _indexes.Add(partition.Id, _targets.Count);
+        _targets.Add((partition, partition.Next, partition.LastEpoch));
     }
+
+    /// <summary>Finds a partition of the response, which has any order in a fetch session.</summary>
+    /// <returns>The partition and its fetch offset, or null if the request did not contain it.</returns>
+    public (AssignedPartition Partition, Offset From)? Find(string topic, int partition) =>
+        _indexes.TryGetValue(new(topic, partition), out var at) ? (_targets[at].Partition, _targets[at].From) : null;
 
     public IEnumerator<AssignedPartition> GetEnumerator() => _targets.Select(target => target.Partition).GetEnumerator();
 

@@ -22,6 +22,7 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
     private readonly ILogger _log = client.Options.Logging.CreateLogger<Fetcher>();
     private readonly TimeProvider _time = client.Options.Time;
     private readonly ConcurrentDictionary<BrokerId, Task> _fetches = new();
+    private readonly ConcurrentDictionary<BrokerId, ConsumerFetchSession> _sessions = new();
 
     /// <summary>Leaders whose last response was empty while partitions were full, with the number of partitions in the request.</summary>
     private readonly ConcurrentDictionary<BrokerId, int> _pausing = new();
@@ -90,8 +91,10 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
             try
             {
                 var connection = await client.BrokerAsync(leader, Purpose.Fetch, stop);
-                var response = await connection.SendAsync(
-                    targets.ToRequest(options), stop, MaxVersion, options.FetchMaxWait + client.Options.RequestTimeout);
+                var session = _sessions.GetOrAdd(leader, static _ => new());
+                var request = session.ToRequest(targets, options);
+                var response = await connection.SendAsync(request, stop, MaxVersion, options.FetchMaxWait + client.Options.RequestTimeout);
+                if (!session.Responded(request, response)) return;
                 KafkaException.ThrowIfError(response.ErrorCode);
                 foreach (var (partition, result) in partitions.Receive(targets, response)) Report(partition, result);
                 if (targets.HasFull && IsEmpty(response)) Pause(leader, targets.Count);
