@@ -29,6 +29,32 @@ public sealed class GroupConsumerTests(ConsumerBroker broker) : IClassFixture<Co
     }
 
     [Fact]
+    public async Task Members_with_fetch_sessions_read_each_record_once_while_partitions_move()
+    {
+        await broker.CreateTopicAsync("wide", 100);
+        await using var one = broker.Consumer("wide");
+        await using var two = broker.Consumer("wide");
+        var read = new ConcurrentQueue<int>();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(_limit);
+        List<Task> reading = [];
+        foreach (var member in new[] { one, two })
+        {
+            member.Subscribe("wide");
+            reading.Add(CollectAsync(member, read, stop.Token));
+            await UntilAsync(() => member.Assigned.Count == 100 / reading.Count);
+            for (var round = 0; round < 5; round++)
+            {
+                var before = read.Count;
+                await broker.ProduceAsync("wide", Enumerable.Range(before, 70), value => value % 100);
+                await UntilAsync(() => read.Count >= before + 70);
+            }
+        }
+        await stop.CancelAsync();
+        await Task.WhenAll(reading);
+        Assert.Equal(Enumerable.Range(0, 700), read.Order());
+    }
+
+    [Fact]
     public async Task A_new_member_gets_a_partition_when_its_records_are_finished_and_committed()
     {
         await broker.CreateTopicAsync("moving", 2);
