@@ -208,7 +208,7 @@ internal static class LogReading
         {
             range.Read(batch);
         }
-        catch
+        catch // The caller gets no range, so nobody else would release its file.
         {
             range.Dispose();
             throw;

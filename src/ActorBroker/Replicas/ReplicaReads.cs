@@ -241,7 +241,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
             range.Load();
             return (from, range, aborted);
         }
-        catch
+        catch // The caller gets no range, so nobody else would release its file.
         {
             range.Dispose();
             throw;

@@ -66,6 +66,7 @@ internal sealed record Trickle(Led[] Assigned, Led[] Busy)
                 ProduceAgainstSocketToFile.Check(socket.Receive());
                 AwaitConsumer();
                 micros.Add(Stopwatch.GetElapsedTime(sentAt).TotalMicroseconds);
+                // The pause sets the rate of the load, and waits for no condition.
                 if ((micros.Count * Pace) - Stopwatch.GetElapsedTime(started) is { Ticks: > 0 } early) Thread.Sleep(early);
             }
             return micros;

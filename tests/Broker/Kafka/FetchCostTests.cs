@@ -14,8 +14,8 @@ public sealed class FetchCostTests : IAsyncLifetime
 
     private readonly ReplicaBroker _broker = new();
     private readonly long[] _offsets = new long[Partitions];
-    private TestKafkaClient _consumer = null!;
-    private TestKafkaClient _producer = null!;
+    private TestKafkaClient _consumer = null!; // InitializeAsync sets it.
+    private TestKafkaClient _producer = null!; // InitializeAsync sets it.
 
     public async Task InitializeAsync()
     {
