@@ -83,7 +83,7 @@ internal static class ReplicaDispatchers
 
     /// <summary>Settings that depend on the number of data directories.</summary>
     public static Config ConfigOf(LogOptions logs) =>
-        ConfigurationFactory.ParseString($"{Log}.dedicated-thread-pool.thread-count = {logs.DiskThreads}");
+        ConfigurationFactory.ParseString($"{Log}.max-threads = {logs.DiskThreads}");
 
     private static Config Of(string dispatcher) => Reference.Document.Akka.GetValue(dispatcher)!.AtKey(dispatcher);
 }

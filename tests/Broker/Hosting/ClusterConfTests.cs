@@ -38,11 +38,11 @@ public sealed class ClusterConfTests : IAsyncLifetime
     {
         foreach (var (key, ms) in new[]
         {
-            ("failure-detector.heartbeat-interval", 500),
+            ("failure-detector.heartbeat-interval", 1000),
             ("failure-detector.expected-response-after", 500),
-            ("failure-detector.acceptable-heartbeat-pause", 1500),
+            ("failure-detector.acceptable-heartbeat-pause", 1000),
             ("unreachable-nodes-reaper-interval", 200),
-            ("gossip-interval", 300),
+            ("gossip-interval", 500),
             ("leader-actions-interval", 200),
             ("down-removal-margin", 1),
         }) Assert.Equal((key, ms), (key, Running.GetTimeSpan($"akka.cluster.{key}").TotalMilliseconds));

@@ -1,0 +1,69 @@
+using System.Collections.Concurrent;
+using ActorBroker.Threads;
+using Akka.Dispatch;
+
+namespace ActorBroker.Tests.Actors.Threads;
+
+public sealed class BlockingDispatcherTests() : Akka.TestKit.Xunit2.TestKit($$"""
+    disk {
+      type = "{{typeof(BlockingDispatcherConfigurator).AssemblyQualifiedName}}"
+      max-threads = {{Threads}}
+      shutdown-timeout = 1ms
+    }
+    """)
+{
+    private static readonly int Threads = (2 * Environment.ProcessorCount) + 2;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private MessageDispatcher Disk => Sys.Dispatchers.Lookup("disk");
+
+    /// <summary>Akka's <c>ForkJoinDispatcher</c> fails this test.</summary>
+    [Fact]
+    public void Work_does_not_wait_behind_blocked_work_while_a_thread_is_idle()
+    {
+        for (var round = 0; round < 200; round++)
+        {
+            var started = new CountdownEvent(Threads);
+            for (var i = 0; i < Threads; i++)
+                Disk.Schedule(() =>
+                {
+                    started.Signal();
+                    started.Wait(Patience);
+                });
+            Assert.True(started.Wait(Patience), $"{started.CurrentCount} pieces of work have no thread.");
+        }
+    }
+
+    [Fact]
+    public void Work_waits_while_the_limit_of_threads_is_busy()
+    {
+        var (started, mayEnd, ended) = (new CountdownEvent(Threads), new ManualResetEventSlim(), new CountdownEvent(3 * Threads));
+        var threads = new ConcurrentDictionary<Thread, bool>();
+        for (var i = 0; i < ended.InitialCount; i++)
+            Disk.Schedule(() =>
+            {
+                if (threads.TryAdd(Thread.CurrentThread, true)) started.Signal();
+                mayEnd.Wait(Patience);
+                ended.Signal();
+            });
+        Assert.True(started.Wait(Patience));
+        mayEnd.Set();
+        Assert.True(ended.Wait(Patience));
+        Assert.Equal(Threads, threads.Count);
+    }
+
+    [Fact]
+    public async Task Threads_end_with_the_last_work_and_start_again_with_the_next()
+    {
+        for (var round = 0; round < 3; round++)
+        {
+            var thread = new TaskCompletionSource<Thread>(TaskCreationOptions.RunContinuationsAsynchronously);
+            Disk.Schedule(() => thread.SetResult(Thread.CurrentThread));
+            Assert.True((await thread.Task.WaitAsync(Patience)).Join(Patience));
+        }
+    }
+
+    [Fact]
+    public void An_exception_is_logged_and_does_not_end_the_process() =>
+        EventFilter.Exception<IOException>().ExpectOne(Patience, () => Disk.Schedule(static () => throw new IOException("a bug")));
+}
