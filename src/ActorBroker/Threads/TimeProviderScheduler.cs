@@ -10,7 +10,8 @@ namespace ActorBroker.Threads;
 /// A scheduler for Akka with the timers of a <see cref="TimeProvider"/>. Akka's own scheduler wakes up every 10 ms, which costs an idle
 /// broker more processor time than all its timers.
 /// </summary>
-/// <remarks>Thread-safe. Like Akka's, it repeats with a fixed delay: the next interval starts when the action has returned.</remarks>
+/// <remarks>Thread-safe. Like Akka's, it repeats with a fixed delay: the next interval starts when the action has returned. Repetitions
+/// whose interval is a whole number of ticks share the wake-ups of <see cref="SharedTicks"/>, so they may be up to a tick late.</remarks>
 internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
 {
     [ThreadStatic]
@@ -18,12 +19,13 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
 
     private readonly TimeProvider _time = t_time ?? TimeProvider.System;
     private readonly ConcurrentDictionary<Entry, bool> _entries = new();
+    private readonly SharedTicks _ticks;
     private readonly long _start;
     private volatile bool _isStopped;
 
     /// <summary>Akka calls this constructor; see <c>akka.scheduler.implementation</c>.</summary>
     public TimeProviderScheduler(Config config, ILoggingAdapter log)
-        : base(config, log) => _start = _time.GetTimestamp();
+        : base(config, log) => (_start, _ticks) = (_time.GetTimestamp(), new SharedTicks(_time));
 
     public override TimeSpan MonotonicClock => _time.GetElapsedTime(_start);
 
@@ -51,6 +53,7 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
     {
         _isStopped = true;
         foreach (var (entry, _) in _entries) entry.Drop();
+        _ticks.Dispose();
     }
 
     protected override void InternalScheduleTellOnce(
@@ -93,6 +96,7 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
 
         private readonly Lock _gate = new();
         private ITimer? _timer;
+        private Action<TimeSpan>? _fire;
         private CancellationTokenRegistration _cancellation;
         private bool _isDropped;
 
@@ -132,7 +136,10 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
             return true;
         }
 
-        private void Fire()
+        private void Fire() => Fire(dueAt: null);
+
+        /// <param name="dueAt">The tick that runs the action, or null if the entry's own timer runs it.</param>
+        private void Fire(TimeSpan? dueAt)
         {
             // .NET may have queued this call before the timer was cancelled.
             if (interval is null ? !Drop() : _isDropped) return;
@@ -144,7 +151,7 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
             {
                 scheduler.Log.Error(e, "Scheduled work failed.");
             }
-            if (interval is not { } again) return;
+            if (interval is not { } again || scheduler._ticks.TryAdd(again, dueAt, _fire ??= tick => Fire(tick))) return;
             lock (_gate)
                 if (!_isDropped) _timer!.Change(DueTime(again), Timeout.InfiniteTimeSpan);
         }

@@ -60,6 +60,34 @@ public sealed class TimeProviderSchedulerTests : IDisposable
     }
 
     [Fact]
+    public void Repeated_timers_share_ticks_and_never_repeat_sooner_than_their_interval()
+    {
+        var runs = new List<(int IntervalMs, TimeSpan At)>();
+        foreach (var ms in (int[])[200, 250, 500, 1000, 200, 500])
+        {
+            _time.Advance(Moment * 17);
+            _scheduler.ScheduleRepeatedly(TimeSpan.Zero, Moment * ms, () => runs.Add((ms, _system.Scheduler.MonotonicClock)));
+        }
+        _time.Advance(Second);
+        runs.Clear();
+        for (var ms = 0; ms < 10_000; ms++) _time.Advance(Moment);
+        Assert.InRange(runs.DistinctBy(run => run.At).Count(), 50, 120);
+        Assert.InRange(runs.Count, 184, 190);
+        var times = runs.Where(run => run.IntervalMs == 250).Select(run => run.At).ToList();
+        Assert.All(times.Zip(times.Skip(1), (one, next) => next - one), gap => Assert.Equal(Moment * 250, gap));
+    }
+
+    [Fact]
+    public void A_repeated_timer_does_not_catch_up_after_a_pause()
+    {
+        _scheduler.ScheduleRepeatedly(Second, Second, Run);
+        _time.Advance(Second);
+        _time.Advance(10.5 * Second);
+        _time.Advance(Second - Moment);
+        Assert.Equal(2, _runs);
+    }
+
+    [Fact]
     public void A_cancelled_timer_never_fires()
     {
         using var before = new Cancelable(_scheduler);
