@@ -4,7 +4,7 @@ namespace ActorBroker.Replicas.Fetching;
 
 /// <summary>The bytes of one Fetch response, in a pooled buffer. The buffer returns to the pool when all replicas have processed their
 /// parts. Only the fetcher calls this type.</summary>
-internal sealed class FetchedFrame(byte[] pooled, int length)
+internal sealed class FetchedFrame(ArrayPool<byte> pool, byte[] pooled, int length)
 {
     private byte[]? _pooled = pooled;
     private bool _isAbandoned;
@@ -37,6 +37,6 @@ internal sealed class FetchedFrame(byte[] pooled, int length)
     {
         if (Users > 0 || _isAbandoned || _pooled is not { } bytes) return;
         _pooled = null;
-        ArrayPool<byte>.Shared.Return(bytes);
+        pool.Return(bytes);
     }
 }

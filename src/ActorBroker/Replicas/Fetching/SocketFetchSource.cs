@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -70,6 +69,7 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
     private const int MaxLoginBytes = 1 << 16;
 
     private readonly CancellationTokenSource _closed = new();
+    private readonly ResponseBuffers _buffers = new();
     private ClientSocket? _socket;
     private TimeSpan _loginEnds; // This time counts from the start of the clock.
     private int _correlationId;
@@ -153,19 +153,19 @@ internal sealed class SocketFetchSource(BrokerEndpoint broker, FetchOptions opti
         var length = BinaryPrimitives.ReadInt32BigEndian(size);
         if (length < sizeof(int) || length > options.MaxFrameBytes)
             throw new IOException($"a response of {length} bytes is not valid");
-        var bytes = ArrayPool<byte>.Shared.Rent(length);
+        var bytes = _buffers.Rent(length);
         var isKept = false;
         try
         {
             await ReceiveExactlyAsync(socket, bytes.AsMemory(0, length)).ConfigureAwait(false);
-            var frame = new FetchedFrame(bytes, length);
+            var frame = new FetchedFrame(_buffers, bytes, length);
             var response = Read(frame.Bytes);
             isKept = true;
             return new Fetched(response, frame);
         }
         finally
         {
-            if (!isKept) ArrayPool<byte>.Shared.Return(bytes);
+            if (!isKept) _buffers.Return(bytes);
         }
     }
 

@@ -45,7 +45,7 @@ internal sealed class ScriptedLeader : IFetchSources, IFetchSource
     }
 
     public static void Refuse(Pending pending, ErrorCode error) => pending.Response.SetResult(
-        new Fetched(new FetchResponse { ErrorCode = error }, new FetchedFrame(ArrayPool<byte>.Shared.Rent(1024), 0)));
+        new Fetched(new FetchResponse { ErrorCode = error }, new FetchedFrame(ArrayPool<byte>.Shared, ArrayPool<byte>.Shared.Rent(1024), 0)));
 
     /// <summary>Responds with these partitions of one topic.</summary>
     public static void Respond(Pending pending, params (FetchResponse.PartitionHead Head, byte[] Records)[] partitions)
@@ -56,6 +56,6 @@ internal sealed class ScriptedLeader : IFetchSources, IFetchSource
         {
             Responses = [new("", topic, [.. partitions.Select(p => new FetchResponse.Partition(p.Head, p.Records))])],
         };
-        pending.Response.SetResult(new Fetched(response, new FetchedFrame(bytes, 0)));
+        pending.Response.SetResult(new Fetched(response, new FetchedFrame(ArrayPool<byte>.Shared, bytes, 0)));
     }
 }
