@@ -114,7 +114,7 @@ internal sealed partial class PartitionLog
 
     private void AddStaged(ReadOnlyMemory<byte> bytes, in RecordBatchHeader placed, long nowMs)
     {
-        if (_staged.Count == 0) _epochsBeforeStaged = Epochs;
+        if (_staged.Count == 0) (_epochsBeforeStaged, _isAsClosed) = (Epochs, false);
         _staged.Add(bytes, placed, Active, Producers, Config, nowMs);
         _epochs.Epochs = Epochs.Assign(placed.LeaderEpoch, placed.BaseOffset);
     }

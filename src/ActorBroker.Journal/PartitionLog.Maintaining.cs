@@ -124,6 +124,7 @@ internal sealed partial class PartitionLog
     private void MoveLogStart(Offset offset)
     {
         if (offset <= LogStartOffset) return;
+        _isAsClosed = false;
         Volatile.Write(ref _logStart, offset.Value);
         if (HighWatermark < offset) HighWatermark = offset;
         _epochs.Epochs = Epochs.TruncatedBefore(offset);
@@ -150,6 +151,7 @@ internal sealed partial class PartitionLog
     private void Shorten(Action change)
     {
         ThrowIfUnusable();
+        _isAsClosed = false;
         var start = LogStartOffset;
         try
         {
@@ -220,6 +222,7 @@ internal sealed partial class PartitionLog
         foreach (var segment in _segments.All)
         {
             if (!segment.IndexesAreDamaged || segment.IsBroken()) continue;
+            _isAsClosed = false;
             Log.IndexesRebuilt(_logger, segment.Path);
             segment.RebuildIndexes(Config.IndexIntervalBytes, isClosed: segment != Active);
         }

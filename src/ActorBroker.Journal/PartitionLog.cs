@@ -39,6 +39,9 @@ internal sealed partial class PartitionLog : IDisposable
     private int _rollsSinceFlush;
     private long _lastFlushMs;
 
+    /// <summary>True while the files are as the last clean close has left them, so that the next close has nothing to flush.</summary>
+    private bool _isAsClosed;
+
     internal PartitionLog(LogPlace place, LogConfig config, RecoveredLog recovered, ILogger logger, Action<PartitionLog>? saveCheckpoints)
     {
         (_files, Directory, Partition, TopicId) = (place.Files, place.Directory, place.Partition, place.TopicId);
@@ -50,7 +53,7 @@ internal sealed partial class PartitionLog : IDisposable
         (_recoveryPoint, _highWatermark) = (recovered.RecoveryPoint.Value, recovered.HighWatermark.Value);
         (_cleanedUpTo, _removedBelow, _openedMs) = (recovered.CleanedUpTo.Value, recovered.RemovedBelow.Value, recovered.OpenedMs);
         _staged = new StagedBatches(recovered.LogEnd);
-        _lastFlushMs = recovered.OpenedMs;
+        (_lastFlushMs, _isAsClosed) = (recovered.OpenedMs, recovered.IsAsClosed);
         // Compaction waits for the flush of closed segments, and on a quiet log no later segment would cause that flush.
         _rollsSinceFlush = recovered.RecoveryPoint < Active.BaseOffset && SegmentCount > 1 ? 1 : 0;
         PublishTransactions();
@@ -258,7 +261,8 @@ internal sealed partial class PartitionLog : IDisposable
     public void Close(bool clean)
     {
         if (IsClosed) return;
-        if (clean && !IsOffline)
+        if (clean && !IsOffline && _isAsClosed) IsClosedCleanly = true;
+        else if (clean && !IsOffline)
             Guarded("Closing", () =>
             {
                 TruncateTornTail();
@@ -293,7 +297,11 @@ internal sealed partial class PartitionLog : IDisposable
     /// the abort marker is written, readers do not find the transaction among the aborted ones.</summary>
     private void PublishTransactions() => Volatile.Write(ref _firstOpenTransaction, Producers.FirstOpenTransaction.Value);
 
-    private void Publish(SegmentList segments) => Volatile.Write(ref _segments, segments);
+    private void Publish(SegmentList segments)
+    {
+        _isAsClosed = false;
+        Volatile.Write(ref _segments, segments);
+    }
 
     private void SaveEpochs() => _epochs.Save(_staged.EndOffset);
 

@@ -43,6 +43,35 @@ public sealed class StorageFailureTests
         Assert.Equal(4, _disk.OpenClean().ReadAll().Count);
     }
 
+    [Theory]
+    [InlineData("nothing")]
+    [InlineData("append")]
+    [InlineData("failed append")]
+    [InlineData("truncate")]
+    [InlineData("delete records")]
+    [InlineData("lose an index")]
+    public void A_clean_close_flushes_only_a_log_that_has_changed_since_the_last_one(string change)
+    {
+        var log = _disk.Open();
+        log.AppendMany(3);
+        log.Close(clean: true);
+        if (change == "lose an index") _disk.Files.DeleteFile(Path.ChangeExtension(_disk.PathOf(0), ".index"));
+        log = _disk.OpenClean();
+        log.BeginEpoch(new Epoch(5));
+        _disk.Files.FreeBytes = change == "failed append" ? 50 : long.MaxValue;
+        if (change == "failed append") Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(5, valueBytes: 500), epoch: 5));
+        if (change == "append") log.Append(TestBatch.Of(1), epoch: 5);
+        if (change == "truncate") log.TruncateTo(new(2), TestBatch.Time);
+        if (change == "delete records") log.AdvanceLogStart(new(1), TestBatch.Time);
+        _disk.Files.FreeBytes = long.MaxValue;
+
+        var flushes = 0;
+        _disk.Files.Watch = call => flushes += call.Kind == FileCallKind.Flush ? 1 : 0;
+        log.Close(clean: true);
+        Assert.True(log.IsClosedCleanly);
+        Assert.Equal(change != "nothing", flushes > 0);
+    }
+
     [Fact]
     public void When_an_index_can_not_be_written_the_batches_are_appended_and_the_index_is_written_later()
     {
