@@ -21,7 +21,8 @@ internal static class Placement
         var placed = ImmutableArray.CreateBuilder<ImmutableArray<BrokerId>>(count);
         for (var i = 0; i < count; i++) placed.Add(chooser.Next(replicationFactor));
         return LeaderBalance.Order(
-            placed.DrainToImmutable(), Leaders(existing), Leaders(image.Topics.Values.SelectMany(t => t.Partitions)));
+            placed.DrainToImmutable(), existing.CountBy(p => p.Replicas[0]).ToDictionary(),
+            image.Brokers.Keys.ToDictionary(broker => broker, broker => image.ReplicaCounts.Of(broker).Preferred));
     }
 
     /// <summary>The largest replication factor for a new partition.</summary>
@@ -35,7 +36,4 @@ internal static class Placement
     }
 
     internal static bool IsUsable(BrokerImage broker) => broker is { IsActive: true, IsDraining: false, IsOnlyController: false };
-
-    private static Dictionary<BrokerId, int> Leaders(IEnumerable<PartitionImage> partitions) =>
-        partitions.CountBy(p => p.Replicas[0]).ToDictionary();
 }

@@ -33,13 +33,9 @@ internal sealed class ReplicaChooser
                 ? racks.TryGetValue(name, out var known) ? known : racks[name] = new Rack()
                 : new Rack();
             rack.Brokers++;
-            _loads.Add(new Load(broker.Id, rack));
+            var (replicas, preferred) = image.ReplicaCounts.Of(broker.Id);
+            _loads.Add(new Load(broker.Id, rack) { Replicas = replicas, Leaders = preferred });
         }
-        foreach (var partition in image.Topics.Values.SelectMany(t => t.Partitions))
-            foreach (var replica in partition.Replicas)
-                if (Find(replica) is { } load) load.Replicas++;
-        foreach (var partition in image.Topics.Values.SelectMany(t => t.Partitions))
-            if (Find(partition.Replicas[0]) is { } load) load.Leaders++;
         foreach (var replica in topic.SelectMany(p => p.Replicas))
             if (Find(replica) is { } load)
             {
@@ -115,7 +111,7 @@ internal sealed class ReplicaChooser
         public int Shared { get; set; }
 
         /// <summary>The number of partitions whose preferred leader this broker is.</summary>
-        public int Leaders { get; set; }
+        public int Leaders { get; init; }
 
         public int CompareTo(Load other)
         {

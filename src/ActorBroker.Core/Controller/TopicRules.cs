@@ -25,8 +25,6 @@ internal static class TopicRules
         var left = MaxPartitionsPerRequest;
         var twice = command.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Where(g => g.Count() > 1).Select(g => g.Key)
             .ToHashSet(StringComparer.Ordinal);
-        var byKey = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var name in image.Topics.Keys) byKey.TryAdd(TopicNames.CollisionKey(name), name);
         foreach (var topic in command.Topics)
         {
             ImmutableArray<MetadataEvent> created = [];
@@ -34,7 +32,7 @@ internal static class TopicRules
                 ? new Verdict(ErrorCode.InvalidRequest, $"The request names the topic '{topic.Name}' more than once.")
                 // The controller serves all brokers, so it does not check or place the topics beyond the limit.
                 : left < 0 || results.Count >= MaxPartitionsPerRequest ? TooManyPartitions
-                : CreateOne(image, byKey, topic, policy, firstEpoch, out created);
+                : CreateOne(image, topic, policy, firstEpoch, out created);
             if (verdict.IsOk && (left -= PartitionsOf(created)) < 0) verdict = TooManyPartitions;
             if (!verdict.IsOk)
             {
@@ -46,7 +44,6 @@ internal static class TopicRules
                 image = image.Apply(change); // The placement of the next topic must see this topic.
                 events.Add(change);
             }
-            byKey.TryAdd(TopicNames.CollisionKey(topic.Name), topic.Name);
             results.Add(new TopicResult(topic.Name, topic.Id, verdict, image.Topic(topic.Id)));
         }
         return new Decision(
@@ -92,10 +89,8 @@ internal static class TopicRules
             : Verdict.Ok;
     }
 
-    /// <param name="byKey">The existing topics by their <see cref="TopicNames.CollisionKey"/>.</param>
     private static Verdict CreateOne(
-        MetadataImage image, Dictionary<string, string> byKey, NewTopic topic, ControllerPolicy policy, Epoch firstEpoch,
-        out ImmutableArray<MetadataEvent> events)
+        MetadataImage image, NewTopic topic, ControllerPolicy policy, Epoch firstEpoch, out ImmutableArray<MetadataEvent> events)
     {
         events = [];
         if (TopicNames.Problem(topic.Name) is { } problem) return new Verdict(ErrorCode.InvalidTopicException, problem);
@@ -109,7 +104,7 @@ internal static class TopicRules
             if (existing.Id == topic.Id) return Verdict.Ok;
             return new Verdict(ErrorCode.TopicAlreadyExists, $"The topic '{topic.Name}' already exists.");
         }
-        if (byKey.TryGetValue(TopicNames.CollisionKey(topic.Name), out var other))
+        if (image.CollidesWith(topic.Name) is { } other)
             return new Verdict(
                 ErrorCode.InvalidTopicException,
                 $"The topic name '{topic.Name}' collides with '{other}': '.' and '_' count as the same.");

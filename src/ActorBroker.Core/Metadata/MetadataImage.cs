@@ -53,6 +53,14 @@ internal sealed record MetadataImage
             Comparer<(string User, ScramMechanism Mechanism)>.Create(
             static (a, b) => string.CompareOrdinal(a.User, b.User) is not 0 and var order ? order : a.Mechanism.CompareTo(b.Mechanism)));
 
+    public ReplicaCounts ReplicaCounts { get; private init; } = ReplicaCounts.None;
+
+    private TopicTrail Trail { get; init; } = TopicTrail.Begin();
+
+    /// <summary>The names with a dot, by their <see cref="TopicNames.CollisionKey"/>. Each other name is its own key.</summary>
+    private ImmutableDictionary<string, string> DottedNames { get; init; } =
+        ImmutableDictionary.Create<string, string>(NameComparer.Instance);
+
     /// <summary>True if all brokers can read the events and messages of that level.</summary>
     public bool Allows(MetadataVersion level) => level <= MetadataVersion;
 
@@ -81,7 +89,21 @@ internal sealed record MetadataImage
     public ImmutableSortedDictionary<string, string> ConfigsOf(ConfigResource resource) =>
         Configs.GetValueOrDefault(resource, ImmutableSortedDictionary<string, string>.Empty);
 
-    public bool HasReplicas(BrokerId broker) => Topics.Values.Any(topic => topic.Partitions.Any(p => p.Replicas.Contains(broker)));
+    public bool HasReplicas(BrokerId broker) => ReplicaCounts.Of(broker).Replicas > 0;
+
+    /// <summary>Returns the name of the topic that differs from this name at most in dots and underscores, or null.</summary>
+    public string? CollidesWith(string name) =>
+        TopicNames.CollisionKey(name) is var key && Topics.ContainsKey(key) ? key : DottedNames.GetValueOrDefault(key);
+
+    /// <summary>Returns the topics whose partitions or configs differ from those of another image. If both images come from the same recent
+    /// image, the cost does not depend on the number of other topics.</summary>
+    public ImmutableArray<TopicChange> TopicsChangedSince(MetadataImage before) =>
+    [
+        .. (Trail.Difference(before.Trail) ?? TopicsById.Keys.Union(before.TopicsById.Keys))
+            .Select(id => new TopicChange(id, before.Topic(id), Topic(id)))
+            .Where(change => !ReferenceEquals(change.Before, change.Now) || (change.Now is { } topic
+                && ConfigResource.Topic(topic.Name) is var resource && ConfigsOf(resource) != before.ConfigsOf(resource))),
+    ];
 
     /// <summary>True if both images have the same serving brokers, topics, partitions and leaders. Clients with the other image then find
     /// all brokers and leaders.</summary>
@@ -89,10 +111,7 @@ internal sealed record MetadataImage
     {
         if (ReferenceEquals(Topics, other.Topics) && ReferenceEquals(Brokers, other.Brokers)) return true;
         if (!ServingBrokers.Select(b => (b.Id, b.Epoch)).SequenceEqual(other.ServingBrokers.Select(b => (b.Id, b.Epoch)))) return false;
-        if (Topics.Count != other.Topics.Count) return false;
-        foreach (var topic in Topics.Values)
-            if (other.Topic(topic.Id) is not { } same || !HaveSameLeaders(topic, same)) return false;
-        return true;
+        return TopicsChangedSince(other).All(static change => change is (_, { } before, { } now) && HaveSameLeaders(before, now));
     }
 
     /// <summary>The topics and partitions of this image, with the leaders, the ISRs and the brokers of a newer one. The version stays the
@@ -102,8 +121,8 @@ internal sealed record MetadataImage
         Invariant.Holds(newer.Version >= Version);
         if (newer.Version == Version) return this;
         var image = this with { Brokers = newer.Brokers };
-        foreach (var topic in Topics.Values)
-            if (newer.Topic(topic.Id) is { } now && !ReferenceEquals(now, topic))
+        foreach (var change in newer.TopicsChangedSince(this))
+            if (change is (_, { } topic, { } now) && !ReferenceEquals(now, topic))
                 image = image.WithTopic(topic with { Partitions = now.Partitions[..topic.Partitions.Length] });
         return image;
     }
@@ -176,7 +195,14 @@ internal sealed record MetadataImage
     private MetadataImage WithTopic(TopicImage topic)
     {
         for (var i = 0; i < topic.Partitions.Length; i++) Invariant.Holds(topic.Partitions[i].Index == i);
-        return this with { Topics = Topics.SetItem(topic.Name, topic), TopicsById = TopicsById.SetItem(topic.Id, topic) };
+        return this with
+        {
+            Topics = Topics.SetItem(topic.Name, topic),
+            TopicsById = TopicsById.SetItem(topic.Id, topic),
+            DottedNames = topic.Name.Contains('.') ? DottedNames.SetItem(TopicNames.CollisionKey(topic.Name), topic.Name) : DottedNames,
+            ReplicaCounts = ReplicaCounts.Replace(Topic(topic.Id)?.Partitions ?? [], topic.Partitions),
+            Trail = Trail.Add(topic.Id),
+        };
     }
 
     private static bool HaveSameLeaders(TopicImage a, TopicImage b)
@@ -201,6 +227,9 @@ internal sealed record MetadataImage
         Topics = Topics.Remove(topic.Name),
         TopicsById = TopicsById.Remove(topic.Id),
         Configs = Configs.Remove(ConfigResource.Topic(topic.Name)),
+        DottedNames = DottedNames.Remove(TopicNames.CollisionKey(topic.Name)),
+        ReplicaCounts = ReplicaCounts.Replace(topic.Partitions, []),
+        Trail = Trail.Add(topic.Id),
     };
 
     private MetadataImage WithConfigs(MetadataEvent.ConfigChanged e)
@@ -211,7 +240,8 @@ internal sealed record MetadataImage
             else configs[key] = value;
         var all = configs.Count == 0 ? Configs.Remove(e.Resource) : Configs.SetItem(e.Resource, configs.ToImmutable());
         var added = e.Resource.Type is ConfigResourceType.Group or ConfigResourceType.ClientQuota ? all.Count - Configs.Count : 0;
-        return this with { Configs = all, ConfiguredGroups = ConfiguredGroups + added };
+        var trail = e.Resource.Type == ConfigResourceType.Topic && Topic(e.Resource.Name) is { } topic ? Trail.Add(topic.Id) : Trail;
+        return this with { Configs = all, ConfiguredGroups = ConfiguredGroups + added, Trail = trail };
     }
 }
 

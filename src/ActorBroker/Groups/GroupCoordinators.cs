@@ -43,17 +43,11 @@ internal sealed class GroupCoordinators : CoordinatorRunner
 
     protected override Props CoordinatorOf(Leadership leadership) => OffsetsCoordinator.Props(leadership, _environment);
 
-    protected override void Updated(MetadataImage before)
+    protected override void Updated(MetadataImage before, ImmutableArray<TopicChange> changes)
     {
-        // Topics are compared by id, because a topic that was deleted and created again is another topic.
-        ImmutableArray<string> deleted =
-            [.. before.Topics.Values.Where(topic => Image.Topic(topic.Id) is null).Select(topic => topic.Name)];
+        ImmutableArray<string> deleted = [.. changes.Where(topic => topic.Now is null).Select(topic => topic.Name)];
         ImmutableArray<string> changed =
-        [
-            .. deleted,
-            .. Image.Topics.Values.Where(topic => before.Topic(topic.Id)?.Partitions.Length != topic.Partitions.Length)
-                .Select(topic => topic.Name),
-        ];
+            [.. changes.Where(topic => topic.Before?.Partitions.Length != topic.Now?.Partitions.Length).Select(topic => topic.Name)];
         var hasNewAcls = Image.Acls != before.Acls && _environment.Settings.Consumers.Acls is not null;
         if (!deleted.IsEmpty) TellAll(new GroupInput.TopicsDeleted(deleted));
         if (!changed.IsEmpty) TellAll(new GroupInput.TopicsChanged(changed));

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Replicas;
@@ -51,8 +52,8 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     /// <summary>The time from the end of a run whose actor has stopped to the next run.</summary>
     protected virtual TimeSpan Pause => TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Returns whether the topic's partitions have runs at all times. Runs that begin only by <see cref="TryRun"/> need no such
-    /// topic.</summary>
+    /// <summary>Returns whether the topic's partitions have runs at all times. The answer may become true only with a change of
+    /// that topic or its configs. Runs that begin only by <see cref="TryRun"/> need no such topic.</summary>
     protected abstract bool Selects(TopicImage topic);
 
     /// <summary>Begins a run, usually by starting a child.</summary>
@@ -62,7 +63,7 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     protected virtual void End(IActorRef actor) => Context.Stop(actor);
 
     /// <summary>Is called after the runs have been adapted to new metadata.</summary>
-    protected virtual void Updated(MetadataImage before)
+    protected virtual void Updated(MetadataImage before, ImmutableArray<TopicChange> changes)
     {
     }
 
@@ -104,10 +105,11 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
         Image = image;
         foreach (var (key, run) in _runs.ToList())
             if (LedPartition(key)?.LeaderEpoch != run.Leadership.Epoch || (key.Group.Length == 0 && !IsWanted(key))) End(key);
-        foreach (var topic in image.Topics.Values.Where(Selects))
+        var changes = image.TopicsChangedSince(before);
+        foreach (var topic in changes.Select(change => change.Now).OfType<TopicImage>().Where(Selects))
             foreach (var partition in topic.Partitions)
                 if (partition.Leader == _self) BeginIfWanted(new(topic.Id, partition.Index));
-        Updated(before);
+        Updated(before, changes);
     }
 
     private bool IsWanted(RunKey key) => LedPartition(key) is not null && Selects(Image.Topic(key.Topic)!);

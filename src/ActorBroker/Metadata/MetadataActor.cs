@@ -20,10 +20,10 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
 {
     private readonly MetadataParts _parts;
     private readonly List<IActorRef> _subscribers = [];
+    private readonly ReplicaPlan _plan;
     private readonly ReplicaUpdates _updates;
     private MetadataImage _newest = MetadataImage.Empty;
     private MetadataImage _published = MetadataImage.Empty;
-    private ReplicaPlan _plan = ReplicaPlan.Empty;
     private bool _hasCheckedStrays;
     private bool _hasAnswers;
     private bool _isApplying;
@@ -65,6 +65,7 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
     public MetadataActor(MetadataParts parts)
     {
         _parts = parts;
+        _plan = new ReplicaPlan(parts.Broker, parts.Settings);
         _updates = new ReplicaUpdates((replica, message) => parts.Region.Tell(replica, message, Self));
         Receive<Newest>(newest =>
         {
@@ -105,14 +106,12 @@ internal sealed class MetadataActor : ReceiveActor, IWithTimers
         // The new leaders are shown before a replica refuses the requests of its old epoch, because their clients ask for the new leader at
         // once.
         _parts.Cache.ShowLeadersOf(WithoutStuck(image));
-        var before = _plan;
-        _plan = before.Next(image, _parts.Broker, _parts.Settings);
+        var (assigned, removed) = _plan.Update(image);
         if (!_hasCheckedStrays)
         {
             _hasCheckedStrays = true;
             _parts.RenameStrays(_plan);
         }
-        var (assigned, removed) = _plan.Since(before);
         _updates.Add(image, assigned, removed);
         PublishCarriedOut();
     }

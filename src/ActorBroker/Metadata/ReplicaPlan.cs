@@ -10,69 +10,36 @@ using ActorBroker.Replicas;
 namespace ActorBroker.Metadata;
 
 /// <summary>The replicas that this broker has according to an image, with their roles and configs.</summary>
-/// <remarks>The type is immutable. The plan for a new image reuses the topics that have not changed.</remarks>
-internal sealed class ReplicaPlan
+/// <remarks>The class is not thread-safe.</remarks>
+internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
 {
-    public static readonly ReplicaPlan Empty = new(ImmutableDictionary<TopicId, Topic>.Empty);
+    private readonly Dictionary<TopicId, ImmutableArray<Replica.Assign>> _topics = [];
+    private MetadataImage _image = MetadataImage.Empty;
 
-    private readonly ImmutableDictionary<TopicId, Topic> _topics;
+    public IEnumerable<Replica.Assign> Replicas => _topics.Values.SelectMany(replicas => replicas);
 
-    private ReplicaPlan(ImmutableDictionary<TopicId, Topic> topics) => _topics = topics;
-
-    /// <summary>A topic's replicas on this broker, and the metadata from which they were derived.</summary>
-    private sealed record Topic(
-        TopicImage Image, ImmutableSortedDictionary<string, string> Configs, BrokerConfigsOf Brokers,
-        ImmutableArray<Replica.Assign> Replicas)
+    /// <summary>Changes the plan to that of a later image. Only a change of broker configs makes it visit unchanged topics.</summary>
+    /// <returns>The replicas that are new or changed, and those that are not in the plan any more.</returns>
+    public (List<Replica.Assign> Assigned, List<Replica.Assign> Removed) Update(MetadataImage image)
     {
-        public bool IsUnchanged(TopicImage image, ImmutableSortedDictionary<string, string> configs, BrokerConfigsOf brokers) =>
-            ReferenceEquals(Image, image) && ReferenceEquals(Configs, configs)
-            && ReferenceEquals(Brokers.Own, brokers.Own) && ReferenceEquals(Brokers.All, brokers.All);
-    }
-
-    /// <summary>The dynamic configs of this broker and of all brokers.</summary>
-    private readonly record struct BrokerConfigsOf(
-        ImmutableSortedDictionary<string, string> Own, ImmutableSortedDictionary<string, string> All);
-
-    public IEnumerable<Replica.Assign> Replicas => _topics.Values.SelectMany(t => t.Replicas);
-
-    /// <summary>Returns the plan for a later image.</summary>
-    public ReplicaPlan Next(MetadataImage image, BrokerId broker, BrokerSettings settings)
-    {
-        var brokers = new BrokerConfigsOf(
-            image.ConfigsOf(ConfigResource.Broker(broker)), image.ConfigsOf(ConfigResource.AllBrokers));
-        var topics = _topics.ToBuilder();
-        foreach (var id in _topics.Keys)
-            if (!image.TopicsById.ContainsKey(id)) topics.Remove(id);
-        foreach (var topic in image.Topics.Values)
+        var changed = image.TopicsChangedSince(_image).Select(change => change.Id);
+        if (Differs(ConfigResource.Broker(broker)) || Differs(ConfigResource.AllBrokers)) changed = changed.Union([.. _topics.Keys]);
+        _image = image;
+        List<Replica.Assign> assigned = [], removed = [];
+        foreach (var id in changed)
         {
-            var configs = image.ConfigsOf(ConfigResource.Topic(topic.Name));
-            if (_topics.TryGetValue(topic.Id, out var before) && before.IsUnchanged(topic, configs, brokers)) continue;
-            topics[topic.Id] = new Topic(topic, configs, brokers, Assigns(topic, image, broker, settings));
+            var former = _topics.Remove(id, out var old) ? old.ToDictionary(replica => replica.Id) : [];
+            var replicas = image.Topic(id) is { } topic ? Assigns(topic, image) : [];
+            if (!replicas.IsEmpty) _topics[id] = replicas;
+            assigned.AddRange(replicas.Where(replica => !former.Remove(replica.Id, out var last) || !Same(replica, last)));
+            removed.AddRange(former.Values); // These replicas were deleted, or have moved to another broker.
         }
-        return new ReplicaPlan(topics.ToImmutable());
+        return (assigned, removed);
+
+        bool Differs(ConfigResource resource) => image.ConfigsOf(resource) != _image.ConfigsOf(resource);
     }
 
-    /// <summary>The replicas that are new or changed since an earlier plan, and those that are not in this plan any more.</summary>
-    public (ImmutableArray<Replica.Assign> Assigned, ImmutableArray<Replica.Assign> Removed) Since(ReplicaPlan before)
-    {
-        var assigned = ImmutableArray.CreateBuilder<Replica.Assign>();
-        var removed = ImmutableArray.CreateBuilder<Replica.Assign>();
-        foreach (var (id, topic) in _topics)
-        {
-            var old = before._topics.GetValueOrDefault(id);
-            if (ReferenceEquals(old, topic)) continue;
-            var former = old?.Replicas.ToDictionary(r => r.Id) ?? [];
-            foreach (var replica in topic.Replicas)
-                if (!former.Remove(replica.Id, out var last) || !Same(replica, last)) assigned.Add(replica);
-            removed.AddRange(former.Values); // These replicas have moved to another broker.
-        }
-        foreach (var (id, topic) in before._topics)
-            if (!_topics.ContainsKey(id)) removed.AddRange(topic.Replicas);
-        return (assigned.ToImmutable(), removed.ToImmutable());
-    }
-
-    private static ImmutableArray<Replica.Assign> Assigns(
-        TopicImage topic, MetadataImage image, BrokerId broker, BrokerSettings settings)
+    private ImmutableArray<Replica.Assign> Assigns(TopicImage topic, MetadataImage image)
     {
         if (!topic.Partitions.Any(p => p.Replicas.Contains(broker))) return [];
         var values = new TopicSettings(topic.Name, image, broker, settings);
@@ -83,13 +50,12 @@ internal sealed class ReplicaPlan
             .. topic.Partitions.Where(p => p.Replicas.Contains(broker)).Select(p => new Replica.Assign(
                 new TopicPartition(topic.Name, p.Index), topic.Id, p, log, rules, minInSync)
             {
-                Throttle = ThrottleOf(image.ConfigsOf(ConfigResource.Topic(topic.Name)), p.Index, broker),
+                Throttle = ThrottleOf(image.ConfigsOf(ConfigResource.Topic(topic.Name)), p.Index),
             }),
         ];
     }
 
-    private static ReplicaThrottle ThrottleOf(
-        ImmutableSortedDictionary<string, string> configs, int partition, BrokerId broker) =>
+    private ReplicaThrottle ThrottleOf(ImmutableSortedDictionary<string, string> configs, int partition) =>
         (ThrottledReplicas.Contain(configs.GetValueOrDefault(ThrottledReplicas.OfLeaders), partition, broker)
             ? ReplicaThrottle.Leader : ReplicaThrottle.None)
         | (ThrottledReplicas.Contain(configs.GetValueOrDefault(ThrottledReplicas.OfFollowers), partition, broker)

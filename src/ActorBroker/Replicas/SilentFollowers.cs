@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using Akka.Actor;
@@ -13,7 +12,10 @@ internal sealed class SilentFollowers : ReceiveActor, IWithTimers
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     private readonly BrokerId _self;
-    private (MetadataImage? Image, FrozenSet<BrokerId> InSync) _followers = (null, []);
+
+    /// <summary>For each other broker, the number of partitions that it follows in sync from this broker in <see cref="_image"/>.</summary>
+    private readonly Dictionary<BrokerId, int> _inSync = [];
+    private MetadataImage _image = MetadataImage.Empty;
 
     private sealed record Check;
 
@@ -41,11 +43,21 @@ internal sealed class SilentFollowers : ReceiveActor, IWithTimers
 
     protected override void PreStart() => Timers.StartPeriodicTimer(new Check(), new Check(), Interval);
 
-    private FrozenSet<BrokerId> InSyncIn(MetadataImage image)
+    private HashSet<BrokerId> InSyncIn(MetadataImage image)
     {
-        if (!ReferenceEquals(image, _followers.Image))
-            _followers = (image, image.Topics.Values.SelectMany(topic => topic.Partitions).Where(partition => partition.Leader == _self)
-                .SelectMany(partition => partition.Isr).Where(broker => broker != _self).ToFrozenSet());
-        return _followers.InSync;
+        foreach (var (_, before, now) in image.TopicsChangedSince(_image))
+        {
+            Count(before, -1);
+            Count(now, 1);
+        }
+        _image = image;
+        return [.. _inSync.Where(broker => broker.Value > 0).Select(broker => broker.Key)];
+    }
+
+    private void Count(TopicImage? topic, int step)
+    {
+        foreach (var partition in topic?.Partitions ?? [])
+            foreach (var broker in partition.Leader == _self ? partition.Isr : [])
+                if (broker != _self) _inSync[broker] = _inSync.GetValueOrDefault(broker) + step;
     }
 }

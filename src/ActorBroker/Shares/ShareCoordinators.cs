@@ -31,9 +31,9 @@ internal sealed class ShareCoordinators : CoordinatorRunner
 
     protected override Props CoordinatorOf(Leadership leadership) => ShareCoordinator.Props(leadership, _environment);
 
-    protected override void Updated(MetadataImage before)
+    protected override void Updated(MetadataImage before, ImmutableArray<TopicChange> changes)
     {
-        ImmutableArray<TopicId> deleted = [.. before.Topics.Values.Select(topic => topic.Id).Where(id => Image.Topic(id) is null)];
+        ImmutableArray<TopicId> deleted = [.. changes.Where(topic => topic.Now is null).Select(topic => topic.Id)];
         if (!deleted.IsEmpty) TellAll(new ShareCoordinator.TopicsDeleted(deleted));
     }
 

@@ -44,7 +44,8 @@ internal sealed class TransactionCoordinators : CoordinatorRunner
 
     protected override Props CoordinatorOf(Leadership leadership) => TransactionCoordinator.Props(leadership, _environment);
 
-    protected override void Updated(MetadataImage before) => TellAll(new TransactionCoordinator.MetadataChanged(before, Image));
+    protected override void Updated(MetadataImage before, ImmutableArray<TopicChange> changes) =>
+        TellAll(new TransactionCoordinator.MetadataChanged(before, Image));
 
     private void Verify(VerifyPartition verify)
     {

@@ -199,6 +199,8 @@ public sealed class DataDirectoriesTests
         var image = topics.Aggregate(MetadataImage.Empty, (image, topic) => image.Apply(new MetadataEvent.TopicCreated(
             new TopicImage(topic.Name, new TopicId((UInt128)topic.Id),
                 [.. Enumerable.Range(0, partitions).Select(i => PartitionImage.New(i, [Broker]))]))));
-        return ReplicaPlan.Empty.Next(image, Broker, Reference.Settings);
+        var plan = new ReplicaPlan(Broker, Reference.Settings);
+        plan.Update(image);
+        return plan;
     }
 }

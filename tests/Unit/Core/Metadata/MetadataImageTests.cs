@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 
@@ -37,6 +38,55 @@ public sealed class MetadataImageTests
         Assert.Equal(image.Version, shown.Version);
         Assert.Equal([One, BrokerId.None], shown.Topic("t")!.Partitions.Select(p => p.Leader));
         Assert.Same(image, image.WithoutLeaders([]));
+    }
+
+    [Fact]
+    public void Changed_topics_counts_and_collisions_are_those_that_a_visit_of_all_topics_finds()
+    {
+        var (random, images) = (new Random(27), new List<MetadataImage> { MetadataImage.Empty });
+        for (var step = 1; step <= 3 * TopicTrail.MaxLength; step++)
+        {
+            // Shown images branch off from published ones, so some events continue an older image.
+            var image = images[^random.Next(1, Math.Min(images.Count, 2) + 1)];
+            images.Add(image = image.Apply(AnyChange(image, random, step)));
+            var other = images[random.Next(4) == 0 ? random.Next(images.Count) : ^random.Next(1, Math.Min(images.Count, 9))];
+            var differing = image.TopicsById.Keys.Union(other.TopicsById.Keys).Where(id => !ReferenceEquals(image.Topic(id), other.Topic(id))
+                || (ConfigResource.Topic(image.Topic(id)!.Name) is var resource && image.ConfigsOf(resource) != other.ConfigsOf(resource)));
+            Assert.Equal(
+                differing.Select(id => new TopicChange(id, other.Topic(id), image.Topic(id))).ToHashSet(),
+                [.. image.TopicsChangedSince(other)]);
+
+            var replicas = image.Topics.Values.SelectMany(topic => topic.Partitions, (_, partition) => partition.Replicas).ToList();
+            Assert.Equal((replicas.Count(r => r.Contains(Two)), replicas.Count(r => r[0] == Two)), image.ReplicaCounts.Of(Two));
+            var name = AnyName(random);
+            Assert.Equal(image.Topics.Keys.SingleOrDefault(n => n.Replace('.', '_') == name.Replace('.', '_')), image.CollidesWith(name));
+        }
+    }
+
+    [Fact]
+    public void A_change_of_one_topic_visits_no_other_topic()
+    {
+        var common = Enumerable.Range(1, 10_000).Aggregate(TopicTrail.Begin(), (trail, id) => trail.Add(new((UInt128)id)));
+        var (one, two) = (common.Add(new(1)), common.Add(new(2)).Add(new(3)));
+        Assert.Equal([new(1), new(2), new(3)], one.Difference(two));
+        Assert.Null(one.Difference(TopicTrail.Begin()));
+    }
+
+    private static string AnyName(Random random) => $"t{"._-"[random.Next(3)]}{random.Next(4)}";
+
+    private static MetadataEvent AnyChange(MetadataImage image, Random random, int step)
+    {
+        var name = AnyName(random);
+        if (image.CollidesWith(name) is not { } existing) return new MetadataEvent.TopicCreated(Topic(name, (UInt128)step, partitions: 2));
+        var topic = image.Topic(existing)!;
+        return random.Next(4) switch
+        {
+            0 => new MetadataEvent.TopicDeleted(topic.Id),
+            1 => new MetadataEvent.PartitionsAdded(topic.Id, [PartitionImage.New(topic.Partitions.Length, [Two])]),
+            2 => new MetadataEvent.PartitionsChanged(topic.Id, [PartitionImage.New(1, random.Next(2) == 0 ? [One] : [Two, One])]),
+            _ => new MetadataEvent.ConfigChanged(
+                ConfigResource.Topic(existing), ImmutableSortedDictionary<string, string?>.Empty.Add("retention.ms", $"{step}")),
+        };
     }
 
     private static MetadataImage With(MetadataImage image, params MetadataEvent[] events) =>
