@@ -10,14 +10,15 @@ using ActorBroker.Tests.Benchmarks.Scaling;
 using ActorBroker.Tests.Benchmarks.Sockets;
 using ActorBroker.Tests.Benchmarks.Web;
 
-// dotnet run -c Release --project tests/Benchmarks [-- [--rounds N] startup assignors journal produce acls fetch latency
-// clients gateway transactions tls consumers shares exchanges commits replication dashboards] dotnet run -c Release --project
-// tests/Benchmarks -- failover [--kills N] dotnet run -c Release --project tests/Benchmarks -- partitions BROKERS
-// PARTITIONS dotnet run -c Release --project tests/Benchmarks -- rebalances [MEMBERS PARTITIONS]
-// dotnet run -c Release --project tests/Benchmarks -- delayed [RECORDS]
-// dotnet run -c Release --project tests/Benchmarks -- persistence [EVENTS]
-// dotnet run -c Release --project tests/Benchmarks -- neighbours
-// dotnet run -c Release --project tests/Benchmarks -- scaling [--up-to N] [SWEEP...]
+// dotnet run -c Release --project tests/Benchmarks -- followed by one of these lines:
+//   [--rounds N] [NAME...]       the names are in the table below; the default is all of them
+//   failover [--kills N]
+//   partitions BROKERS PARTITIONS
+//   rebalances [MEMBERS PARTITIONS]
+//   delayed [RECORDS]
+//   persistence [EVENTS]
+//   neighbours
+//   scaling [--up-to N] [SWEEP...]
 // ACTORBROKER_SERVER names another executable of the broker.
 if (args is ["bare", var mode, var folder])
 {

@@ -32,25 +32,27 @@ internal sealed class FetchTargets(int maxBytes) : IEnumerable<AssignedPartition
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    public FetchRequest ToRequest(ConsumerOptions options)
+    /// <summary>Returns what the consumer asks of each partition.</summary>
+    public List<(AssignedPartition Partition, FetchRequest.Partition Asked)> Asked(ConsumerOptions options) => _targets.ConvertAll(
+        target => (target.Partition, new FetchRequest.Partition
+        {
+            Index = target.Partition.Id.Partition,
+            FetchOffset = target.From,
+            LastFetchedEpoch = target.LastEpoch,
+            PartitionMaxBytes = options.MaxPartitionFetchBytes,
+        }));
+
+    /// <param name="named">All of <see cref="Asked"/>, or those that a fetch session does not have yet.</param>
+    public FetchRequest ToRequest(List<(AssignedPartition Partition, FetchRequest.Partition Asked)> named, ConsumerOptions options)
     {
         var topics = new List<FetchRequest.Topic>();
-        for (var start = 0; start < _targets.Count;)
+        for (int start = 0, end = 0; start < named.Count; start = end)
         {
-            var topic = _targets[start].Partition.Id.Topic;
-            var end = start;
-            while (end < _targets.Count && _targets[end].Partition.Id.Topic == topic) end++;
+            var topic = named[start].Partition.Id.Topic;
+            while (end < named.Count && named[end].Partition.Id.Topic == topic) end++;
             var partitions = new FetchRequest.Partition[end - start];
-            for (var i = start; i < end; i++)
-                partitions[i - start] = new()
-                {
-                    Index = _targets[i].Partition.Id.Partition,
-                    FetchOffset = _targets[i].From,
-                    LastFetchedEpoch = _targets[i].LastEpoch,
-                    PartitionMaxBytes = options.MaxPartitionFetchBytes,
-                };
+            for (var i = start; i < end; i++) partitions[i - start] = named[i].Asked;
             topics.Add(new(topic, TopicId.None, partitions));
-            start = end;
         }
         return new()
         {

@@ -94,7 +94,7 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
                 var session = _sessions.GetOrAdd(leader, static _ => new());
                 var request = session.ToRequest(targets, options);
                 var response = await connection.SendAsync(request, stop, MaxVersion, options.FetchMaxWait + client.Options.RequestTimeout);
-                if (!session.Responded(request, response)) return;
+                if (!session.Responded(response)) return;
                 KafkaException.ThrowIfError(response.ErrorCode);
                 foreach (var (partition, result) in partitions.Receive(targets, response)) Report(partition, result);
                 if (targets.HasFull && IsEmpty(response)) Pause(leader, targets.Count);

@@ -1,4 +1,5 @@
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Core.Replicas;
 
@@ -24,7 +25,7 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
     /// the session as they are, and cost nothing.</summary>
     private readonly List<FollowedPartition> _touched = [];
 
-    public FetchSessionHandler Session { get; } = new();
+    public FetchSessionHandler<(TopicId Topic, int Index)> Session { get; } = new();
 
     /// <summary>The number of partitions that the last <see cref="StartRequest"/> looked at.</summary>
     public int Visited { get; private set; }
@@ -69,7 +70,7 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
     /// <returns>False if there is no request, because no partition is ready.</returns>
     public bool StartRequest(TimeSpan now, TimeSpan throttle = default)
     {
-        if (Session.Count == 0) TouchAll();
+        if (Session.Partitions.Count == 0) TouchAll();
         var kept = 0;
         (Visited, NextRetry) = (_touched.Count, TimeSpan.MaxValue);
         for (var i = 0; i < _touched.Count; i++)
@@ -79,7 +80,7 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
             if (partition.IsTouched) _touched[kept++] = partition;
         }
         _touched.RemoveRange(kept, _touched.Count - kept);
-        return Session.Count > 0;
+        return Session.Partitions.Count > 0;
     }
 
     /// <summary>Handles the leader's response for one partition. After <see cref="FetchOutcome.Append"/>, Truncate and OutOfRange, the
@@ -125,14 +126,15 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
     /// <returns>Whether the next request must look at the partition again.</returns>
     private bool Prepare(FollowedPartition partition, TimeSpan now, TimeSpan throttle)
     {
+        var key = (partition.Topic, partition.Index);
         if (!IsCurrent(partition))
         {
-            if (Find(partition.Topic, partition.Index) is null) Session.Omit(partition);
+            if (Find(partition.Topic, partition.Index) is null) Session.Omit(key);
             return false;
         }
         if (partition.Phase == FetchPhase.Processing)
         {
-            Session.Omit(partition);
+            Session.Omit(key);
             return false;
         }
         // The fetcher checks again soon, because the quota may change.
@@ -142,11 +144,19 @@ internal sealed class FollowedPartitions(TimeSpan maxBackoff)
         {
             partition.Phase = FetchPhase.Ready;
             if (partition.RetryAt < NextRetry) NextRetry = partition.RetryAt;
-            Session.Omit(partition);
+            Session.Omit(key);
             return true;
         }
         partition.Phase = FetchPhase.Requested;
-        Session.Fetch(partition);
+        Session.Fetch(key, new FetchRequest.Partition
+        {
+            Index = partition.Index,
+            CurrentLeaderEpoch = partition.LeaderEpoch,
+            FetchOffset = partition.FetchOffset,
+            LastFetchedEpoch = partition.LastFetchedEpoch,
+            LogStartOffset = partition.LogStart,
+            CleanedUpTo = partition.CleanedUpTo,
+        });
         return partition.IsThrottled;
     }
 

@@ -16,7 +16,7 @@ internal static class ShareBatches
     public static Acquisition Acquire(
         AcquireRecords acquire, LogReader reader, Offset from, SharePartition partition, TimeToLive timeToLive, TimeProvider time)
     {
-        var batches = new PooledBuffer();
+        var batches = new PooledBuffer(initialBytes: reader.Answer.Range?.LengthBytes ?? 0);
         List<AcquiredRecords> acquired = [];
         var (now, count, cursor) = (time.MonotonicNow(), 0L, from);
         foreach (var batch in reader.Batches)

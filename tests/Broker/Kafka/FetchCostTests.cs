@@ -105,6 +105,30 @@ public sealed class FetchCostTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_replica_keeps_one_fetch_of_a_connection_however_the_requests_change()
+    {
+        for (var i = 0; i < 20; i++)
+        {
+            _offsets[i % 3] = i % 2 * 1000; // An offset out of range is refused, and the next valid one is watched again.
+            await FetchAsync(Of(0, 1, 2, 1) with { RackId = $"rack-{i}" });
+        }
+        Array.Clear(_offsets);
+        await FetchAsync(Of(0, 1, 2));
+        await UntilAsync(() => _broker.WaitingFetches == 3);
+    }
+
+    [Fact]
+    public void A_session_can_not_be_used_or_ended_by_another_user()
+    {
+        var sessions = _broker.Sessions;
+        sessions.Begin(Of(1) with { SessionEpoch = 0 }, isById: false, "alice", out var session);
+        var next = Of() with { SessionId = session!.Id, SessionEpoch = 1 };
+        Assert.Equal(ErrorCode.FetchSessionIdNotFound, sessions.Begin(next, isById: false, "mallory", out _));
+        sessions.Begin(next with { SessionEpoch = -1 }, isById: false, "mallory", out _);
+        Assert.Equal(ErrorCode.None, sessions.Begin(next, isById: false, "alice", out _));
+    }
+
+    [Fact]
     public void Topic_ids_whose_own_hashes_collide_have_different_keys()
     {
         var ids = Enumerable.Range(1, 1000).Select(i => new TopicId(new UInt128((ulong)i, (ulong)i)));

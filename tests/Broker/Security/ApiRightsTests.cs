@@ -4,6 +4,7 @@ using ActorBroker.Core.Security.Acls;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security.Acls;
+using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 
 namespace ActorBroker.Tests.Broker.Security;
@@ -64,6 +65,24 @@ public sealed class ApiRightsTests : IAsyncLifetime
             }
         }
         Assert.Empty(wrong);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_fetch_that_waits_or_rests_in_its_session_gets_no_records_after_its_right_was_revoked(bool isWaiting)
+    {
+        using var consumer = await TestKafkaClient.ConnectAsync(_broker);
+        using var producer = await TestKafkaClient.ConnectAsync(_broker);
+        var full = TestKafkaClient.ToFetch("t", new() { PartitionMaxBytes = 1 << 20, FetchOffset = Offset.Zero }) with { SessionEpoch = 0 };
+        var session = (await consumer.AskAsync(full with { MaxWaitMs = 0 }, 12)).SessionId;
+        var next = full with { SessionId = session, SessionEpoch = 1, Topics = [], MinBytes = 1, MaxWaitMs = 600_000 };
+        var waiting = isWaiting ? consumer.AskAsync(next, 12) : null;
+        await ChangeAsync(AclPermission.Deny, AclOperation.Read, AclResourceType.Topic, exists: true);
+        await producer.ProduceAsync("t", 0, "secret");
+
+        var partition = (await (waiting ?? consumer.AskAsync(next, 12))).Responses[0].Partitions[0];
+        Assert.Equal((ErrorCode.TopicAuthorizationFailed, 0), (partition.Head.ErrorCode, partition.Records.Length));
     }
 
     [Fact]

@@ -68,7 +68,7 @@ public sealed class ConsumerFetchSessionTests
     {
         var request = Request();
         response ??= new() { SessionId = 44 };
-        Assert.Equal(response.ErrorCode == ErrorCode.None, _session.Responded(request, response));
+        Assert.Equal(response.ErrorCode == ErrorCode.None, _session.Responded(response));
         return (
             request.SessionEpoch, request.Topics.Sum(topic => topic.Partitions.Length),
             request.ForgottenTopicsData.Sum(topic => topic.Partitions.Length));

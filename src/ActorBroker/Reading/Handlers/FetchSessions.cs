@@ -42,12 +42,14 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int
         if (request.SessionId == None && request.SessionEpoch == FinalEpoch) return ErrorCode.None;
         lock (_gate)
         {
+            // A guessed id must not let a client end or change the session of another user.
+            var own = _sessions.TryGetValue(request.SessionId, out var named) && named.Tenant == tenant ? named : null;
             if (request.SessionEpoch is FullEpoch or FinalEpoch)
             {
-                Remove(request.SessionId);
+                if (own is not null) Remove(own.Id);
                 if (request.SessionEpoch == FullEpoch) session = TryAdd(isById, tenant);
             }
-            else if (_sessions.TryGetValue(request.SessionId, out session)) session.LastUsed = time.GetTimestamp();
+            else if (own is not null) (session, own.LastUsed) = (own, time.GetTimestamp());
             else return ErrorCode.FetchSessionIdNotFound;
         }
         return session?.Apply(request, isById) ?? ErrorCode.None;

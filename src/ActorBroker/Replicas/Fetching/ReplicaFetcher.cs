@@ -31,7 +31,7 @@ internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
     private readonly FollowedPartitions _partitions;
     private readonly Dictionary<FollowedPartition, Follower> _followers = [];
     private readonly List<FetchedFrame> _frames = [];
-    private readonly FetchSessionHandler _session;
+    private readonly FetchSessionHandler<(TopicId Topic, int Index)> _session;
     private Address _address = new(null, -1);
     private IFetchSource? _connection;
     private FetchedFrame? _newest;
@@ -174,19 +174,10 @@ internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
     private FetchRequest Request()
     {
         var topics = new Dictionary<TopicId, List<FetchRequest.Partition>>();
-        foreach (var partition in _session.Changed)
+        foreach (var ((topic, _), asked) in _session.Changed)
         {
-            if (!topics.TryGetValue(partition.Topic, out var partitions)) topics.Add(partition.Topic, partitions = []);
-            partitions.Add(new FetchRequest.Partition
-            {
-                Index = partition.Index,
-                CurrentLeaderEpoch = partition.LeaderEpoch,
-                FetchOffset = partition.FetchOffset,
-                LastFetchedEpoch = partition.LastFetchedEpoch,
-                LogStartOffset = partition.LogStart,
-                CleanedUpTo = partition.CleanedUpTo,
-                PartitionMaxBytes = _environment.Options.PartitionBytes,
-            });
+            if (!topics.TryGetValue(topic, out var partitions)) topics.Add(topic, partitions = []);
+            partitions.Add(asked with { PartitionMaxBytes = _environment.Options.PartitionBytes });
         }
         return new FetchRequest
         {
@@ -213,7 +204,7 @@ internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
         if (response.ErrorCode != ErrorCode.None)
         {
             frame.ReturnIfUnused();
-            if (_session.Id != 0 && response.ErrorCode is ErrorCode.FetchSessionIdNotFound or ErrorCode.InvalidFetchSessionEpoch)
+            if (_session.IsLost(response.ErrorCode))
             {
                 // The leader's broker has restarted or dropped the session. The next request names all partitions.
                 _session.Reset();

@@ -55,17 +55,18 @@ public sealed class CompactionBoundsTests
     [Fact]
     public void A_fetch_session_names_an_idle_partition_after_its_compaction()
     {
-        var (session, partition) = (new FetchSessionHandler(), new FollowedPartition(new(7), 0, KnownEpoch, new(9), KnownEpoch));
-        Assert.Single(Changed());
-        Assert.Empty(Changed());
-        partition.CleanedUpTo = new(5);
-        Assert.Single(Changed());
+        var partitions = new FollowedPartitions(TimeSpan.FromSeconds(1));
+        partitions.Add(new FollowedPartition(new(7), 0, KnownEpoch, new(9), KnownEpoch));
+        Assert.Equal(1, Changed());
+        Assert.Equal(0, Changed());
+        partitions.SetCleaned(new(7), 0, new(5));
+        Assert.Equal(1, Changed());
 
-        List<FollowedPartition> Changed()
+        int Changed()
         {
-            session.Fetch(partition);
-            List<FollowedPartition> changed = [.. session.Changed];
-            session.Responded(id: 1);
+            partitions.StartRequest(TimeSpan.Zero);
+            var changed = partitions.Session.Changed.Count;
+            partitions.Session.Responded(id: 1);
             return changed;
         }
     }

@@ -35,7 +35,7 @@ public sealed class FetchSessionHandlerTests
                 if (wanted.Count == 0) continue;
                 if (session.Epoch == 0) remembered.Clear();
                 foreach (var (_, index) in session.Forgotten) Assert.True(remembered.Remove(index));
-                foreach (var changed in session.Changed) remembered[changed.Index] = (changed.FetchOffset, changed.CleanedUpTo);
+                foreach (var (_, changed) in session.Changed) remembered[changed.Index] = (changed.FetchOffset, changed.CleanedUpTo);
                 Assert.Equal(wanted, remembered);
 
                 if (what == 5) session.Reset(); // The response was lost, or the leader refused the session.
@@ -62,7 +62,7 @@ public sealed class FetchSessionHandlerTests
         partitions.Processed(busy, new(6), Epoch.Zero);
         partitions.StartRequest(TimeSpan.Zero);
         Assert.Equal((9, 1, 1), (session.Id, session.Epoch, partitions.Visited));
-        Assert.Equal([busy], session.Changed);
+        Assert.Equal((Orders, 1), Assert.Single(session.Changed).Key);
         Assert.Empty(session.Forgotten);
     }
 

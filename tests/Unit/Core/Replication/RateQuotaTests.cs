@@ -57,11 +57,11 @@ public sealed class RateQuotaTests
         partitions.Add(throttled);
         var requested = partitions.Session.Changed;
         partitions.StartRequest(Second, throttle: TimeSpan.FromMilliseconds(100));
-        Assert.Equal([free], requested);
+        Assert.Equal(free.Index, Assert.Single(requested).Key.Index);
         Assert.Equal(Second + TimeSpan.FromMilliseconds(100), partitions.NextRetry);
         partitions.Session.Responded(id: 1);
         partitions.StartRequest(partitions.NextRetry);
-        Assert.Equal([throttled], requested);
+        Assert.Equal(throttled.Index, Assert.Single(requested).Key.Index);
         partitions.Session.Responded(id: 1);
         partitions.StartRequest(2 * Second, throttle: Second); // The partition leaves the session, although it has not changed.
         Assert.Equal([(throttled.Topic, 1)], partitions.Session.Forgotten);
