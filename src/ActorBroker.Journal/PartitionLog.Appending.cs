@@ -29,9 +29,11 @@ internal sealed partial class PartitionLog
     /// <summary>Writing the staged batches starts a new segment, which takes longer than a write.</summary>
     public bool WritingRolls => _staged.StartsSegment;
 
-    /// <summary>True if a write will probably wait for the disk: the kernel slows down a writer that is far ahead of the disk, and a file
-    /// that was closed as idle must be opened, and may need its last page again.</summary>
-    public bool WritingMayWait => (_writeBack.IsBehind && !Config.HasFlushRule) || (Active.SizeBytes > 0 && !Active.LogFile.IsOpen);
+    /// <summary>True if a write will probably wait for the disk: the kernel slows down a writer that is far ahead of the disk. A file
+    /// that was closed as idle must be opened, and may need its last page again. The first batch of a leader epoch replaces a
+    /// file.</summary>
+    public bool WritingMayWait =>
+        (_writeBack.IsBehind && !Config.HasFlushRule) || (Active.SizeBytes > 0 && !Active.LogFile.IsOpen) || !_epochs.IsSaved;
 
     /// <summary>
     /// Assigns offsets and leader epoch to a client's batch and, with <c>LogAppendTime</c>, the time: they are patched into its

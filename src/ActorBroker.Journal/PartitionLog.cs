@@ -257,7 +257,7 @@ internal sealed partial class PartitionLog : IDisposable
 
     /// <summary>Closes all files. Ranges that were read before stay readable.</summary>
     /// <param name="clean">The method flushes the log and writes a producer snapshot, so that the next start need not read the log.
-    /// Otherwise the files stay as after a crash.</param>
+    /// A log that has not changed since its last clean close needs neither. With false, the files stay as after a crash.</param>
     public void Close(bool clean)
     {
         if (IsClosed) return;

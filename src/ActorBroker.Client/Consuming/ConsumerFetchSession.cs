@@ -5,9 +5,10 @@ namespace ActorBroker.Client.Consuming;
 
 /// <summary>Makes a consumer's requests to one leader. Many partitions get a fetch session, so that the broker has no work for idle ones.
 /// Not thread-safe; a leader has one request at a time.</summary>
+/// <remarks>Known gap: a consumer that stops does not end its session. The broker evicts it when it needs the slot.</remarks>
 internal sealed class ConsumerFetchSession
 {
-    /// <summary>A broker has few sessions, and fewer partitions than these cost it less than the rest of a request.</summary>
+    /// <summary>Below this number of partitions a session saves little, and a broker has few slots for sessions.</summary>
     public const int MinPartitions = 32;
 
     private readonly FetchSessionHandler<AssignedPartition> _session = new();
@@ -38,7 +39,7 @@ internal sealed class ConsumerFetchSession
         AssignedPartition? Find(AssignedPartition partition) => targets.Find(partition.Id.Topic, partition.Id.Partition)?.Partition;
     }
 
-    /// <returns>False if the leader has lost the session, so that the consumer must only fetch again.</returns>
+    /// <returns>False if the leader has lost the session, which is no error for the consumer. The caller handles other errors.</returns>
     public bool Responded(FetchResponse response)
     {
         if (response.ErrorCode != ErrorCode.None) return !_session.IsLost(response.ErrorCode);

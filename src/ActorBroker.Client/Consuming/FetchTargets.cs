@@ -42,7 +42,8 @@ internal sealed class FetchTargets(int maxBytes) : IEnumerable<AssignedPartition
             PartitionMaxBytes = options.MaxPartitionFetchBytes,
         }));
 
-    /// <param name="named">All of <see cref="Asked"/>, or those that a fetch session does not have yet.</param>
+    /// <summary>Returns a request without a session.</summary>
+    /// <param name="named">All of <see cref="Asked"/>, or those that have changed in a fetch session.</param>
     public FetchRequest ToRequest(List<(AssignedPartition Partition, FetchRequest.Partition Asked)> named, ConsumerOptions options)
     {
         var topics = new List<FetchRequest.Topic>();

@@ -63,7 +63,9 @@ internal sealed class Fetcher(KafkaClient client, ConsumerOptions options, Consu
 
     private void Start(CancellationToken stop)
     {
-        var plan = partitions.Plan(client.Metadata, _fetches.ContainsKey, out var isStale);
+        // A fetch may end during the plan, which would then have only the later partitions of that leader.
+        var busy = _fetches.Keys; // This property returns a copy.
+        var plan = partitions.Plan(client.Metadata, busy.Contains, out var isStale);
         foreach (var (leader, targets) in plan)
             if (targets.Count > 0 && !(targets.HasFull && _pausing.TryGetValue(leader, out var count) && targets.Count <= count))
             {

@@ -104,7 +104,7 @@ internal static class TopicRules
             if (existing.Id == topic.Id) return Verdict.Ok;
             return new Verdict(ErrorCode.TopicAlreadyExists, $"The topic '{topic.Name}' already exists.");
         }
-        if (image.CollidesWith(topic.Name) is { } other)
+        if (image.CollidingName(topic.Name) is { } other)
             return new Verdict(
                 ErrorCode.InvalidTopicException,
                 $"The topic name '{topic.Name}' collides with '{other}': '.' and '_' count as the same.");

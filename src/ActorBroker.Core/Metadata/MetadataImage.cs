@@ -92,7 +92,7 @@ internal sealed record MetadataImage
     public bool HasReplicas(BrokerId broker) => ReplicaCounts.Of(broker).Replicas > 0;
 
     /// <summary>Returns the name of the topic that differs from this name at most in dots and underscores, or null.</summary>
-    public string? CollidesWith(string name) =>
+    public string? CollidingName(string name) =>
         TopicNames.CollisionKey(name) is var key && Topics.ContainsKey(key) ? key : DottedNames.GetValueOrDefault(key);
 
     /// <summary>Returns the topics whose partitions or configs differ from those of another image. If both images come from the same recent

@@ -30,6 +30,9 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
         set => Volatile.Write(ref _epochs, value);
     }
 
+    /// <summary>True if the file is known to have all epochs.</summary>
+    public bool IsSaved => ReferenceEquals(_epochs, _saved);
+
     /// <summary>Reads the file; a missing one has no epochs.</summary>
     /// <param name="isFlushed">False if the last process may have written the file without flushing it.</param>
     /// <returns>False if the file is damaged. The next <see cref="Save"/> replaces it.</returns>

@@ -23,7 +23,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
     private Offset _logEnd;
     private Offset _logStart;
     private bool _hasScanned;
-    private bool _hasNewFiles;
+    private bool _needsFlush;
 
     /// <summary>The first scanned segment, if a scanned batch ends a transaction.</summary>
     private Offset? _unindexedFrom;
@@ -64,7 +64,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         {
             CleanedUpTo = Offset.Min(checkpoint.CleanedUpTo, _logEnd),
             RemovedBelow = checkpoint.RemovedBelow,
-            IsAsClosed = checkpoint.IsClean && !_hasScanned && !_hasNewFiles && snapshots.Latest == _logEnd,
+            IsAsClosed = checkpoint.IsClean && !_hasScanned && !_needsFlush && snapshots.Latest == _logEnd,
         };
     }
 
@@ -74,7 +74,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         if (!isIndexed) folder.CreateIndexes(offset);
         var segment = new LogSegment(_files, place.Directory, offset, folder.SizesOf(offset));
         if (isIndexed) return segment;
-        _hasNewFiles = true;
+        _needsFlush = true;
         Log.IndexesRebuilt(logger, segment.Path);
         segment.RebuildIndexes(config.IndexIntervalBytes, isClosed: true);
         return segment;
@@ -97,7 +97,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
             if (firstToScan < _segments.Count) _epochs = _epochs.TruncatedTo(_segments[firstToScan].BaseOffset);
             return;
         }
-        _hasNewFiles = true;
+        _needsFlush = true;
         Log.CheckpointDamaged(logger, _savedEpochs.Path, "leader epochs are read from the batches");
         Span<byte> buffer = stackalloc byte[BatchCursor.BufferBytes];
         for (var i = 0; i < _segments.Count; i++)
@@ -214,7 +214,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
     private void StartAt(Offset offset)
     {
         _segments.Add(LogSegment.Create(_files, place.Directory, offset, nowMs));
-        (_logEnd, _hasNewFiles) = (offset, true);
+        (_logEnd, _needsFlush) = (offset, true);
         _files.FlushDirectory(place.Directory);
     }
 }
@@ -232,6 +232,6 @@ internal sealed record RecoveredLog(
     /// <summary>The log may lack tombstones and markers below this offset.</summary>
     public Offset RemovedBelow { get; init; }
 
-    /// <summary>True if the log was closed cleanly, and recovery has found nothing to repair.</summary>
+    /// <summary>True if the log was closed cleanly, has a producer snapshot at its end, and recovery has found nothing to repair.</summary>
     public bool IsAsClosed { get; init; }
 }

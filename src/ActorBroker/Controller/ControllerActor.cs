@@ -55,7 +55,8 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     /// <summary>The most refusals that are logged for one command, which may name thousands of partitions.</summary>
     private const int LoggedRefusals = 10;
 
-    /// <summary>A silent broker is fenced at most this long after its session has ended.</summary>
+    /// <summary>A silent broker is fenced at most this long after its session has ended. Sessions count these ticks and must outlast the
+    /// brokers' leases, so the interval must not fit the less exact <see cref="Threads.SharedTicks"/>.</summary>
     private static readonly SessionsAge SessionsTick = new(TimeSpan.FromMilliseconds(250));
 
     private readonly ControllerParts _parts;

@@ -18,7 +18,7 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
 
     public IEnumerable<Replica.Assign> Replicas => _topics.Values.SelectMany(replicas => replicas);
 
-    /// <summary>Changes the plan to that of a later image. Only a change of broker configs makes it visit unchanged topics.</summary>
+    /// <summary>Changes the plan to that of a later image. A change of broker configs concerns all topics.</summary>
     /// <returns>The replicas that are new or changed, and those that are not in the plan any more.</returns>
     public (List<Replica.Assign> Assigned, List<Replica.Assign> Removed) Update(MetadataImage image)
     {

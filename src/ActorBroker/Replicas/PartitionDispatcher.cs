@@ -60,16 +60,8 @@ internal sealed class WorkPoolSetup(WorkPool pool) : Setup
     public WorkPool Pool { get; } = pool;
 }
 
-/// <summary>The <c>type</c> in the dispatcher's configuration. All its actors share one dispatcher.</summary>
-internal sealed class PartitionDispatcherConfigurator : MessageDispatcherConfigurator
-{
-    private readonly PartitionDispatcher _dispatcher;
-
-    public PartitionDispatcherConfigurator(Config config, IDispatcherPrerequisites prerequisites)
-        : base(config, prerequisites) => _dispatcher = new PartitionDispatcher(this);
-
-    public override MessageDispatcher Dispatcher() => _dispatcher;
-}
+internal sealed class PartitionDispatcherConfigurator(Config config, IDispatcherPrerequisites prerequisites)
+    : SharedDispatcherConfigurator(config, prerequisites, static configurator => new PartitionDispatcher(configurator));
 
 /// <summary>The dispatchers of replicas; reference.conf has their settings.</summary>
 internal static class ReplicaDispatchers

@@ -17,6 +17,7 @@ internal sealed class ScheduledRecords(SchedulingEnvironment environment)
 {
     public static Props Props(SchedulingEnvironment environment) => Akka.Actor.Props.Create(() => new ScheduledRecords(environment));
 
+    /// <summary>The controller creates the target before its internal topic, so the answer does not become true later.</summary>
     protected override bool Selects(TopicImage topic) => TargetOf(topic.Name) is not null;
 
     protected override IActorRef Begin(RunKey key, Leadership leadership) => Context.ActorOf(

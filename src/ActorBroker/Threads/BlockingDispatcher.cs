@@ -4,20 +4,18 @@ using Akka.Dispatch;
 namespace ActorBroker.Threads;
 
 /// <summary>A dispatcher for work that waits for a disk. Each piece of work gets a thread at once, unless <c>max-threads</c> are busy.
-/// Threads start when they are first needed.</summary>
+/// Threads start when they are needed, and end after <c>keep-alive-time</c> without work.</summary>
 /// <remarks>Akka's <c>ForkJoinDispatcher</c> wakes at most one thread for each processor at a time. If these threads then block, the next
 /// work stays in its queue although other threads are idle.</remarks>
 internal sealed class BlockingDispatcher : MessageDispatcher
 {
     private readonly Queue<IRunnable> _waiting = new();
     private readonly int _maxThreads;
+    private readonly TimeSpan _keepAlive;
     private int _threads;
 
     /// <summary>The threads that wait for work, including those that were woken and have not taken it yet.</summary>
     private int _idleThreads;
-
-    /// <summary>Akka shuts a dispatcher down whenever it has no actors, and may use it again afterwards.</summary>
-    private int _shutdowns;
 
     public BlockingDispatcher(MessageDispatcherConfigurator configurator)
         : base(configurator)
@@ -25,7 +23,7 @@ internal sealed class BlockingDispatcher : MessageDispatcher
         var config = configurator.Config;
         Id = config.GetString("id");
         Throughput = config.GetInt("throughput", 1);
-        ShutdownTimeout = config.GetTimeSpan("shutdown-timeout", TimeSpan.FromSeconds(1));
+        _keepAlive = config.GetTimeSpan("keep-alive-time");
         _maxThreads = config.GetInt("max-threads");
         if (_maxThreads < 1) throw new ConfigurationException($"{Id}.max-threads must be at least 1.");
     }
@@ -37,24 +35,19 @@ internal sealed class BlockingDispatcher : MessageDispatcher
             _waiting.Enqueue(run);
             Monitor.Pulse(_waiting);
             if (_waiting.Count <= _idleThreads || _threads == _maxThreads) return;
-            new Thread(Work) { IsBackground = true, Name = Id }.UnsafeStart(_shutdowns);
+            new Thread(Work) { IsBackground = true, Name = Id }.UnsafeStart();
             _threads++;
         }
     }
 
-    /// <summary>Ends each thread as soon as it finds no work.</summary>
     protected override void Shutdown()
     {
-        lock (_waiting)
-        {
-            _shutdowns++;
-            Monitor.PulseAll(_waiting);
-        }
+        // The threads end by themselves. Akka calls this method by a timer, which never fires if the actor system has ended.
     }
 
-    private void Work(object? shutdownsAtStart)
+    private void Work()
     {
-        while (Take((int)shutdownsAtStart!) is { } run)
+        while (Take() is { } run)
         {
             try
             {
@@ -68,12 +61,13 @@ internal sealed class BlockingDispatcher : MessageDispatcher
     }
 
     /// <returns>Null if the thread must end.</returns>
-    private IRunnable? Take(int shutdowns)
+    private IRunnable? Take()
     {
         lock (_waiting)
         {
             _idleThreads++;
-            while (_waiting.Count == 0 && _shutdowns == shutdowns) Monitor.Wait(_waiting);
+            var wasWoken = true;
+            while (_waiting.Count == 0 && wasWoken) wasWoken = Monitor.Wait(_waiting, _keepAlive);
             _idleThreads--;
             if (_waiting.TryDequeue(out var run)) return run;
             _threads--;
@@ -82,13 +76,5 @@ internal sealed class BlockingDispatcher : MessageDispatcher
     }
 }
 
-/// <summary>The <c>type</c> in the dispatcher's configuration. All its actors share one dispatcher.</summary>
-internal sealed class BlockingDispatcherConfigurator : MessageDispatcherConfigurator
-{
-    private readonly BlockingDispatcher _dispatcher;
-
-    public BlockingDispatcherConfigurator(Config config, IDispatcherPrerequisites prerequisites)
-        : base(config, prerequisites) => _dispatcher = new BlockingDispatcher(this);
-
-    public override MessageDispatcher Dispatcher() => _dispatcher;
-}
+internal sealed class BlockingDispatcherConfigurator(Config config, IDispatcherPrerequisites prerequisites)
+    : SharedDispatcherConfigurator(config, prerequisites, static configurator => new BlockingDispatcher(configurator));

@@ -2,11 +2,12 @@ namespace ActorBroker.Threads;
 
 /// <summary>Runs periodic work at common ticks of the clock. A broker of a cluster has dozens of such timers, and waking threads for each
 /// of them costs more than their work. Only ticks with work have a timer. Thread-safe.</summary>
+/// <remarks>A repetition may be up to one tick late, or <see cref="Tolerance"/> sooner than its interval after a late one.</remarks>
 internal sealed class SharedTicks(TimeProvider time) : IDisposable
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>.NET's timers are this imprecise. An interval counts from its tick if the work has ended within this time after it.</summary>
+    /// <summary>.NET's timers are this imprecise, so a tick that is less late counts as punctual.</summary>
     private static readonly TimeSpan Tolerance = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Longer intervals cause few wake-ups, and a cancelled timer would be kept until its tick.</summary>
@@ -16,28 +17,29 @@ internal sealed class SharedTicks(TimeProvider time) : IDisposable
     private readonly Dictionary<TimeSpan, (ITimer Timer, List<Action<TimeSpan>> Work)> _ticks = [];
     private bool _isDisposed;
 
-    /// <summary>Runs work at the first tick after an interval.</summary>
-    /// <param name="lastTick">The tick that has just run the work, or null.</param>
-    /// <param name="work">Receives the time of its tick, and must not throw.</param>
-    /// <returns>False if the interval does not fit the ticks, so that the work needs a timer of its own.</returns>
-    public bool TryAdd(TimeSpan interval, TimeSpan? lastTick, Action<TimeSpan> work)
+    /// <summary>The time of the first tick from now on.</summary>
+    public TimeSpan Next => Math.Ceiling(Now / Tick) * Tick;
+
+    private TimeSpan Now => time.GetElapsedTime(_start);
+
+    /// <summary>Returns whether work with this interval can use the ticks. Other work needs a timer of its own.</summary>
+    public static bool Fits(TimeSpan interval) => interval.Ticks % Tick.Ticks == 0 && interval > Tick && interval <= MaxInterval;
+
+    /// <summary>Runs work once, at a tick.</summary>
+    /// <param name="work">Receives the tick from which its next interval counts. It must not throw.</param>
+    public void Add(TimeSpan tick, Action<TimeSpan> work)
     {
-        var tick = interval.Ticks % Tick.Ticks == 0 ? Tick : Tick / 2;
-        if (interval.Ticks % tick.Ticks != 0 || interval < 2 * Tick || interval > MaxInterval) return false;
-        var now = time.GetElapsedTime(_start);
-        var due = (lastTick is { } last && now - last <= Tolerance ? last : Math.Ceiling(now / tick) * tick) + interval;
         lock (_ticks)
         {
-            if (_isDisposed) return true;
-            if (_ticks.TryGetValue(due, out var planned)) planned.Work.Add(work);
+            if (_isDisposed) return;
+            if (_ticks.TryGetValue(tick, out var planned)) planned.Work.Add(work);
             else
             {
-                var timer = time.CreateTimer(_ => Run(due), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-                _ticks.Add(due, (timer, [work]));
-                timer.Change(TimeSpan.FromMilliseconds(Math.Ceiling((due - now).TotalMilliseconds)), Timeout.InfiniteTimeSpan);
+                var timer = time.CreateTimer(_ => Run(tick), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+                _ticks.Add(tick, (timer, [work]));
+                timer.Change(TimeProviderScheduler.DueTime(tick - Now), Timeout.InfiniteTimeSpan);
             }
         }
-        return true;
     }
 
     public void Dispose()
@@ -50,12 +52,14 @@ internal sealed class SharedTicks(TimeProvider time) : IDisposable
         }
     }
 
-    private void Run(TimeSpan due)
+    private void Run(TimeSpan tick)
     {
         (ITimer Timer, List<Action<TimeSpan>> Work) planned;
         lock (_ticks)
-            if (!_ticks.Remove(due, out planned)) return;
+            if (!_ticks.Remove(tick, out planned)) return;
         planned.Timer.Dispose();
-        foreach (var work in planned.Work) work(due);
+        // After a pause, the work does not catch up on the repetitions that it has missed.
+        var from = Now - tick <= Tolerance ? tick : Next;
+        foreach (var work in planned.Work) work(from);
     }
 }

@@ -10,10 +10,13 @@ namespace ActorBroker.Threads;
 /// A scheduler for Akka with the timers of a <see cref="TimeProvider"/>. Akka's own scheduler wakes up every 10 ms, which costs an idle
 /// broker more processor time than all its timers.
 /// </summary>
-/// <remarks>Thread-safe. Like Akka's, it repeats with a fixed delay: the next interval starts when the action has returned. Repetitions
-/// whose interval is a whole number of ticks share the wake-ups of <see cref="SharedTicks"/>, so they may be up to a tick late.</remarks>
+/// <remarks>Thread-safe. Like Akka's, it repeats with a fixed delay: the next interval starts when the action has returned. Short
+/// intervals that are a multiple of 100 ms use <see cref="SharedTicks"/> instead, which are less exact.</remarks>
 internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
 {
+    /// <summary>The longest delay of .NET's timers.</summary>
+    private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(uint.MaxValue - 1);
+
     [ThreadStatic]
     private static TimeProvider? t_time;
 
@@ -47,6 +50,11 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
             t_time = null;
         }
     }
+
+    /// <summary>Returns the argument for a timer of .NET. Such a timer drops the fraction of a millisecond, and must not fire early: its
+    /// receiver would find nothing due.</summary>
+    public static TimeSpan DueTime(TimeSpan delay) =>
+        delay < Longest ? TimeSpan.FromMilliseconds(Math.Max(Math.Ceiling(delay.TotalMilliseconds), 0)) : Longest;
 
     /// <summary>Stops all timers, at the end of the actor system.</summary>
     public void Dispose()
@@ -91,12 +99,8 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
     /// <summary>One timer, until it has fired for the last time or was cancelled.</summary>
     private sealed class Entry(TimeProviderScheduler scheduler, Action action, TimeSpan? interval)
     {
-        /// <summary>The longest delay of .NET's timers.</summary>
-        private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(uint.MaxValue - 1);
-
         private readonly Lock _gate = new();
         private ITimer? _timer;
-        private Action<TimeSpan>? _fire;
         private CancellationTokenRegistration _cancellation;
         private bool _isDropped;
 
@@ -136,10 +140,10 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
             return true;
         }
 
-        private void Fire() => Fire(dueAt: null);
+        private void Fire() => Fire(scheduler._ticks.Next);
 
-        /// <param name="dueAt">The tick that runs the action, or null if the entry's own timer runs it.</param>
-        private void Fire(TimeSpan? dueAt)
+        /// <param name="tick">The shared tick from which the next interval counts.</param>
+        private void Fire(TimeSpan tick)
         {
             // .NET may have queued this call before the timer was cancelled.
             if (interval is null ? !Drop() : _isDropped) return;
@@ -151,14 +155,11 @@ internal sealed class TimeProviderScheduler : SchedulerBase, IDisposable
             {
                 scheduler.Log.Error(e, "Scheduled work failed.");
             }
-            if (interval is not { } again || scheduler._ticks.TryAdd(again, dueAt, _fire ??= tick => Fire(tick))) return;
-            lock (_gate)
-                if (!_isDropped) _timer!.Change(DueTime(again), Timeout.InfiniteTimeSpan);
+            if (interval is not { } again) return;
+            if (SharedTicks.Fits(again)) scheduler._ticks.Add(tick + again, Fire);
+            else
+                lock (_gate)
+                    if (!_isDropped) _timer!.Change(DueTime(again), Timeout.InfiniteTimeSpan);
         }
-
-        /// <summary>.NET's timers drop the fraction of a millisecond, and a timer must not fire early: its receiver would find nothing
-        /// due.</summary>
-        private static TimeSpan DueTime(TimeSpan delay) =>
-            delay < Longest ? TimeSpan.FromMilliseconds(Math.Ceiling(delay.TotalMilliseconds)) : Longest;
     }
 }

@@ -73,9 +73,23 @@ public sealed class DiskWaitTests : ReplicaTest
     }
 
     [Fact]
+    public async Task No_serving_thread_writes_the_file_of_leader_epochs()
+    {
+        var replica = await AssignAsync();
+        var writes = WatchWrites(static () => { });
+        for (var epoch = 0; epoch < 2; epoch++)
+        {
+            await replica.Ask<Replica.Assigned>(Assignment(epoch: new Epoch(epoch)), Patience);
+            for (var i = 0; i < 2; i++) await Append(replica, TestAppend.Of(1));
+        }
+        Assert.Equal([false, true, false, true], writes);
+    }
+
+    [Fact]
     public async Task No_serving_thread_writes_to_a_log_that_is_far_ahead_of_its_disk()
     {
         var replica = await AssignAsync();
+        await Append(replica, TestAppend.Of(1));
         using var mayWriteBack = new ManualResetEventSlim();
         var writes = WatchWrites(() => mayWriteBack.Wait(Patience));
         const int Ahead = (WriteBack.MinStepBytes + WriteBack.BehindBytes) / BatchBytes;

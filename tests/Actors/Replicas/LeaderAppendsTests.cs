@@ -168,7 +168,7 @@ public sealed class LeaderAppendsTests : TestKit
     /// <summary>Writes, and sends the answers as the replica's actor does.</summary>
     private void Write(LeaderAppends appends)
     {
-        appends.Write();
+        appends.Write(isUrgent: true); // Otherwise a thread of the disk would write the first batch of the epoch.
         RunEffects(appends);
     }
 

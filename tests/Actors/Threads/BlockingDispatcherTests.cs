@@ -8,7 +8,12 @@ public sealed class BlockingDispatcherTests() : Akka.TestKit.Xunit2.TestKit($$""
     disk {
       type = "{{typeof(BlockingDispatcherConfigurator).AssemblyQualifiedName}}"
       max-threads = {{Threads}}
-      shutdown-timeout = 1ms
+      keep-alive-time = 10s
+    }
+    brief {
+      type = "{{typeof(BlockingDispatcherConfigurator).AssemblyQualifiedName}}"
+      max-threads = 1
+      keep-alive-time = 1ms
     }
     """)
 {
@@ -53,12 +58,12 @@ public sealed class BlockingDispatcherTests() : Akka.TestKit.Xunit2.TestKit($$""
     }
 
     [Fact]
-    public async Task Threads_end_with_the_last_work_and_start_again_with_the_next()
+    public async Task Idle_threads_end_and_start_again_with_the_next_work()
     {
         for (var round = 0; round < 3; round++)
         {
             var thread = new TaskCompletionSource<Thread>(TaskCreationOptions.RunContinuationsAsynchronously);
-            Disk.Schedule(() => thread.SetResult(Thread.CurrentThread));
+            Sys.Dispatchers.Lookup("brief").Schedule(() => thread.SetResult(Thread.CurrentThread));
             Assert.True((await thread.Task.WaitAsync(Patience)).Join(Patience));
         }
     }

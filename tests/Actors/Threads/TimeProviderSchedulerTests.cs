@@ -60,10 +60,10 @@ public sealed class TimeProviderSchedulerTests : IDisposable
     }
 
     [Fact]
-    public void Repeated_timers_share_ticks_and_never_repeat_sooner_than_their_interval()
+    public void Repeated_timers_share_ticks_and_keep_their_intervals()
     {
         var runs = new List<(int IntervalMs, TimeSpan At)>();
-        foreach (var ms in (int[])[200, 250, 500, 1000, 200, 500])
+        foreach (var ms in (int[])[200, 400, 500, 1000, 200, 500])
         {
             _time.Advance(Moment * 17);
             _scheduler.ScheduleRepeatedly(TimeSpan.Zero, Moment * ms, () => runs.Add((ms, _system.Scheduler.MonotonicClock)));
@@ -71,10 +71,10 @@ public sealed class TimeProviderSchedulerTests : IDisposable
         _time.Advance(Second);
         runs.Clear();
         for (var ms = 0; ms < 10_000; ms++) _time.Advance(Moment);
-        Assert.InRange(runs.DistinctBy(run => run.At).Count(), 50, 120);
-        Assert.InRange(runs.Count, 184, 190);
-        var times = runs.Where(run => run.IntervalMs == 250).Select(run => run.At).ToList();
-        Assert.All(times.Zip(times.Skip(1), (one, next) => next - one), gap => Assert.Equal(Moment * 250, gap));
+        Assert.InRange(runs.DistinctBy(run => run.At).Count(), 50, 100);
+        Assert.InRange(runs.Count, 169, 176);
+        var times = runs.Where(run => run.IntervalMs == 400).Select(run => run.At).ToList();
+        Assert.All(times.Zip(times.Skip(1), (one, next) => next - one), gap => Assert.Equal(Moment * 400, gap));
     }
 
     [Fact]

@@ -38,6 +38,9 @@ internal sealed partial record FetchRequest
 
     public string RackId { get; init; } = "";
 
+    /// <summary>Returns the session epoch of the request that follows.</summary>
+    public static int SessionEpochAfter(int epoch) => epoch == int.MaxValue ? 1 : epoch + 1;
+
     public static FetchRequest Read(ref WireReader wire, short version)
     {
         var flexible = version >= 12;

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Protocol.Kafka;
 
-/// <summary>The side of a fetch session (KIP-227) that followers and consumers have. A request names only the partitions that have changed
+/// <summary>A follower's or consumer's side of a fetch session (KIP-227). A request names only the partitions that have changed
 /// since the last request. Not thread-safe; one request is in flight at a time.</summary>
 /// <typeparam name="TKey">Identifies a partition.</typeparam>
 internal sealed class FetchSessionHandler<TKey>
@@ -47,7 +47,7 @@ internal sealed class FetchSessionHandler<TKey>
     {
         Changed.Clear();
         Forgotten.Clear();
-        (Id, Epoch) = (id, Epoch == int.MaxValue ? 1 : Epoch + 1);
+        (Id, Epoch) = (id, FetchRequest.SessionEpochAfter(Epoch));
         if (id == 0) Reset();
     }
 

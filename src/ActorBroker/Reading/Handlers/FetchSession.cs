@@ -22,9 +22,6 @@ internal sealed class FetchSession(int id, bool isById, string tenant)
     /// <summary>The timestamp of the last request. The lock of <see cref="FetchSessions"/> guards it.</summary>
     public long LastUsed { get; set; }
 
-    /// <summary>Returns the session epoch of the request that follows.</summary>
-    public static int After(int epoch) => epoch == int.MaxValue ? 1 : epoch + 1;
-
     /// <summary>Adds and removes partitions, and changes their fetch offsets.</summary>
     /// <returns>The error of the whole request.</returns>
     public ErrorCode Apply(FetchRequest request, bool isById)
@@ -33,7 +30,7 @@ internal sealed class FetchSession(int id, bool isById, string tenant)
         {
             if (_nextEpoch != request.SessionEpoch) return ErrorCode.InvalidFetchSessionEpoch;
             if (_isById != isById) return ErrorCode.FetchSessionTopicIdError;
-            _nextEpoch = After(_nextEpoch);
+            _nextEpoch = FetchRequest.SessionEpochAfter(_nextEpoch);
             foreach (var topic in request.ForgottenTopicsData)
                 foreach (var index in topic.Partitions) _partitions.Remove(new(topic.Name, topic.TopicId, index));
             foreach (var topic in request.Topics)

@@ -42,7 +42,7 @@ internal sealed class WatchedPartitions(LocalReplicas replicas, FetchMarks marks
     public void Begin(FetchRequest request, FetchSession? session)
     {
         _isFull = session is null || _next != (session, request.SessionEpoch);
-        _next = (session, FetchSession.After(request.SessionEpoch));
+        _next = (session, FetchRequest.SessionEpochAfter(request.SessionEpoch));
         // A session may continue on another connection than that of its last request.
         if (_isFull) Replace(session is null || request.SessionEpoch == 0 ? request.Topics : session.ToTopics());
         else Change(request);

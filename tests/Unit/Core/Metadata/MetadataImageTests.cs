@@ -59,7 +59,7 @@ public sealed class MetadataImageTests
             var replicas = image.Topics.Values.SelectMany(topic => topic.Partitions, (_, partition) => partition.Replicas).ToList();
             Assert.Equal((replicas.Count(r => r.Contains(Two)), replicas.Count(r => r[0] == Two)), image.ReplicaCounts.Of(Two));
             var name = AnyName(random);
-            Assert.Equal(image.Topics.Keys.SingleOrDefault(n => n.Replace('.', '_') == name.Replace('.', '_')), image.CollidesWith(name));
+            Assert.Equal(image.Topics.Keys.SingleOrDefault(n => n.Replace('.', '_') == name.Replace('.', '_')), image.CollidingName(name));
         }
     }
 
@@ -77,7 +77,7 @@ public sealed class MetadataImageTests
     private static MetadataEvent AnyChange(MetadataImage image, Random random, int step)
     {
         var name = AnyName(random);
-        if (image.CollidesWith(name) is not { } existing) return new MetadataEvent.TopicCreated(Topic(name, (UInt128)step, partitions: 2));
+        if (image.CollidingName(name) is not { } existing) return new MetadataEvent.TopicCreated(Topic(name, (UInt128)step, partitions: 2));
         var topic = image.Topic(existing)!;
         return random.Next(4) switch
         {

@@ -6,7 +6,7 @@ using FsCheck.Fluent;
 namespace ActorBroker.Tests.Unit.Core.Replication;
 
 /// <summary>A follower's requests in a fetch session, against a leader that remembers the session's partitions.</summary>
-public sealed class FetchSessionHandlerTests
+public sealed class FollowerSessionTests
 {
     private static readonly TopicId Orders = new(7);
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(20);
