@@ -12,7 +12,7 @@ namespace ActorBroker.Metadata;
 /// <param name="Controller">Forwards messages to the controller.</param>
 /// <param name="Metadata">Receives each new image, and publishes it when the replicas have applied it.</param>
 /// <param name="Interval">The time between two heartbeats.</param>
-/// <param name="FirstImage">Is called with the first image that comes from a controller.</param>
+/// <param name="FirstImage">Is called with the first image that has all metadata of a controller.</param>
 /// <param name="Replaced">Is called when another process has registered with this broker's id.</param>
 internal sealed record FollowerParts(
     BrokerId Broker, UInt128 Incarnation, IActorRef Controller, IActorRef Metadata, TimeSpan Interval,
@@ -60,7 +60,7 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
         Receive<BrokerHeartbeatResponse>(response =>
         {
             parts.Controller.Forward(response); // The controller node watches whether the controller answers.
-            if (response.Version <= Image.Version) SendImage();
+            if (response.Version <= Image.Version) CaughtUp();
             UpdateLease(lease => lease.ControllerAnswered(
                 TimeSpan.FromTicks(response.SentAt), response.Version, Sender.Path.Address.HasLocalScope, Now));
         });
@@ -117,13 +117,16 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
         SendHeartbeat(hasGap: true);
     }
 
+    /// <summary>Only a response of the controller shows that the image is complete, because metadata may come in several messages.</summary>
+    private void CaughtUp()
+    {
+        if (!_hasFirstImage) _parts.FirstImage(Image);
+        _hasFirstImage = true;
+        SendImage();
+    }
+
     private void SendImage()
     {
-        if (!_hasFirstImage)
-        {
-            _hasFirstImage = true;
-            _parts.FirstImage(Image);
-        }
         if (_sentVersion == Image.Version) return;
         _sentVersion = Image.Version;
         _parts.Metadata.Tell(new MetadataActor.Newest(Image));

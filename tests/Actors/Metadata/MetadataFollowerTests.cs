@@ -39,6 +39,22 @@ public class MetadataFollowerTests : TestKit
         Assert.Single(_first);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_first_image_has_all_parts_of_the_metadata(bool isSnapshot)
+    {
+        var follower = Start(TimeSpan.FromMinutes(5));
+        for (var i = 0; i < 2; i++)
+        {
+            follower.Tell(isSnapshot ? new MetadataSnapshotPart(2, i, 2, [Topic(i + 1)]) : Delta(i, Topic(i + 1)), _controller);
+            follower.Tell(new BrokerHeartbeatResponse(2), _controller);
+        }
+        follower.Tell(new Ping(0), TestActor);
+        ExpectMsg<Pong>();
+        Assert.Equal(2, Assert.Single(_first).Topics.Count);
+    }
+
     [Fact]
     public void A_gap_is_reported_once()
     {

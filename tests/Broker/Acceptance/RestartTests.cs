@@ -24,6 +24,19 @@ public sealed class RestartTests() : AcceptanceTest(onDisk: true)
             [.. await Client.ReadAsync("t", 0), .. await Client.ReadAsync("t", 1), .. await Client.ReadAsync("t", 2)];
     }
 
+    /// <summary>The broker took the first message of such a snapshot for an empty cluster, and refused its own partitions.</summary>
+    [Fact]
+    public async Task A_broker_restarts_with_more_metadata_than_one_message_has()
+    {
+        await Client.CreateAsync("t", 1);
+        await Client.ProduceAsync("t", 0, "x");
+        foreach (var users in Enumerable.Range(0, 5500).Chunk(500))
+            await Client.AskAsync(new AlterClientQuotasRequest([.. users.Select(
+                user => new AlterClientQuotasRequest.Entry([new("user", $"u{user}")], [new("producer_byte_rate", 5, Remove: false)]))]));
+        await RestartAsync();
+        Assert.Equal(["x"], await Client.ReadValuesAsync("t", 0));
+    }
+
     [Fact]
     public async Task After_a_restart_deleted_records_stay_deleted_and_their_offsets_are_not_reused()
     {
