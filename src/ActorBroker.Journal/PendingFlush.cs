@@ -87,11 +87,16 @@ internal sealed class PendingFlush
         IsDone = true;
     }
 
-    private static void WriteInPieces(WriteBackStep step) => Do(step.File, (shared, _) => shared.Sync(opened =>
+    private void WriteInPieces(WriteBackStep step)
     {
-        for (var at = step.From; at < step.To; at += WriteBack.PieceBytes)
-            opened.WriteBack(at, Math.Min(WriteBack.PieceBytes, step.To - at));
-    }));
+        Do(step.File, (shared, _) => shared.Sync(opened =>
+        {
+            for (var at = step.From; at < step.To; at += WriteBack.PieceBytes)
+                opened.WriteBack(at, Math.Min(WriteBack.PieceBytes, step.To - at));
+        }));
+        // On ext4, each flush empties the disk's cache. Unlike a flush of the segment, that of its folder sends no further records.
+        if (step.EmptiesDiskCache) _files.FlushDirectory(_directory);
+    }
 
     private static void Do(SharedFile file, Action<SharedFile, ILogFile> action)
     {

@@ -17,6 +17,7 @@ internal sealed class WriteBack
     public const int BehindBytes = 4 * MaxStepBytes;
 
     private long _bytes;
+    private long _bytesInDiskCache;
 
     public bool IsDue => _bytes >= MinStepBytes;
 
@@ -39,9 +40,14 @@ internal sealed class WriteBack
         var start = Math.Max(from, 0); // Retention or a truncation may have removed bytes that were counted.
         var to = Math.Min(start + MaxStepBytes, end);
         _bytes -= to - from;
-        return new(segment.LogFile, start, to);
+        _bytesInDiskCache += to - start;
+        var emptiesCache = _bytesInDiskCache >= MaxStepBytes;
+        if (emptiesCache) _bytesInDiskCache = 0;
+        return new(segment.LogFile, start, to, emptiesCache);
     }
 }
 
 /// <summary>The bytes of a file from one position up to another.</summary>
-internal readonly record struct WriteBackStep(SharedFile File, long From, long To);
+/// <param name="EmptiesDiskCache">True if the disk must then empty its own cache. A virtual disk may cache gigabytes, for which the next
+/// flush of any file would wait.</param>
+internal readonly record struct WriteBackStep(SharedFile File, long From, long To, bool EmptiesDiskCache);

@@ -117,7 +117,7 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
         SendHeartbeat(hasGap: true);
     }
 
-    /// <summary>Only a response of the controller shows that the image is complete, because metadata may come in several messages.</summary>
+    /// <summary>Metadata may come in several messages, so only the controller's response shows that the image is complete.</summary>
     private void CaughtUp()
     {
         if (!_hasFirstImage) _parts.FirstImage(Image);

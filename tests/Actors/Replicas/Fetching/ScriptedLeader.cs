@@ -45,7 +45,7 @@ internal sealed class ScriptedLeader : IFetchSources, IFetchSource
     }
 
     public static void Refuse(Pending pending, ErrorCode error) => pending.Response.SetResult(
-        new Fetched(new FetchResponse { ErrorCode = error }, new FetchedFrame(ArrayPool<byte>.Shared, ArrayPool<byte>.Shared.Rent(1024), 0)));
+        new Fetched(new() { ErrorCode = error }, new FetchedFrame(ArrayPool<byte>.Shared, ArrayPool<byte>.Shared.Rent(1024), 0)));
 
     /// <summary>Responds with these partitions of one topic.</summary>
     public static void Respond(Pending pending, params (FetchResponse.PartitionHead Head, byte[] Records)[] partitions)

@@ -50,7 +50,8 @@ public sealed class MetadataImageTests
             var image = images[^random.Next(1, Math.Min(images.Count, 2) + 1)];
             images.Add(image = image.Apply(AnyChange(image, random, step)));
             var other = images[random.Next(4) == 0 ? random.Next(images.Count) : ^random.Next(1, Math.Min(images.Count, 9))];
-            var differing = image.TopicsById.Keys.Union(other.TopicsById.Keys).Where(id => !ReferenceEquals(image.Topic(id), other.Topic(id))
+            var differing = image.TopicsById.Keys.Union(other.TopicsById.Keys).Where(id =>
+                !ReferenceEquals(image.Topic(id), other.Topic(id))
                 || (ConfigResource.Topic(image.Topic(id)!.Name) is var resource && image.ConfigsOf(resource) != other.ConfigsOf(resource)));
             Assert.Equal(
                 differing.Select(id => new TopicChange(id, other.Topic(id), image.Topic(id))).ToHashSet(),

@@ -86,6 +86,25 @@ public sealed class WriteBackTests
         Assert.Equal((true, Offset.Zero), (log.IsOffline, log.RecoveryPoint));
     }
 
+    [Fact]
+    public void Small_steps_empty_the_cache_of_the_disk_after_the_bytes_of_a_full_step()
+    {
+        using var log = _disk.Open();
+        var flushes = 0;
+        for (var step = 0; step < 8; step++)
+        {
+            log.AppendMany(1, valueBytes: WriteBack.MinStepBytes);
+            _disk.Files.Fault = path =>
+            {
+                if (path == log.Directory) flushes++;
+                return null;
+            };
+            WriteBackAll(log);
+            _disk.Files.Fault = null;
+        }
+        Assert.Equal(8 * WriteBack.MinStepBytes / WriteBack.MaxStepBytes, flushes);
+    }
+
     private static void WriteBackAll(PartitionLog log)
     {
         for (var steps = 0; log.IsWriteBackDue; steps++)
