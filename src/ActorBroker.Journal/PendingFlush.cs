@@ -95,7 +95,14 @@ internal sealed class PendingFlush
                 opened.WriteBack(at, Math.Min(WriteBack.PieceBytes, step.To - at));
         }));
         // On ext4, each flush empties the disk's cache. Unlike a flush of the segment, that of its folder sends no further records.
-        if (step.EmptiesDiskCache) _files.FlushDirectory(_directory);
+        try
+        {
+            if (step.EmptiesDiskCache) _files.FlushDirectory(_directory);
+        }
+        catch (IOException e) when (LogStorageException.KindOf(e) == LogStorageFailure.OutOfHandles)
+        {
+            // The step confirms no records, and a later step empties the cache.
+        }
     }
 
     private static void Do(SharedFile file, Action<SharedFile, ILogFile> action)

@@ -122,8 +122,10 @@ internal sealed record MetadataDelta(long From, ImmutableArray<MetadataEvent> Ev
 /// never split, and a new topic stays together with its configs.</summary>
 internal static class MetadataEvents
 {
-    /// <summary>The most events and partitions in one message. Each needs about 100 bytes.</summary>
+    /// <summary>The most events and partitions in one message. Each needs about <see cref="BytesPerWeight"/>.</summary>
     private const int MaxWeight = 5000;
+
+    private const int BytesPerWeight = 100;
 
     /// <summary>Returns at least one part, which may be empty.</summary>
     public static ImmutableArray<ImmutableArray<MetadataEvent>> Split(ImmutableArray<MetadataEvent> events)
@@ -153,9 +155,17 @@ internal static class MetadataEvents
         MetadataEvent.TopicCreated e => e.Topic.Partitions.Length,
         MetadataEvent.PartitionsAdded e => e.Partitions.Length,
         MetadataEvent.PartitionsChanged e => e.Partitions.Length,
-        MetadataEvent.ConfigChanged e => e.Changes.Count,
-        _ => 0,
+        MetadataEvent.ConfigChanged e => e.Changes.Count + WeightOfBytes(e),
+        _ => WeightOfBytes(change),
     };
+
+    /// <summary>The values of configs and the names in ACLs may have thousands of characters.</summary>
+    private static int WeightOfBytes(MetadataEvent change)
+    {
+        using var wire = new WireWriter();
+        MetadataEvent.Codec.WriteAll(wire, [change]);
+        return wire.Length / BytesPerWeight;
+    }
 }
 
 /// <summary>A message between the controller and a broker, or about the controller. Most of them are declared in the broker.</summary>

@@ -20,8 +20,9 @@ internal sealed partial class ControllerActor
 
     private readonly MetadataHistory _history = new(RememberedEvents);
 
-    /// <summary>The <see cref="Metadata.MetadataFollower"/> of each node, and the version that it had at its last heartbeat.</summary>
-    private readonly Dictionary<string, (IActorRef Actor, long Version)> _followers = [];
+    /// <summary>The <see cref="Metadata.MetadataFollower"/> of each node, the version that it had at its last heartbeat, and the number
+    /// of its next heartbeats at which the changes are not sent again.</summary>
+    private readonly Dictionary<string, (IActorRef Actor, long Version, int Patience)> _followers = [];
 
     /// <summary>The version of each broker's last registration or fencing. A broker is unfenced when it has published it.</summary>
     private readonly Dictionary<BrokerId, long> _changedAt = [];
@@ -46,11 +47,14 @@ internal sealed partial class ControllerActor
     {
         if (!AcceptVersions(heartbeat)) return;
         var node = NodeOf(Sender).ToString();
-        var before = _followers.TryGetValue(node, out var follower) && follower.Actor.Equals(Sender) ? follower.Version : -1;
-        _followers[node] = (Sender, heartbeat.Version);
-        // The last changes may still be in flight. They count as lost only if the broker lacks them at two heartbeats.
-        var isBehind = heartbeat.Version < _state.Image.Version;
-        if (isBehind && (heartbeat.HasGap || before < 0 || before == heartbeat.Version)) SendChangesSince(heartbeat.Version, Sender);
+        var (_, before, patience) = _followers.TryGetValue(node, out var known) && known.Actor.Equals(Sender) ? known : (Sender, -1, 0);
+        // The last changes may still be in flight. They count as lost only if the broker lacks them at two heartbeats, and at one more for
+        // each further message. Otherwise a slow snapshot would be followed by many copies.
+        var isLost = heartbeat.HasGap || before < 0 || (before == heartbeat.Version && patience == 0);
+        patience = heartbeat.Version >= _state.Image.Version ? 0
+            : isLost ? SendChangesSince(heartbeat.Version, Sender) - 1
+            : Math.Max(patience - 1, 0);
+        _followers[node] = (Sender, heartbeat.Version, patience);
         var session = _cluster?.Sessions.Heard(node, heartbeat.Broker, heartbeat.Incarnation, heartbeat.Node);
         var orders = session?.Report is null ? null : _cluster?.Nodes.OrdersFor(session, _state.Image);
         // The journal was restored or recovered while that broker ran. The next changes would not fit its image.
@@ -59,22 +63,24 @@ internal sealed partial class ControllerActor
         if (session is not null) UnfenceIfReady(heartbeat);
     }
 
-    private void SendChangesSince(long version, IActorRef follower)
+    /// <returns>The number of messages.</returns>
+    private int SendChangesSince(long version, IActorRef follower)
     {
-        if (_history.Since(version) is { } delta)
-        {
-            foreach (var part in Split(delta)) follower.Tell(part);
-            return;
-        }
+        IControllerMessage[] messages = _history.Since(version) is { } delta ? [.. Split(delta)] : [.. SnapshotParts()];
+        foreach (var message in messages) follower.Tell(message);
+        return messages.Length;
+    }
+
+    private IEnumerable<MetadataSnapshotPart> SnapshotParts()
+    {
         var parts = MetadataEvents.Split(ClusterSnapshot.Of(_state).Events);
-        for (var i = 0; i < parts.Length; i++)
-            follower.Tell(new MetadataSnapshotPart(_state.Image.Version, i, parts.Length, parts[i]));
+        return parts.Select((events, i) => new MetadataSnapshotPart(_state.Image.Version, i, parts.Length, events));
     }
 
     private void Publish(MetadataDelta delta)
     {
         foreach (var part in Split(delta))
-            foreach (var (follower, _) in _followers.Values) follower.Tell(part);
+            foreach (var (follower, _, _) in _followers.Values) follower.Tell(part);
     }
 
     private static IEnumerable<MetadataDelta> Split(MetadataDelta delta)

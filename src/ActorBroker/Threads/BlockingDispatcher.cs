@@ -26,6 +26,7 @@ internal sealed class BlockingDispatcher : MessageDispatcher
         _keepAlive = config.GetTimeSpan("keep-alive-time");
         _maxThreads = config.GetInt("max-threads");
         if (_maxThreads < 1) throw new ConfigurationException($"{Id}.max-threads must be at least 1.");
+        if (_keepAlive.TotalDays > 1) throw new ConfigurationException($"{Id}.keep-alive-time must be at most a day.");
     }
 
     protected override void ExecuteTask(IRunnable run)

@@ -4,6 +4,7 @@ using ActorBroker.Core.Membership;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 using static ActorBroker.Controller.ControllerMessages;
@@ -144,6 +145,24 @@ public class ControllerActorTests : ControllerKit
         controller.Tell(new BrokerHeartbeat(Self, 1, 1, 0, HasGap: true), TestActor);
         Assert.Equal(1, ExpectMsg<MetadataDelta>().From);
         ExpectMsg<BrokerHeartbeatResponse>();
+    }
+
+    [Fact]
+    public void Changes_in_two_messages_are_sent_again_one_heartbeat_later()
+    {
+        var controller = Start(out _);
+        controller.Tell(Ask(1, _register), TestActor);
+        ExpectMsg<Response>();
+        var large = new ControllerCommand.ChangeConfigs(
+            [new(ConfigResource.AllBrokers, [new("note", ConfigOperation.Set, new string('x', 600_000))], Replace: false)]);
+        controller.Tell(Ask(2, large), TestActor);
+        ExpectMsg<Response>();
+        foreach (var messages in (int[])[2, 0, 2])
+        {
+            controller.Tell(new BrokerHeartbeat(Self, 1, 0, 0, HasGap: false), TestActor);
+            for (var i = 0; i < messages; i++) ExpectMsg<MetadataDelta>();
+            ExpectMsg<BrokerHeartbeatResponse>();
+        }
     }
 
     [Fact]

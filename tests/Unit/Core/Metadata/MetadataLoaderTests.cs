@@ -92,6 +92,16 @@ public class MetadataLoaderTests
         Assert.Empty(Assert.Single(MetadataEvents.Split([])));
     }
 
+    /// <summary>Akka.Remote would drop a larger message each time, and no broker could start.</summary>
+    [Fact]
+    public void Few_events_with_long_values_are_split_too()
+    {
+        var bindings = ImmutableSortedDictionary<string, string?>.Empty.Add("exchange.bindings", new string('x', 32_000));
+        var parts = MetadataEvents.Split(
+            [.. Enumerable.Range(0, 200).Select(i => new MetadataEvent.ConfigChanged(ConfigResource.Topic($"t{i}"), bindings))]);
+        Assert.All(parts, part => Assert.InRange(part.Length * 32_000, 1, 1 << 20));
+    }
+
     /// <summary>If the controller fails between two entries of the journal, the topic must not be left without its configs.</summary>
     [Fact]
     public void A_new_topic_and_its_configs_are_not_split()

@@ -96,8 +96,8 @@ public sealed class WriteBackTests
             log.AppendMany(1, valueBytes: WriteBack.MinStepBytes);
             _disk.Files.Fault = path =>
             {
-                if (path == log.Directory) flushes++;
-                return null;
+                if (path != log.Directory) return null;
+                return ++flushes == 1 ? new IOException("Too many open files", hresult: 24) : null; // This must not fail the step.
             };
             WriteBackAll(log);
             _disk.Files.Fault = null;
