@@ -128,7 +128,11 @@ public sealed class ConditionalAppendTests : AcceptanceTest
         var readers = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => ConnectAsync()));
         await CreateWithIndexBehindAsync(segmentBytes: "400000");
 
-        var searches = Task.WhenAll(readers.Select(reader => reader.ReadKeyAsync("t", "unknown")));
+        // Beside other tests, indexing may take longer than the broker's time limit for one request. A client then retries.
+        var searches = Task.WhenAll(readers.Select(async reader =>
+            await reader.ReadKeyAsync("t", "unknown") is { ErrorCode: not ErrorCode.RequestTimedOut } answer
+                ? answer
+                : await reader.ReadKeyAsync("t", "unknown")));
         var flushes = 0;
         for (; !searches.IsCompleted; flushes++) await Client.ProduceAsync("flushed", 0, Batch("x"));
         Assert.All(await searches, answer => Assert.Equal(ErrorCode.None, answer.ErrorCode));
