@@ -128,15 +128,18 @@ public sealed class ConditionalAppendTests : AcceptanceTest
         var readers = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => ConnectAsync()));
         await CreateWithIndexBehindAsync(segmentBytes: "400000");
 
-        // Beside other tests, indexing may take longer than the broker's time limit for one request. A client then retries.
-        var searches = Task.WhenAll(readers.Select(async reader =>
-            await reader.ReadKeyAsync("t", "unknown") is { ErrorCode: not ErrorCode.RequestTimedOut } answer
-                ? answer
-                : await reader.ReadKeyAsync("t", "unknown")));
+        var searches = Task.WhenAll(readers.Select(reader => SearchAsync(reader, retries: 4)));
         var flushes = 0;
         for (; !searches.IsCompleted; flushes++) await Client.ProduceAsync("flushed", 0, Batch("x"));
         Assert.All(await searches, answer => Assert.Equal(ErrorCode.None, answer.ErrorCode));
         Assert.InRange(flushes, 10, int.MaxValue);
+
+        // Beside other tests, indexing may take longer than the broker's time limit for one request. A client then retries.
+        static async Task<ReadKeyResponse> SearchAsync(TestKafkaClient reader, int retries)
+        {
+            var answer = await reader.ReadKeyAsync("t", "unknown");
+            return answer.ErrorCode == ErrorCode.RequestTimedOut && retries > 0 ? await SearchAsync(reader, retries - 1) : answer;
+        }
     }
 
     [Fact]
