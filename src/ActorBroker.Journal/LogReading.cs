@@ -208,7 +208,7 @@ internal static class LogReading
         {
             range.Read(batch);
         }
-        catch // The caller gets no range, so nobody else would release its file.
+        catch // The caller receives no range, so this method must release the file.
         {
             range.Dispose();
             throw;

@@ -241,7 +241,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
             range.Load();
             return (from, range, aborted);
         }
-        catch // The caller gets no range, so nobody else would release its file.
+        catch // The caller receives no range, so this method must release the file.
         {
             range.Dispose();
             throw;
