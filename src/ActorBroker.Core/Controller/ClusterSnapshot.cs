@@ -6,7 +6,7 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Core.Controller;
 
 /// <summary>A state as a short list of events, so that a controller need not replay all events since the first one.</summary>
-/// <param name="Version">The image's version, which is larger than the number of these events.</param>
+/// <param name="Version">The image's version, which does not follow from the number of these events.</param>
 /// <param name="FirstEpoch">The first leader epoch of new partitions (see <see cref="ClusterState"/>). Only the controller needs
 /// it.</param>
 internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEvent> Events, Epoch FirstEpoch = default)
@@ -31,6 +31,13 @@ internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEven
         foreach (var acl in image.Acls.All) events.Add(new MetadataEvent.AclCreated(acl));
         if (state.NextProducerId > 0) events.Add(new MetadataEvent.ProducerIdsAllocated(BrokerId.None, state.NextProducerId));
         return new ClusterSnapshot(image.Version, events.DrainToImmutable(), state.FirstEpoch);
+    }
+
+    /// <summary>The messages that bring this snapshot to a broker.</summary>
+    public IEnumerable<MetadataSnapshotPart> Parts()
+    {
+        var parts = MetadataEvents.Split([.. Events.SelectMany(MetadataEvents.Divide)]);
+        return parts.Select((events, i) => new MetadataSnapshotPart(Version, i, parts.Length, events));
     }
 
     public ClusterState Restore()

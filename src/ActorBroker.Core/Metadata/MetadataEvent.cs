@@ -118,16 +118,18 @@ internal abstract partial record MetadataEvent
 [Message("delta")]
 internal sealed record MetadataDelta(long From, ImmutableArray<MetadataEvent> Events) : IControllerMessage;
 
-/// <summary>Splits long lists of events into messages and entries of the journal, since a frame between brokers has a limit. An event is
-/// never split, and a new topic stays together with its configs.</summary>
+/// <summary>Splits long lists of events into messages and entries of the journal, since a frame between brokers has a limit.</summary>
 internal static class MetadataEvents
 {
     /// <summary>The most events and partitions in one message. Each needs about <see cref="BytesPerWeight"/>.</summary>
     private const int MaxWeight = 5000;
 
+    /// <summary>A lighter event stays whole, because earlier releases refuse a snapshot with more events than its version counts.</summary>
+    private const int MaxEventWeight = 4 * MaxWeight;
+
     private const int BytesPerWeight = 100;
 
-    /// <summary>Returns at least one part, which may be empty.</summary>
+    /// <summary>Returns at least one part, which may be empty. Events stay whole, and a new topic stays with its configs.</summary>
     public static ImmutableArray<ImmutableArray<MetadataEvent>> Split(ImmutableArray<MetadataEvent> events)
     {
         var parts = ImmutableArray.CreateBuilder<ImmutableArray<MetadataEvent>>();
@@ -145,6 +147,19 @@ internal static class MetadataEvents
         parts.Add(events[start..]);
         return parts.DrainToImmutable();
     }
+
+    /// <summary>Returns events with the same effect that each fit into a message. Only a snapshot needs this: one of its events has all
+    /// partitions or configs that many requests have added.</summary>
+    public static IEnumerable<MetadataEvent> Divide(MetadataEvent change) => change switch
+    {
+        MetadataEvent.TopicCreated { Topic: var topic } when WeightOf(change) > MaxEventWeight =>
+            topic.Partitions.Chunk(MaxWeight).Select(MetadataEvent (some, i) => i == 0
+                ? new MetadataEvent.TopicCreated(topic with { Partitions = [.. some] })
+                : new MetadataEvent.PartitionsAdded(topic.Id, [.. some])),
+        MetadataEvent.ConfigChanged e when WeightOf(change) > MaxEventWeight =>
+            e.Changes.Select(one => e with { Changes = e.Changes.Clear().Add(one.Key, one.Value) }),
+        _ => [change],
+    };
 
     private static bool AreOneTopic(MetadataEvent before, MetadataEvent change) =>
         before is MetadataEvent.TopicCreated created && change is MetadataEvent.ConfigChanged configured

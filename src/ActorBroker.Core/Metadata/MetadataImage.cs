@@ -178,11 +178,7 @@ internal sealed record MetadataImage
     };
 
     /// <summary>The same content at another version, for an image that is restored from a snapshot.</summary>
-    internal MetadataImage At(long version)
-    {
-        Invariant.Holds(version >= Version);
-        return this with { Version = version };
-    }
+    internal MetadataImage At(long version) => this with { Version = version };
 
     private MetadataImage WithBroker(MetadataEvent.BrokerChanged e)
     {

@@ -16,9 +16,10 @@ internal sealed record MetadataSnapshotPart(long Version, int Index, int Count, 
 /// <remarks>The version never decreases.</remarks>
 internal sealed class MetadataLoader
 {
-    private ImmutableArray<MetadataEvent>.Builder? _snapshot;
-    private long _snapshotVersion;
-    private int _parts;
+    private List<MetadataEvent> _snapshot = [];
+
+    /// <summary>The part that continues <see cref="_snapshot"/>, or null if no snapshot is incomplete.</summary>
+    private (object Sender, long Version, int Index)? _next;
 
     public MetadataImage Image { get; private set; } = MetadataImage.Empty;
 
@@ -34,20 +35,20 @@ internal sealed class MetadataLoader
     }
 
     /// <summary>Adds a part of a snapshot. The last part replaces the image, unless the image is newer.</summary>
-    /// <returns>False if an earlier part is missing, so the snapshot must be requested again.</returns>
-    public bool TryLoad(MetadataSnapshotPart part)
+    /// <param name="sender">Identifies the controller. Parts of two controllers must not be joined, because two releases may split the
+    /// same snapshot differently.</param>
+    /// <returns>False if the snapshot must be requested again, because this is its last part and an earlier one is missing. An earlier
+    /// request would queue another copy behind the rest of this one.</returns>
+    public bool TryLoad(MetadataSnapshotPart part, object sender)
     {
-        if (part.Index == 0)
-            (_snapshot, _snapshotVersion, _parts) = (ImmutableArray.CreateBuilder<MetadataEvent>(), part.Version, 0);
-        if (_snapshot is null || part.Version != _snapshotVersion || part.Index != _parts)
-        {
-            _snapshot = null;
-            return part.Version <= Image.Version;
-        }
+        var isLast = part.Index == part.Count - 1;
+        if (part.Index == 0) _snapshot = [];
+        else if (!(sender, part.Version, part.Index).Equals(_next)) return !isLast || part.Version <= Image.Version;
         _snapshot.AddRange(part.Events);
-        if (++_parts < part.Count) return true;
-        if (part.Version > Image.Version) Image = new ClusterSnapshot(part.Version, _snapshot.ToImmutable()).Restore().Image;
-        _snapshot = null;
+        _next = isLast ? null : (sender, part.Version, part.Index + 1);
+        if (!isLast) return true;
+        if (part.Version > Image.Version) Image = new ClusterSnapshot(part.Version, [.. _snapshot]).Restore().Image;
+        _snapshot = [];
         return true;
     }
 }

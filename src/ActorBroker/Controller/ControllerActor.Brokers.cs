@@ -66,15 +66,9 @@ internal sealed partial class ControllerActor
     /// <returns>The number of messages.</returns>
     private int SendChangesSince(long version, IActorRef follower)
     {
-        IControllerMessage[] messages = _history.Since(version) is { } delta ? [.. Split(delta)] : [.. SnapshotParts()];
+        IControllerMessage[] messages = _history.Since(version) is { } delta ? [.. Split(delta)] : [.. ClusterSnapshot.Of(_state).Parts()];
         foreach (var message in messages) follower.Tell(message);
         return messages.Length;
-    }
-
-    private IEnumerable<MetadataSnapshotPart> SnapshotParts()
-    {
-        var parts = MetadataEvents.Split(ClusterSnapshot.Of(_state).Events);
-        return parts.Select((events, i) => new MetadataSnapshotPart(_state.Image.Version, i, parts.Length, events));
     }
 
     private void Publish(MetadataDelta delta)

@@ -15,11 +15,12 @@ internal sealed partial class ControllerActor
     private bool AcceptVersions(BrokerHeartbeat heartbeat)
     {
         var image = _state.Image;
-        if (!VersionRules.Admits(image, heartbeat.Versions).IsOk)
+        if (VersionRules.Admits(image, heartbeat.Versions) is { IsOk: false } refusal)
         {
-            // A starting broker waits for metadata before it registers. After this answer it registers, and exits with the reason of the
-            // refusal. A broker that has older metadata gets no answer, because an answer would renew its lease.
-            if (heartbeat.Version == 0) Sender.Tell(new BrokerHeartbeatResponse(0) { SentAt = heartbeat.SentAt });
+            // A starting broker exits with the reason. A broker that has served gets no answer, because a release that does not know the
+            // field would renew its lease.
+            if (heartbeat.PublishedVersion == 0)
+                Sender.Tell(new BrokerHeartbeatResponse(0) { SentAt = heartbeat.SentAt, Refusal = refusal.Message });
             return false;
         }
         // Each controller stores the levels again until the upgrade is finalized, because an older controller may have sent them to only

@@ -56,6 +56,9 @@ internal static partial class ControllerMessages
 
         /// <summary>The orders for the node, or null if the heartbeat had no report or the controller runs the previous release.</summary>
         [Tag(1)] public NodeOrders? Orders { get; init; }
+
+        /// <summary>Why the broker gets no metadata and must not start, or null.</summary>
+        [Tag(2)] public string? Refusal { get; init; }
     }
 
     /// <summary>One broker sends this probe to another broker, which answers with <see cref="Pong"/>.</summary>

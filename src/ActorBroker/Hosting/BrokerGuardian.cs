@@ -191,6 +191,7 @@ internal sealed class BrokerGuardian : ReceiveActor
             Lease = parts.Metadata.Lease,
             Voters = [.. parts.Options.Cluster.Voters.Select(v => v.Id)],
             Unregistered = () => ControllerStart.Rejoin(parts, "it was unregistered while it was away"),
+            Refused = why => parts.StartFailed.Set(new BrokerConfigException([$"broker.id = {parts.Options.Id}: {why}"])),
             LeaseEnded = () =>
             {
                 foreach (var replica in parts.Replicas.All) replica.Actor.Tell(Replica.EndDelayedRequests.Instance, ActorRefs.NoSender);
@@ -305,6 +306,6 @@ internal sealed record BrokerParts(
     /// <summary>Completes when the broker stops in order to join the cluster again, with a new actor system.</summary>
     public Promise<Done> Rejoins { get; } = new(Environment.Pool);
 
-    /// <summary>Completes if the controller's journal can't be read. Then the start of the broker fails.</summary>
+    /// <summary>Completes if the controller refuses this release, or its journal can't be read. Then the start fails.</summary>
     public Promise<Exception> StartFailed { get; } = new(Environment.Pool);
 }

@@ -28,7 +28,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
     /// <param name="registered">Is called with the broker epoch when the broker is registered.</param>
     /// <exception cref="LogStorageException">The data directories belong to another cluster, or the controller's journal can't be
     /// read.</exception>
-    /// <exception cref="BrokerConfigException">Another broker has the id.</exception>
+    /// <exception cref="BrokerConfigException">Another broker has the id, or the cluster needs a newer release.</exception>
     /// <returns>The cluster's id.</returns>
     public async Task<string> RunAsync(string? foundId, string newId, Task stopped, Action<long> registered)
     {
@@ -109,6 +109,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
         if (first == stopped)
             throw new OperationCanceledException("The broker was stopped before it was ready; its log says why.");
         var cause = await failed.ConfigureAwait(false);
+        if (cause is BrokerConfigException) throw cause;
         var folder = ControllerStorage.FolderIn(parts.Environment.Files, parts.Directories);
         throw new LogStorageException(
             LogStorageFailure.InputOutput, folder, $"The controller's journal in {folder} can't be read: {cause.Message}", cause);

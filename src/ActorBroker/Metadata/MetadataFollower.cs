@@ -25,6 +25,9 @@ internal sealed record FollowerParts(
     /// <summary>Is called when this process was unregistered, which is possible while it is paused or cut off.</summary>
     public Action Unregistered { get; init; } = static () => { };
 
+    /// <summary>Is called with the reason if the controller sends this starting broker no metadata.</summary>
+    public Action<string> Refused { get; init; } = static _ => { };
+
     /// <summary>Is called when the lease has ended.</summary>
     public Action LeaseEnded { get; init; } = static () => { };
 
@@ -56,10 +59,15 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
         _parts = parts;
         _lease = new BrokerLease(parts.Lease.Limit, parts.Voters);
         Receive<MetadataDelta>(delta => Loaded(_loader.TryLoad(delta)));
-        Receive<MetadataSnapshotPart>(part => Loaded(_loader.TryLoad(part)));
+        Receive<MetadataSnapshotPart>(part => Loaded(_loader.TryLoad(part, Sender)));
         Receive<BrokerHeartbeatResponse>(response =>
         {
             parts.Controller.Forward(response); // The controller node watches whether the controller answers.
+            if (response.Refusal is { } why)
+            {
+                parts.Refused(why);
+                return;
+            }
             if (response.Version <= Image.Version) CaughtUp();
             UpdateLease(lease => lease.ControllerAnswered(
                 TimeSpan.FromTicks(response.SentAt), response.Version, Sender.Path.Address.HasLocalScope, Now));

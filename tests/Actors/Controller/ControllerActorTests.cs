@@ -68,8 +68,14 @@ public class ControllerActorTests : ControllerKit
         ExpectMsg<Response>();
         // An answer would renew its lease.
         controller.Tell(new BrokerHeartbeat(new BrokerId(1), 6, Version: 1, 1, HasGap: true), TestActor);
-        controller.Tell(new BrokerHeartbeat(new BrokerId(1), 7, Version: 0, 0, HasGap: false) { SentAt = 9 }, TestActor);
-        ExpectMsg(new BrokerHeartbeatResponse(0) { SentAt = 9 });
+        // A starting broker may have received a part of the metadata before the upgrade was finalized.
+        foreach (var version in (long[])[0, 1])
+        {
+            controller.Tell(new BrokerHeartbeat(new BrokerId(1), 7, version, 0, HasGap: false) { SentAt = 9 }, TestActor);
+            var response = ExpectMsg<BrokerHeartbeatResponse>();
+            Assert.Equal((0, 9), (response.Version, response.SentAt));
+            Assert.Contains("metadata.version", response.Refusal);
+        }
         controller.Tell(Ask(1, _register with { Broker = new BrokerId(1) }, incarnation: 7), TestActor);
         Assert.Equal(ErrorCode.UnsupportedVersion, ((ControllerCommand.RegisterBroker.Answer)ExpectMsg<Response>().Answer).Verdict.Error);
     }
@@ -388,7 +394,7 @@ public class ControllerActorTests : ControllerKit
         controller.Tell(VoterHeartbeat, At(VoterNode, probe));
         var loader = new MetadataLoader();
         while (probe.ReceiveOne(TimeSpan.FromSeconds(30)) is not BrokerHeartbeatResponse and var message)
-            Assert.True(message is MetadataDelta delta ? loader.TryLoad(delta) : loader.TryLoad((MetadataSnapshotPart)message));
+            Assert.True(message is MetadataDelta delta ? loader.TryLoad(delta) : loader.TryLoad((MetadataSnapshotPart)message, controller));
         return loader.Image;
     }
 

@@ -346,7 +346,7 @@ public class ControllerJournalTests : TestKit
         controller.Tell(new BrokerHeartbeat(new BrokerId(9), 1, 0, 0, HasGap: true), broker);
         var loader = new MetadataLoader();
         while (broker.ExpectMsg<object>() is not BrokerHeartbeatResponse and var message)
-            Assert.True(message is MetadataDelta delta ? loader.TryLoad(delta) : loader.TryLoad((MetadataSnapshotPart)message));
+            Assert.True(message is MetadataDelta delta ? loader.TryLoad(delta) : loader.TryLoad((MetadataSnapshotPart)message, controller));
         return loader.Image;
     }
 

@@ -40,6 +40,7 @@ public class SerializerTests() : TestKit(Reference.Document.Akka)
         Assert.Equal(new ControllerElected(new Epoch(8)), Again<ControllerSerializer>(new ControllerElected(new Epoch(8))));
         var response = new BrokerHeartbeatResponse(8) { SentAt = 11 };
         Assert.Equal(response, Again<ControllerSerializer>(response));
+        Assert.Equal(response with { Refusal = "old" }, Again<ControllerSerializer>(response with { Refusal = "old" }));
         Assert.Equal(new Ping(12), Again<ControllerSerializer>(new Ping(12)));
         var pong = new Pong(new BrokerId(2), 12, 8);
         Assert.Equal(pong, Again<ControllerSerializer>(pong));

@@ -17,6 +17,7 @@ public class MetadataFollowerTests : TestKit
     private readonly TestProbe _controller;
     private readonly TestProbe _metadata;
     private readonly List<MetadataImage> _first = [];
+    private readonly List<string> _refusals = [];
 
     public MetadataFollowerTests() : base("akka.test.single-expect-default = 30s") =>
         (_controller, _metadata) = (CreateTestProbe(), CreateTestProbe());
@@ -53,6 +54,18 @@ public class MetadataFollowerTests : TestKit
         follower.Tell(new Ping(0), TestActor);
         ExpectMsg<Pong>();
         Assert.Equal(2, Assert.Single(_first).Topics.Count);
+    }
+
+    /// <summary>With an empty first image, the broker would report a lost journal instead of its old release.</summary>
+    [Fact]
+    public void A_refusal_is_reported_and_is_no_first_image()
+    {
+        var follower = Start(TimeSpan.FromMinutes(5));
+        follower.Tell(new BrokerHeartbeatResponse(0) { Refusal = "too old" }, _controller);
+        follower.Tell(new Ping(0), TestActor);
+        ExpectMsg<Pong>();
+        Assert.Equal(["too old"], _refusals);
+        Assert.Empty(_first);
     }
 
     [Fact]
@@ -165,6 +178,7 @@ public class MetadataFollowerTests : TestKit
             Lease = lease ?? ServingLease.Always,
             LeaseEnded = () => TestActor.Tell("lease ended"),
             Unregistered = () => TestActor.Tell("unregistered"),
+            Refused = _refusals.Add,
             Others = () => others,
         }));
         _metadata.ExpectMsg<MetadataActor.Subscribe>();

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -45,7 +46,7 @@ public class MetadataLoaderTests
             var before = loader.Image.Version;
             var isComplete = message is MetadataDelta delta
                 ? loader.TryLoad(delta)
-                : loader.TryLoad((MetadataSnapshotPart)message);
+                : loader.TryLoad((MetadataSnapshotPart)message, "controller");
             Assert.True(loader.Image.Version >= before);
             if (!isComplete) Assert.Equal(before, loader.Image.Version);
             Assert.Equal(Shape.Of(images[(int)loader.Image.Version].Topics.Keys.Order()),
@@ -61,12 +62,50 @@ public class MetadataLoaderTests
         MetadataSnapshotPart first = new(5, 0, 3, events[..1]), second = new(5, 1, 3, events[1..3]);
         MetadataSnapshotPart third = new(5, 2, 3, events[3..]);
         var loader = new MetadataLoader();
-        Assert.True(loader.TryLoad(first));
-        Assert.False(loader.TryLoad(third));
-        Assert.False(loader.TryLoad(second));
+        // Only the last part of a broken snapshot asks for another copy.
+        Assert.True(loader.TryLoad(second, "a"));
+        Assert.False(loader.TryLoad(third, "a"));
+        Assert.True(loader.TryLoad(first, "a"));
+        Assert.False(loader.TryLoad(third, "a"));
         Assert.Equal(0, loader.Image.Version);
-        foreach (var part in new[] { first, second, third }) Assert.True(loader.TryLoad(part));
+        foreach (var part in new[] { first, second, third }) Assert.True(loader.TryLoad(part, "a"));
         Assert.Equal((5, 5), (loader.Image.Version, loader.Image.Topics.Count));
+    }
+
+    /// <summary>The broker would remove the logs of the topics between the two boundaries.</summary>
+    [Fact]
+    public void A_late_part_of_a_replaced_controller_neither_completes_nor_breaks_the_snapshot_of_its_successor()
+    {
+        var events = ClusterSnapshot.Of(Enumerable.Range(0, 5).Aggregate(ClusterState.Empty, (s, i) => s.Apply(Change(i)))).Events;
+        var loader = new MetadataLoader();
+        loader.TryLoad(new(5, 0, 2, events[..3]), "old");
+        loader.TryLoad(new(5, 0, 2, events[..1]), "new");
+        loader.TryLoad(new(5, 1, 2, events[3..]), "old");
+        Assert.Equal(0, loader.Image.Version);
+        Assert.True(loader.TryLoad(new(5, 1, 2, events[1..]), "new"));
+        Assert.Equal((5, 5), (loader.Image.Version, loader.Image.Topics.Count));
+    }
+
+    [Fact]
+    public void A_topic_and_configs_that_many_requests_have_enlarged_fit_into_messages()
+    {
+        var id = new TopicId(2);
+        var state = ClusterState.Empty.Apply(Change(0));
+        foreach (var indexes in Enumerable.Range(1, 100_000).Chunk(10_000))
+            state = state.Apply(new MetadataEvent.PartitionsAdded(id, [.. indexes.Select(i => PartitionImage.New(i, [new BrokerId(1)]))]));
+        for (var i = 0; i < 140; i++)
+            state = state.Apply(new MetadataEvent.ConfigChanged(
+                ConfigResource.AllBrokers, ImmutableSortedDictionary<string, string?>.Empty.Add($"key{i}", new string('x', 32_000))));
+        var loader = new MetadataLoader();
+        foreach (var part in ClusterSnapshot.Of(state).Parts())
+        {
+            using var wire = new WireWriter();
+            MetadataEvent.Codec.WriteAll(wire, part.Events);
+            Assert.InRange(wire.Length, 1, 1 << 20);
+            Assert.True(loader.TryLoad(part, "controller"));
+        }
+        Assert.Equal(state.Image.TopicsById[id].Partitions.AsEnumerable(), loader.Image.TopicsById[id].Partitions);
+        Assert.Equal(state.Image.ConfigsOf(ConfigResource.AllBrokers), loader.Image.ConfigsOf(ConfigResource.AllBrokers));
     }
 
     [Fact]
@@ -121,10 +160,6 @@ public class MetadataLoaderTests
     private static MetadataEvent Change(int i) => new MetadataEvent.TopicCreated(
         new TopicImage($"t{i}", new TopicId((UInt128)(i + 2)), [PartitionImage.New(0, [new BrokerId(1)])]));
 
-    private static IEnumerable<object> Answer(MetadataHistory history, ClusterState state, long held)
-    {
-        if (history.Since(held) is { } delta) return [delta];
-        var parts = MetadataEvents.Split(ClusterSnapshot.Of(state).Events);
-        return parts.Select((p, i) => (object)new MetadataSnapshotPart(state.Image.Version, i, parts.Length, p));
-    }
+    private static IEnumerable<object> Answer(MetadataHistory history, ClusterState state, long held) =>
+        history.Since(held) is { } delta ? [delta] : ClusterSnapshot.Of(state).Parts().Cast<object>();
 }
