@@ -1,6 +1,8 @@
+using System.Runtime.InteropServices;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Protocol.Records.Compression;
 using ActorBroker.Replicas;
 using Akka.Actor;
 
@@ -25,6 +27,7 @@ internal sealed class RecordWriter(
     private readonly Queue<Outgoing> _ready = new();
     private readonly List<Outgoing> _failed = [];
     private (string Id, ProducerIdentity Producer)? _transaction;
+    private long _beganMs;
     private long _unansweredBytes;
     private int _unfinished;
 
@@ -56,17 +59,17 @@ internal sealed class RecordWriter(
     /// transaction, and then a retry may store the records twice.</param>
     public void Begin((string Id, ProducerIdentity Producer)? transaction = null)
     {
-        (_transaction, _unfinished) = (transaction, 0);
+        (_transaction, _unfinished, _beganMs) = (transaction, 0, time.GetUtcNow().ToUnixTimeMilliseconds());
         _partitions.Clear();
     }
 
-    /// <summary>Adds a record before <see cref="Send"/>.</summary>
+    /// <summary>Adds a record before <see cref="Send"/>. Its timestamp is compared with the time of <see cref="Begin"/>.</summary>
     /// <param name="rules">The topic's rules as this broker knows them. They only save attempts: the partition's leader decides.</param>
     /// <param name="codec">The codec of the record's producer, because consumers may lack the libraries for others.</param>
     public void Add(TopicPartition partition, TopicRecordRules rules, RecordCopy record, CompressionCodec codec)
     {
         var view = record.View;
-        if (rules.CheckRecord(view.HasKey, view.TimestampMs, time.GetUtcNow().ToUnixTimeMilliseconds()) is { IsNone: false } error)
+        if (rules.CheckRecord(view.HasKey, view.TimestampMs, _beganMs) is { IsNone: false } error)
         {
             refused(partition.Topic, record, error.Message!);
             return;
@@ -85,9 +88,10 @@ internal sealed class RecordWriter(
     {
         while (_unansweredBytes < MaxUnansweredBytes && _ready.TryDequeue(out var outgoing))
         {
-            var append = new Append(owner, outgoing)
+            var bytes = NextBatch(outgoing);
+            var append = new Append(owner, outgoing, bytes)
             {
-                Batch = NextBatch(outgoing),
+                Batch = MemoryMarshal.AsMemory(bytes.WrittenMemory),
                 Acks = -1,
                 Timeout = timeout,
                 TransactionalId = _transaction?.Id,
@@ -110,6 +114,7 @@ internal sealed class RecordWriter(
     {
         var outgoing = append.Outgoing;
         _unansweredBytes -= outgoing.SentBytes;
+        append.Bytes.Dispose();
         switch (append.Error)
         {
             case ErrorCode.None:
@@ -152,7 +157,8 @@ internal sealed class RecordWriter(
         else _unfinished--;
     }
 
-    private byte[] NextBatch(Outgoing outgoing)
+    /// <summary>The buffer is pooled, because a new large array for each batch causes page faults and full collections.</summary>
+    private PooledBuffer NextBatch(Outgoing outgoing)
     {
         if (outgoing.Count == 0) outgoing.Count = outgoing.CountFitting();
         var options = new RecordBatchOptions { Codec = outgoing.Records[outgoing.Next].Codec };
@@ -166,7 +172,9 @@ internal sealed class RecordWriter(
             };
         using var builder = new RecordBatchBuilder(options);
         for (var i = 0; i < outgoing.Count; i++) builder.Append(outgoing.Records[outgoing.Next + i].Record.View);
-        return builder.Build();
+        var bytes = new PooledBuffer(initialBytes: builder.UncompressedBytes);
+        builder.Build(bytes);
+        return bytes;
     }
 
     /// <summary>The records for one partition. The batch that is being sent has <see cref="Count"/> of them, from <see cref="Next"/>
@@ -198,9 +206,11 @@ internal sealed class RecordWriter(
     }
 
     /// <summary>The owner receives this request as a message when it has its answer.</summary>
-    internal sealed class Append(IActorRef owner, Outgoing outgoing) : AppendRequest(AppendOrigin.Producer)
+    internal sealed class Append(IActorRef owner, Outgoing outgoing, PooledBuffer bytes) : AppendRequest(AppendOrigin.Producer)
     {
         public Outgoing Outgoing => outgoing;
+
+        public PooledBuffer Bytes => bytes;
 
         /// <summary>Describes the error for the broker's log.</summary>
         public string Problem => $"{outgoing.Partition} answers {Error}{(Message is null ? "" : ": ")}{Message}";
