@@ -27,7 +27,6 @@ internal sealed class RecordWriter(
     private readonly Queue<Outgoing> _ready = new();
     private readonly List<Outgoing> _failed = [];
     private (string Id, ProducerIdentity Producer)? _transaction;
-    private long _beganMs;
     private long _unansweredBytes;
     private int _unfinished;
 
@@ -44,6 +43,9 @@ internal sealed class RecordWriter(
         Failed,
     }
 
+    /// <summary>The time of <see cref="Begin"/>, in milliseconds since 1970. A later timestamp counts as one in the future.</summary>
+    public long BeganMs { get; private set; }
+
     /// <summary>True if each record is stored or was refused.</summary>
     public bool IsDone => _unfinished == 0;
 
@@ -59,17 +61,17 @@ internal sealed class RecordWriter(
     /// transaction, and then a retry may store the records twice.</param>
     public void Begin((string Id, ProducerIdentity Producer)? transaction = null)
     {
-        (_transaction, _unfinished, _beganMs) = (transaction, 0, time.GetUtcNow().ToUnixTimeMilliseconds());
+        (_transaction, _unfinished, BeganMs) = (transaction, 0, time.GetUtcNow().ToUnixTimeMilliseconds());
         _partitions.Clear();
     }
 
-    /// <summary>Adds a record before <see cref="Send"/>. Its timestamp is compared with the time of <see cref="Begin"/>.</summary>
+    /// <summary>Adds a record before <see cref="Send"/>. Its timestamp is compared with <see cref="BeganMs"/>.</summary>
     /// <param name="rules">The topic's rules as this broker knows them. They only save attempts: the partition's leader decides.</param>
     /// <param name="codec">The codec of the record's producer, because consumers may lack the libraries for others.</param>
     public void Add(TopicPartition partition, TopicRecordRules rules, RecordCopy record, CompressionCodec codec)
     {
         var view = record.View;
-        if (rules.CheckRecord(view.HasKey, view.TimestampMs, _beganMs) is { IsNone: false } error)
+        if (rules.CheckRecord(view.HasKey, view.TimestampMs, BeganMs) is { IsNone: false } error)
         {
             refused(partition.Topic, record, error.Message!);
             return;

@@ -110,7 +110,7 @@ internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
     {
         var rules = _rules.Of(target.Topic);
         var maker = new DeadLetter(_key.Group, _source, target.Topic, _configs.CopiesDeadLetters, rules.RequiresKeys);
-        var (nowMs, bytes) = (_environment.Time.GetUtcNow().ToUnixTimeMilliseconds(), 0L);
+        var bytes = 0L;
         foreach (var batch in _reader.Batches)
         {
             if (batch.Header.BaseOffset > _letters.Last) break;
@@ -122,7 +122,7 @@ internal sealed class DeadLetterWriter : ReceiveActor, IWithTimers
                 {
                     if (record.Offset < _next) continue;
                     if (record.Offset > _letters.Last || bytes >= RoundBytes) return record.Offset;
-                    if (maker.Of(record, _letters, nowMs) is not { } letter)
+                    if (maker.Of(record, _letters, _writer.BeganMs) is not { } letter)
                     {
                         LogMissing(record.Offset, "the record has been there before, and would circle for ever");
                         continue;

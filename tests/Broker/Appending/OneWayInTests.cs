@@ -59,6 +59,14 @@ public sealed class OneWayInTests : AcceptanceTest
     }
 
     [Fact]
+    public async Task A_dead_letter_is_never_in_the_future()
+    {
+        await Client.CreateAsync("dead", 1, AcceptsLetters, ("message.timestamp.after.max.ms", "0"));
+        await RejectAsync(TestBatch.Of("job"));
+        Assert.Single(await Client.ReadAsync("dead", 0));
+    }
+
+    [Fact]
     public async Task A_dead_letter_without_a_copy_is_no_tombstone()
     {
         await Client.CreateAsync("dead", 1, AcceptsLetters, ("cleanup.policy", "compact"));
