@@ -157,7 +157,8 @@ internal static class MetadataEvents
                 ? new MetadataEvent.TopicCreated(topic with { Partitions = [.. some] })
                 : new MetadataEvent.PartitionsAdded(topic.Id, [.. some])),
         MetadataEvent.ConfigChanged e when WeightOf(change) > MaxEventWeight =>
-            e.Changes.Select(one => e with { Changes = e.Changes.Clear().Add(one.Key, one.Value) }),
+            Split([.. e.Changes.Select(one => e with { Changes = e.Changes.Clear().Add(one.Key, one.Value) })]).Select(some =>
+                e with { Changes = e.Changes.Clear().AddRange(some.Cast<MetadataEvent.ConfigChanged>().SelectMany(one => one.Changes)) }),
         _ => [change],
     };
 

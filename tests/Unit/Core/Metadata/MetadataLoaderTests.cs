@@ -97,6 +97,8 @@ public class MetadataLoaderTests
             state = state.Apply(new MetadataEvent.ConfigChanged(
                 ConfigResource.AllBrokers, ImmutableSortedDictionary<string, string?>.Empty.Add($"key{i}", new string('x', 32_000))));
         var loader = new MetadataLoader();
+        // Earlier releases refuse a snapshot with more events than its version counts.
+        Assert.InRange(ClusterSnapshot.Of(state).Parts().Sum(part => part.Events.Length), 2, state.Image.Version);
         foreach (var part in ClusterSnapshot.Of(state).Parts())
         {
             using var wire = new WireWriter();
