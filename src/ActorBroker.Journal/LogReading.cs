@@ -21,11 +21,13 @@ internal static class LogReading
     /// <param name="maxBytes">The range has at most this size, and only whole batches.</param>
     /// <param name="minOneBatch">The range has the first batch even if that is larger than <paramref name="maxBytes"/>.</param>
     /// <param name="range">The caller disposes the range. It is empty if there are no records yet.</param>
+    /// <param name="skipsEmpty">If compaction has left only batches without records in the rest of a segment, the range is of a later
+    /// one. Some consumers fail if they receive no record, for example kafka-python 2.0. Followers need those batches.</param>
     /// <returns>False if the offset is before the log's start or after its end.</returns>
     /// <exception cref="IOException">The disk can't be read.</exception>
     /// <exception cref="LogStorageException">A segment is missing; the message names the offsets of the lost records.</exception>
     public static bool TryRead(
-        this PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, out LogRange range)
+        this PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, out LogRange range, bool skipsEmpty = false)
     {
         while (true)
         {
@@ -38,7 +40,7 @@ internal static class LogReading
                 range = LogRange.Empty(from);
                 return false;
             }
-            var lost = Find(log, segments, activeBytes, logEnd, from, upTo, maxBytes, minOneBatch, out var found);
+            var lost = Find(log, segments, activeBytes, logEnd, from, upTo, maxBytes, minOneBatch, skipsEmpty, out var found);
             if (lost is null)
             {
                 range = found ?? LogRange.Empty(from);
@@ -61,7 +63,7 @@ internal static class LogReading
         {
             var segments = log.Segments;
             aborted = [];
-            if (!log.TryRead(from, upTo, maxBytes, minOneBatch, out range)) return false;
+            if (!log.TryRead(from, upTo, maxBytes, minOneBatch, out range, skipsEmpty: true)) return false;
             try
             {
                 if (!range.IsEmpty) aborted = AbortedIn(log, segments, range);
@@ -165,7 +167,7 @@ internal static class LogReading
     /// <returns>An error that names lost records, unless the segment list is outdated. Null means that no records are lost.</returns>
     private static LogStorageException? Find(
         PartitionLog log, SegmentList segments, long activeBytes, Offset logEnd, Offset from, Offset upTo, int maxBytes, bool minOneBatch,
-        out LogRange? range)
+        bool skipsEmpty, out LogRange? range)
     {
         range = null;
         if (from >= upTo || from == logEnd) return null;
@@ -180,7 +182,8 @@ internal static class LogReading
                 Offset? bound = upTo >= segmentEnd ? null : upTo;
                 if (TryFind(segment, from, bound, (endPosition, segmentEnd), maxBytes, minOneBatch, out range))
                 {
-                    if (range is null || segmentEnd >= upTo || segmentEnd >= logEnd || !IsSegmentEnd(range)) return null;
+                    if (range is null || !skipsEmpty || segmentEnd >= upTo || segmentEnd >= logEnd) return null;
+                    if (range.Position + range.LengthBytes < endPosition || HasRecords(range)) return null;
                     range.Dispose();
                     range = null;
                     continue;
@@ -198,22 +201,22 @@ internal static class LogReading
         return null;
     }
 
-    /// <summary>The range has only the empty batch with which a compacted segment ends. Some clients fail if they receive no record, for
-    /// example kafka-python 2.0, so they get the next segment's records instead.</summary>
-    private static bool IsSegmentEnd(LogRange range)
+    private static bool HasRecords(LogRange range)
     {
-        if (range.LengthBytes != RecordBatchHeader.SizeBytes) return false;
-        Span<byte> batch = stackalloc byte[RecordBatchHeader.SizeBytes];
+        if (range.LengthBytes % RecordBatchHeader.SizeBytes != 0) return true; // A batch without records is only a header.
         try
         {
-            range.Read(batch);
+            var batches = new BatchCursor(
+                range.File, range.Position, range.Position + range.LengthBytes, stackalloc byte[BatchCursor.BufferBytes]);
+            while (batches.MoveNext())
+                if (batches.Header.TotalBytes > RecordBatchHeader.SizeBytes) return true;
+            return batches.IsBroken; // The reader must find the damage.
         }
         catch // The caller receives no range, so this method must release the file.
         {
             range.Dispose();
             throw;
         }
-        return RecordBatchHeader.TryRead(batch, out var header) && !header.HasProducerId;
     }
 
     private static LogStorageException Lost(

@@ -8,15 +8,15 @@ namespace ActorBroker.Journal.Compaction;
 /// <param name="latest">The last offset of each key between the end of the last compaction and <paramref name="upTo"/>.</param>
 /// <param name="upTo">Records from here on are kept.</param>
 /// <param name="removableBelow">Tombstones and markers from here on are kept, because another replica may need them.</param>
-/// <param name="lastOfProducers">The end of the last batch of each active producer. With null they are unknown, so the batches of all
-/// producers are kept.</param>
+/// <param name="producers">The last offsets of the recent batches of each active producer. With null they are unknown, so the batches of
+/// all producers are kept.</param>
 /// <param name="transactions">The transactions of the whole compacted part.</param>
 /// <param name="deleteRetentionMs">The value of <c>delete.retention.ms</c>.</param>
 /// <param name="bySequence">The topic has <c>compaction.strategy=sequence</c>, and <paramref name="latest"/> has the sequence numbers up to
 /// which the records of keys are deleted. All other records stay, and so does the highest deletion marker of each key, which keeps the
 /// key's number.</param>
 internal sealed class BatchCleaner(
-    LatestOffsets latest, Offset upTo, Offset removableBelow, IReadOnlyDictionary<long, Offset>? lastOfProducers,
+    LatestOffsets latest, Offset upTo, Offset removableBelow, IReadOnlyDictionary<long, (Offset Oldest, Offset Newest)>? producers,
     CompactedTransactions transactions, long nowMs, long deleteRetentionMs, bool bySequence = false) : IDisposable
 {
     /// <summary>Producers may not send larger batches either.</summary>
@@ -80,11 +80,11 @@ internal sealed class BatchCleaner(
         var (count, hasTombstones) = transactions.IsAborted(header) ? (0, false) : Choose(records);
         if (count == 0)
         {
-            var isLastOfProducer = IsLastOfProducer(header);
-            if (!isLastOfSegment && !isLastOfProducer) return;
+            var isSequenceNeeded = IsSequenceNeeded(header);
+            if (!isLastOfSegment && !isSequenceNeeded) return;
             // A transactional batch must have a producer.
             _rewriter.Begin(
-                isLastOfProducer || header.Attributes.IsTransactional
+                isSequenceNeeded || header.Attributes.IsTransactional
                     ? header
                     : header with { ProducerId = -1, ProducerEpoch = -1, BaseSequence = -1 });
             _rewriter.Build(output);
@@ -146,8 +146,13 @@ internal sealed class BatchCleaner(
             ? headers.Sequence <= latest.Of(record.Key).Value
             : headers.DeleteTo > 0 && headers.DeleteTo < latest.Of(record.Key).Value);
 
-    /// <summary>The batch has the last sequence of its producer, which recovery may need.</summary>
-    private bool IsLastOfProducer(in RecordBatchHeader batch) =>
-        batch.HasProducerId
-        && (lastOfProducers is null || (lastOfProducers.TryGetValue(batch.ProducerId, out var last) && last == batch.LastOffset));
+    /// <summary>Recovery and followers learn a producer's state from its batches. They need the last one for the next sequence, and each
+    /// one that may still be in flight, to recognize its retry. Batches of an ended transaction are never repeated.</summary>
+    private bool IsSequenceNeeded(in RecordBatchHeader batch)
+    {
+        if (!batch.HasProducerId) return false;
+        if (producers is null) return true;
+        return producers.TryGetValue(batch.ProducerId, out var recent)
+            && batch.LastOffset >= (batch.Attributes.IsTransactional ? recent.Newest : recent.Oldest) && batch.LastOffset <= recent.Newest;
+    }
 }

@@ -93,7 +93,7 @@ internal sealed class LogCompaction : IDisposable
                 yield return new(bytes, null);
             }
 
-        var producers = ProducerSnapshots.LastOffsetsAt(_log.Files, _log.Directory, _segments.Active.BaseOffset);
+        var producers = ProducerSnapshots.RecentBatchesAt(_log.Files, _log.Directory, _segments.Active.BaseOffset);
         using var cleaner = new BatchCleaner(
             latest, _upTo, _range.RemovableBelow, producers, new CompactedTransactions(aborted), nowMs, _config.DeleteRetentionMs,
             _config.CompactsBySequence);

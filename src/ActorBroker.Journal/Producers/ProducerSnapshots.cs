@@ -20,16 +20,15 @@ internal sealed class ProducerSnapshots
         _offsets = [.. found.Select(offset => offset.Value)];
     }
 
-    /// <summary>The end of the last batch of each producer that was active when the segment at an offset was started, for any
-    /// thread.</summary>
+    /// <summary>The last offsets of the oldest and the newest of the <see cref="RecentBatches"/> of each producer that was active when the
+    /// segment at an offset was started, for any thread.</summary>
     /// <returns>Null if there is no valid snapshot.</returns>
-    public static Dictionary<long, Offset>? LastOffsetsAt(ILogFileSystem files, string directory, Offset offset)
+    public static Dictionary<long, (Offset Oldest, Offset Newest)>? RecentBatchesAt(ILogFileSystem files, string directory, Offset offset)
     {
         var path = Path.Combine(directory, SegmentName.Of(offset, SegmentName.ProducerSnapshot));
         if (!files.FileExists(path) || !ProducerSnapshot.TryRead(WholeFile.Read(files, path), out var entries)) return null;
-        var last = new Dictionary<long, Offset>();
-        foreach (var entry in entries) last[entry.ProducerId] = entry.LastOffset; // The newest batch comes last.
-        return last;
+        return entries.GroupBy(entry => entry.ProducerId)
+            .ToDictionary(batches => batches.Key, batches => (batches.First().LastOffset, batches.Last().LastOffset));
     }
 
     public Offset Latest => _offsets.Count > 0 ? new(_offsets.Max) : Offset.None;

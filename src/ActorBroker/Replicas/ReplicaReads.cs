@@ -234,7 +234,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (from >= upTo) return (from, LogRange.Empty(from), aborted);
         var isFound = read.OnlyCommitted
             ? log.TryReadCommitted(from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted)
-            : log.TryRead(from, upTo, read.MaxBytes, read.MinOneBatch, out range);
+            : log.TryRead(from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.IsFollower);
         if (!isFound) return null;
         try
         {

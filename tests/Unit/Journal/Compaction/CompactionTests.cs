@@ -1,6 +1,7 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Producers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -118,11 +119,11 @@ public sealed class CompactionTests
     }
 
     [Fact]
-    public void Batches_keep_their_codec_and_producers_their_last_sequence()
+    public void Batches_keep_their_codec_and_producers_their_last_sequences()
     {
         using (var log = _disk.Open(Small))
         {
-            for (var i = 0; i < 4; i++)
+            for (var i = 0; i < 8; i++)
                 log.Append(Batch(
                     new RecordBatchOptions { Codec = CompressionCodec.Zstd, ProducerId = 7, ProducerEpoch = 1, BaseSequence = 2 * i },
                     ("a", $"{i}"), (i == 0 ? "only" : "b", "1")));
@@ -134,13 +135,34 @@ public sealed class CompactionTests
             Assert.True(log.Compact());
             var batches = log.ReadAll().Select(batch => TestBatch.Header(batch)).ToArray();
             Assert.Equal((CompressionCodec.Zstd, 1, 0), (batches[0].Attributes.Codec, batches[0].RecordCount, batches[0].BaseSequence));
-            // The batches 1 and 2 are gone; the last one has only its sequence.
-            Assert.Equal((0, 7L, 6, 7), (batches[1].RecordCount, batches[1].ProducerId, batches[1].BaseSequence, batches[1].LastSequence));
+            // The batches 1 and 2 are gone; the last five have only their sequences.
+            Assert.Equal(
+                Enumerable.Range(3, 5).Select(i => (0, 7L, 2 * i, 2 * i + 1)),
+                batches[1..6].Select(batch => (batch.RecordCount, batch.ProducerId, batch.BaseSequence, batch.LastSequence)));
         }
         foreach (var name in _disk.Names(".snapshot")) _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, name));
         using var reopened = _disk.Open(Small);
-        Assert.True(reopened.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 1, sequence: 8))).MayAppend);
-        Assert.False(reopened.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 1, sequence: 9))).MayAppend);
+        Assert.True(reopened.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 1, sequence: 16))).MayAppend);
+        Assert.False(reopened.Producers.Check(TestBatch.Header(TestBatch.Idempotent(7, 1, sequence: 17))).MayAppend);
+    }
+
+    /// <summary>Seed 862133423 of the simulation: a follower that had fetched compacted batches became leader, and answered
+    /// OUT_OF_ORDER_SEQUENCE_NUMBER to the retry of a stored batch. A client would then store its old values again.</summary>
+    [Fact]
+    public void A_follower_that_fetches_compacted_batches_recognizes_each_batch_that_may_be_in_flight()
+    {
+        var sent = Enumerable.Range(0, RecentBatches.Capacity)
+            .Select(i => Batch(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 1, BaseSequence = i }, ("a", $"{i}"))).ToArray();
+        using var leader = Filled(Small, [.. sent, Batch(("a", "x")), Batch(("b", "x"))]);
+        Assert.True(leader.Compact());
+        using var follower = new TestDisk().Open(Small);
+        foreach (var batch in leader.ReadAll())
+        {
+            Assert.True(follower.TryStageFromLeader(batch, TestBatch.Time));
+            follower.WriteStaged(TestBatch.Time);
+        }
+        Assert.Equal(["a", "b"], follower.Records().Select(record => record.Key));
+        Assert.All(sent, batch => Assert.True(follower.Producers.Check(TestBatch.Header(batch)).IsDuplicate));
     }
 
     [Fact]
@@ -247,11 +269,25 @@ public sealed class CompactionTests
         // The first segment still has the producer's last sequence, which followers need.
         using var first = log.Read(0);
         Assert.Equal(0, first.FirstOffset.Value);
-        using var second = log.Read(1);
+        using var second = log.Read(0, skipsEmpty: true);
         Assert.Equal(2, second.FirstOffset.Value);
         // Below the high watermark there is no other batch, so the reader gets the empty one and its next offset.
-        using var last = log.Read(1, upTo: 2);
+        using var last = log.Read(1, upTo: 2, skipsEmpty: true);
         Assert.Equal(1, last.FirstOffset.Value);
+    }
+
+    [Fact]
+    public void A_reader_skips_a_segment_with_several_batches_without_records()
+    {
+        var sent = Enumerable.Range(0, 3)
+            .Select(i => Batch(new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 1, BaseSequence = i }, ("a", "1"))).ToArray();
+        using var log = Filled(Small, [.. sent, Batch(("a", "2")), Batch(("b", "1"))]);
+        log.Config = Small with { SegmentBytes = sent.Sum(batch => batch.Length) };
+        Assert.True(log.Compact());
+        using var all = log.Read(0);
+        Assert.Equal(3 * RecordBatchHeader.SizeBytes, all.LengthBytes);
+        using var records = log.Read(0, skipsEmpty: true);
+        Assert.Equal(3, records.FirstOffset.Value);
     }
 
     [Fact]

@@ -45,13 +45,14 @@ internal static class TestLogExtensions
     }
 
     public static LogRange Read(
-        this PartitionLog log, long from, long? upTo = null, int maxBytes = int.MaxValue, bool minOneBatch = true) =>
+        this PartitionLog log, long from, long? upTo = null, int maxBytes = int.MaxValue, bool minOneBatch = true,
+        bool skipsEmpty = false) =>
         log.TryRead(new(from), upTo is { } end ? new Offset(end) : new Offset(long.MaxValue), maxBytes, minOneBatch,
-            out var range)
+            out var range, skipsEmpty)
             ? range
             : throw new InvalidOperationException($"offset {from} is out of range");
 
-    /// <summary>Reads all batches, range by range as a consumer does.</summary>
+    /// <summary>Reads all batches, range by range as a follower does.</summary>
     public static List<byte[]> ReadAll(this PartitionLog log)
     {
         var all = new List<byte[]>();
