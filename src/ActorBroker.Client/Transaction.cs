@@ -42,6 +42,15 @@ public sealed class Transaction : IAsyncDisposable
         if (delivery.Partition.Partition >= 0) _isUsed = true; // The operator |= could overwrite the true of another thread.
     }
 
+    /// <summary>Adds a record that is serialized already. The caller must await the result.</summary>
+    internal ValueTask<Delivery> SendAsync(in ProducerRecord record)
+    {
+        ObjectDisposedException.ThrowIf(_isEnded != 0, this);
+        ThrowIfFailed();
+        _mayHaveRecords = _isUsed = true;
+        return _records.SendAsync(record, CancellationToken.None);
+    }
+
     /// <summary>Commits the transaction when all its records are stored.</summary>
     /// <param name="cancellation">Ends the wait for the records. When they are stored, the commit can't be cancelled.</param>
     /// <exception cref="KafkaException">The transaction is not committed, because a record was not delivered or another producer with the

@@ -26,9 +26,10 @@ public class ReferenceRuleTests
         ["ActorBroker.Client.Sharding"] = [Client, Protocol],
         ["ActorBroker.Client.StoreAndForward"] = [Client, Journal, Protocol],
         ["ActorBroker.Persistence"] = [Client, Protocol],
+        ["ActorBroker.Streams"] = [Client, Protocol],
         ["ActorBroker"] = BelowBroker,
         ["ActorBroker.Hosting"] = ["ActorBroker", .. BelowBroker],
-        ["ActorBroker.TestKit"] = ["ActorBroker", .. BelowBroker],
+        ["ActorBroker.TestKit"] = ["ActorBroker", "ActorBroker.Streams", .. BelowBroker],
         ["ActorBroker.Server"] = ["ActorBroker", .. BelowBroker],
     };
 
@@ -54,6 +55,7 @@ public class ReferenceRuleTests
     [InlineData(Client)]
     [InlineData("ActorBroker.Client.StoreAndForward")]
     [InlineData("ActorBroker.Persistence")]
+    [InlineData("ActorBroker.Streams")]
     public void A_client_gets_no_cluster_and_no_remoting(string project)
     {
         Assert.Contains("Akka", AkkaOf(project));
@@ -69,6 +71,7 @@ public class ReferenceRuleTests
     [InlineData(Messages)]
     [InlineData("ActorBroker.Client.Sharding")]
     [InlineData("ActorBroker.Persistence")]
+    [InlineData("ActorBroker.Streams")]
     public void A_client_program_needs_only_dotnet_8(string assembly) =>
         Assert.Equal(".NETCoreApp,Version=v8.0", Assembly.Load(assembly).GetCustomAttribute<TargetFrameworkAttribute>()!.FrameworkName);
 

@@ -83,8 +83,12 @@ public sealed partial class ReferencePagesTests(WebFixture broker) : IClassFixtu
     private static List<Instrument> InstrumentsOfClient()
     {
         // These classes create their instruments when they are first used.
-        foreach (var type in (Type[])[typeof(ClientTelemetry), typeof(ProducerMetrics), typeof(ConsumerMetrics), typeof(LocalStore)])
-            RuntimeHelpers.RunClassConstructor(type.TypeHandle);
+        Type[] types =
+        [
+            typeof(ClientTelemetry), typeof(ProducerMetrics), typeof(ConsumerMetrics), typeof(LocalStore),
+            typeof(ActorBroker.Streams.Running.StreamsMetrics),
+        ];
+        foreach (var type in types) RuntimeHelpers.RunClassConstructor(type.TypeHandle);
         List<Instrument> instruments = [];
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>

@@ -1,0 +1,74 @@
+using ActorBroker.Client;
+
+namespace ActorBroker.Streams;
+
+/// <summary>A stream in sessions. A query returns the open sessions of a key, oldest first.</summary>
+/// <remarks>A record can extend a session or merge two. So a result that is not final replaces the key's earlier results that lie
+/// within its start and end. A record is late if the session that it would belong to would be closed.</remarks>
+public sealed class SessionStream<T>
+{
+    private readonly TopicStream<T> _stream;
+    private readonly SessionWindows _windows;
+
+    internal SessionStream(TopicStream<T> stream, SessionWindows windows) => (_stream, _windows) = (stream, windows);
+
+    /// <summary>Adds a step that counts the records of each key and session.</summary>
+    /// <inheritdoc cref="TimeWindowedStream{T}.Count" path="/param"/>
+    public StatefulStream<Windowed<long>, IReadOnlyList<Windowed<long>>> Count(
+        string output, bool finalOnly = false, ISerializer<Windowed<long>>? serializer = null) =>
+        Fold(output, () => 0, (count, _) => count + 1, (a, b) => a + b, finalOnly, serializer, Serializers.BigEndianInt64);
+
+    /// <summary>Adds a step that folds the values of each key and session. A record without a value is a dead letter.</summary>
+    /// <param name="merge">Returns the aggregate of an earlier and a later session that a record connects.</param>
+    /// <inheritdoc cref="TimeWindowedStream{T}.Aggregate" path="/param"/>
+    public StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Aggregate<TState>(
+        string output, Func<TState> initial, Func<TState, T, TState> add, Func<TState, TState, TState> merge, bool finalOnly = false,
+        ISerializer<Windowed<TState>>? serializer = null, ISerializer<TState>? stateSerializer = null) =>
+        Fold(
+            output, initial, (state, record) => add(state, TopicStream<T>.ValueOf(record)), merge, finalOnly, serializer,
+            stateSerializer ?? Serializers.Default<TState>());
+
+    /// <summary>The slot of a session is its start, the number in its value is its end, and its timer closes it.</summary>
+    private StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Fold<TState>(
+        string output, Func<TState> initial, Func<TState, Record<T>, TState> add, Func<TState, TState, TState> merge, bool finalOnly,
+        ISerializer<Windowed<TState>>? serializer, ISerializer<TState> aggregates)
+    {
+        var (gap, states) = (_windows.GapMs, new NumberedSerializer<TState>(aggregates));
+        var openMs = gap + _windows.GraceMs + 1;
+        return _stream.Add<(long End, TState Value), Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
+            output,
+            (key, record) =>
+            {
+                var at = key.Changes.TimestampMs;
+                var (start, end, isNew, value) = (at, at, true, initial());
+                foreach (var slot in key.Slots(to: at + gap))
+                {
+                    var near = key.Get(slot);
+                    if (near.End < at - gap) continue;
+                    value = isNew ? near.Value : merge(value, near.Value);
+                    (start, end, isNew) = (Math.Min(start, slot), Math.Max(end, near.End), false);
+                    key.Remove(slot);
+                }
+                if (isNew && end + openMs <= key.Changes.TimeMs)
+                {
+                    key.MarkLate();
+                    return;
+                }
+                value = add(value, record);
+                key.SetUntil((end, value), end + openMs, start);
+                if (!finalOnly) key.Emit(Windowed<TState>.Of(start, end, value));
+            },
+            (key, start) =>
+            {
+                var (end, value) = key.Get(start);
+                if (finalOnly) key.EmitAt(Windowed<TState>.Of(start, end, value), end);
+                key.Remove(start);
+            },
+            serializer, states,
+            slots => Array.ConvertAll(slots, slot =>
+            {
+                var (end, value) = states.Deserialize(slot.Value);
+                return Windowed<TState>.Of(slot.Slot, end, value);
+            }));
+    }
+}

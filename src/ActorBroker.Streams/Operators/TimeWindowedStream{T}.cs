@@ -1,0 +1,65 @@
+using ActorBroker.Client;
+
+namespace ActorBroker.Streams;
+
+/// <summary>A stream in tumbling or hopping windows. A query returns the open windows of a key, oldest first.</summary>
+/// <remarks>A record is late if one of its windows has closed. It still counts in its open windows.</remarks>
+public sealed class TimeWindowedStream<T>
+{
+    private readonly TopicStream<T> _stream;
+    private readonly TimeWindows _windows;
+
+    internal TimeWindowedStream(TopicStream<T> stream, TimeWindows windows) => (_stream, _windows) = (stream, windows);
+
+    /// <summary>Adds a step that counts the records of each key and window.</summary>
+    /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
+    /// <param name="finalOnly">True writes one result when a window closes. False writes a result after each record.</param>
+    /// <param name="serializer">The serializer of the results, or null for JSON.</param>
+    public StatefulStream<Windowed<long>, IReadOnlyList<Windowed<long>>> Count(
+        string output, bool finalOnly = false, ISerializer<Windowed<long>>? serializer = null) =>
+        Fold(output, () => 0, (count, _) => count + 1, finalOnly, serializer, Serializers.BigEndianInt64);
+
+    /// <summary>Adds a step that folds the values of each key and window. A record without a value is a dead letter.</summary>
+    /// <param name="initial">Creates the aggregate of a window without records.</param>
+    /// <param name="add">Returns the aggregate with one more value.</param>
+    /// <param name="stateSerializer">The serializer of the aggregate, or null for <see cref="Serializers.Default"/>.</param>
+    /// <inheritdoc cref="Count"/>
+    public StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Aggregate<TState>(
+        string output, Func<TState> initial, Func<TState, T, TState> add, bool finalOnly = false,
+        ISerializer<Windowed<TState>>? serializer = null, ISerializer<TState>? stateSerializer = null) =>
+        Fold(
+            output, initial, (state, record) => add(state, TopicStream<T>.ValueOf(record)), finalOnly, serializer,
+            stateSerializer ?? Serializers.Default<TState>());
+
+    /// <summary>The slot of a window is its start, and its timer closes it.</summary>
+    private StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Fold<TState>(
+        string output, Func<TState> initial, Func<TState, Record<T>, TState> add, bool finalOnly,
+        ISerializer<Windowed<TState>>? serializer, ISerializer<TState> states)
+    {
+        var (size, advance, grace) = (_windows.SizeMs, _windows.AdvanceMs, _windows.GraceMs);
+        return _stream.Add<TState, Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
+            output,
+            (key, record) =>
+            {
+                var at = key.Changes.TimestampMs;
+                for (var start = Math.Max(0, at - size + advance) / advance * advance; start <= at; start += advance)
+                {
+                    if (start + size + grace <= key.Changes.TimeMs)
+                    {
+                        key.MarkLate();
+                        continue;
+                    }
+                    var next = add(key.TryGet(out var last, start) ? last : initial(), record);
+                    key.SetUntil(next, start + size + grace, start);
+                    if (!finalOnly) key.Emit(Windowed<TState>.Of(start, start + size, next));
+                }
+            },
+            (key, start) =>
+            {
+                if (finalOnly) key.EmitAt(Windowed<TState>.Of(start, start + size, key.Get(start)!), start + size - 1);
+                key.Remove(start);
+            },
+            serializer, states,
+            slots => Array.ConvertAll(slots, slot => Windowed<TState>.Of(slot.Slot, slot.Slot + size, states.Deserialize(slot.Value))));
+    }
+}

@@ -1,0 +1,113 @@
+using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol;
+using ActorBroker.Streams.Stores;
+using ActorBroker.Streams.Tasks;
+
+namespace ActorBroker.Streams.Running;
+
+/// <summary>A partition number that the group has assigned to this instance. Its state is restored in the background, and then the
+/// consumer feeds its task.</summary>
+internal sealed class OwnedTask : IAsyncDisposable
+{
+    private readonly StepContext _context;
+    private readonly ConsumerPartitions _partitions;
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Task<(StreamTask Task, RocksStore Store)> _restoring;
+
+    /// <summary>The assignment of each input. A commit is refused if the consumer no longer has these objects.</summary>
+    private readonly AssignedPartition[] _assigned;
+    private Offset[] _committed = [];
+    private long _waitsSince;
+    private bool _hasWarnedOfKeys, _hasWarnedOfTime;
+
+    /// <summary>The group assigns only the first input. The other input of a join follows it, whatever assignor the group has.</summary>
+    public OwnedTask(StepContext context, RecordConsumer consumer, int partition)
+    {
+        (_context, _partitions, Partition, _waitsSince) = (context, consumer.Partitions, partition, context.Time.GetTimestamp());
+        var inputs = Array.ConvertAll(context.Step.Inputs, input => new TopicPartition(input.Topic, partition));
+        _partitions.Add(inputs, areStarting: true);
+        foreach (var input in inputs) _partitions.Change(input, p => p.Pause(true));
+        _assigned = Array.ConvertAll(inputs, input => _partitions.Get(input, p => p));
+        _restoring = System.Threading.Tasks.Task.Run(() => new TaskRestore(context, consumer, partition).RunAsync(inputs, _stop.Token));
+        _restoring.ContinueWith(_ => _partitions.IsReadable.Set(), TaskScheduler.Default);
+    }
+
+    public int Partition { get; }
+
+    /// <summary>The task, or null while its state is being restored.</summary>
+    public StreamTask? Task { get; private set; }
+
+    public bool NeedsCommit => Task is { } task && (task.HasChanges || task.Inputs.Where((input, i) => input.Next != _committed[i]).Any());
+
+    /// <summary>Starts a restored task, resumes the inputs that have room again, and updates their positions.</summary>
+    /// <exception cref="Exception">The restore has failed.</exception>
+    public void Refresh()
+    {
+        if (Task is null && _restoring.IsCompleted) Start(_restoring.GetAwaiter().GetResult().Task);
+        foreach (var input in Task?.Inputs ?? [])
+        {
+            var (position, lag, isPaused) = _partitions.Get(input.Partition, static p => (p.Position, p.Lag, p.IsPaused));
+            input.IsCaughtUp = lag == 0;
+            if (!input.IsEmpty) continue;
+            if (!position.IsNone) input.Next = position; // The position has also passed markers and aborted records.
+            if (isPaused) _partitions.Change(input.Partition, static p => p.Pause(false));
+        }
+    }
+
+    /// <summary>Takes records until their input is full. A full input is paused, so that the consumer returns other partitions.</summary>
+    public void Receive(FetchedRecords records)
+    {
+        var input = Array.Find(Task!.Inputs, each => each.Partition == records.Partition)!;
+        if (input.IsFull) _partitions.Change(input.Partition, static p => p.Pause(true));
+        while (!input.IsFull && records.MoveNext())
+        {
+            var record = ConsumedRecord.Copy(records);
+            input.Add(record);
+            records.Accept(record.Offset);
+        }
+    }
+
+    /// <summary>Returns the changes for a commit, and adds the offsets of all inputs. They are committed even if only timers have fired,
+    /// because the coordinator then refuses the transaction of an instance that has lost the partition.</summary>
+    public StateChanges TakeChanges(Dictionary<AssignedPartition, Offset> offsets)
+    {
+        var inputs = Task!.Inputs;
+        for (var i = 0; i < inputs.Length; i++) offsets[_assigned[i]] = _committed[i] = inputs[i].Next;
+        _waitsSince = _context.Time.GetTimestamp();
+        return Task.TakeChanges(inputs.ToDictionary(input => _context.IdOf(input.Partition.Topic), input => input.Next.Value));
+    }
+
+    /// <summary>Logs why the task makes no progress, or can't be trusted.</summary>
+    public void Warn(TimeSpan patience)
+    {
+        var (group, waited) = (_context.Step.Group, _context.Time.GetElapsedTime(_waitsSince));
+        var awaited = Task is null ? "its state" : Array.Find(Task.Inputs, input => input.IsEmpty && !input.IsCaughtUp)?.Partition.Topic;
+        if (awaited is not null && waited > patience) Log.Waits(_context.Log, Partition, group, waited, awaited);
+        if (awaited is null || waited > patience) _waitsSince = _context.Time.GetTimestamp();
+        if (Task is null) return;
+        if (!_hasWarnedOfKeys && Task.Misplaced is { } input) Log.Misplaced(_context.Log, input, group);
+        _hasWarnedOfKeys = Task.Misplaced is not null;
+        var holdsTimers = Task.HoldsTimers(_context.NowMs);
+        if (holdsTimers && !_hasWarnedOfTime)
+            Log.TimeStands(_context.Log, Partition, group, DateTimeOffset.FromUnixTimeMilliseconds(Task.TimeMs));
+        _hasWarnedOfTime = holdsTimers;
+    }
+
+    /// <summary>Ends the restore or closes the store. The consumer removes the first input itself.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        _partitions.Remove(_assigned.Skip(1).Where(_partitions.IsAssigned).Select(input => input.Id).ToList());
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await ((Task)_restoring).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // A failed restore has closed its store.
+        _stop.Dispose();
+        if (_restoring.IsCompletedSuccessfully) _restoring.Result.Store.Dispose();
+    }
+
+    private void Start(StreamTask task)
+    {
+        foreach (var input in task.Inputs) _partitions.Change(input.Partition, p => p.Seek(input.Next));
+        _partitions.Start(task.Inputs.Select(input => input.Partition));
+        // The first commit gives the group its offsets again, if they have expired.
+        (Task, _committed) = (task, Array.ConvertAll(task.Inputs, _ => Offset.None));
+    }
+}

@@ -1,0 +1,70 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Producing;
+using ActorBroker.Protocol;
+using ActorBroker.Streams.Stores;
+using ActorBroker.Streams.Tasks;
+
+namespace ActorBroker.Streams.Running;
+
+/// <summary>Commits the results, the changes of state and the offsets of tasks in one transaction, and then updates their stores.</summary>
+/// <remarks>The transaction begins when the handlers have ended, so a slow handler can't make it time out.</remarks>
+internal sealed class StepCommitter(StepContext context, RecordConsumer consumer) : IAsyncDisposable
+{
+    private readonly TransactionalProducer _producer = new(context.Client, context.Producing);
+    private long _late, _deadLetters;
+    private Exception? _firstError;
+
+    public bool HasCommitted { get; private set; }
+
+    /// <exception cref="Exception">The transaction may be committed or not. The tasks must not be used again.</exception>
+    public async Task CommitAsync(List<OwnedTask> tasks)
+    {
+        var offsets = new Dictionary<AssignedPartition, Offset>();
+        var written = new List<(StreamTask Task, StateChanges Changes, Delivery Last)>();
+        var transaction = await _producer.BeginAsync().ConfigureAwait(false);
+        await using (transaction.ConfigureAwait(false))
+        {
+            foreach (var owned in tasks)
+            {
+                var (task, changes, last) = (owned.Task!, owned.TakeChanges(offsets), default(Delivery));
+                foreach (var result in task.Results.Records) await transaction.SendAsync(result).ConfigureAwait(false);
+                foreach (var (key, value) in changes.Records)
+                    last = await transaction.SendAsync(new(context.Step.Changelog, key, TaskResults.Optional(value), task.Partition))
+                        .ConfigureAwait(false);
+                written.Add((task, changes, last));
+            }
+            await consumer.CommitAsync(transaction, offsets, CancellationToken.None).ConfigureAwait(false);
+            await transaction.CommitAsync().ConfigureAwait(false);
+        }
+        foreach (var (task, changes, last) in written)
+        {
+            task.State.Apply(changes, context.CheckpointAt(await last.OffsetAsync().ConfigureAwait(false) + 1));
+            Count(task);
+            task.Results.Clear();
+        }
+    }
+
+    /// <summary>Logs the late records and dead letters since the last call, so that a flood of them is no flood of lines.</summary>
+    public void Warn()
+    {
+        var (group, topology) = (context.Step.Group, context.Step.Topology);
+        if (_late > 0) Log.Late(context.Log, group, _late, topology.LateTopic);
+        if (_deadLetters > 0) Log.DeadLetters(context.Log, _firstError, group, _deadLetters, topology.DeadLetterTopic);
+        (_late, _deadLetters, _firstError) = (0, 0, null);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Warn();
+        return _producer.DisposeAsync();
+    }
+
+    private void Count(StreamTask task)
+    {
+        var results = task.Results;
+        HasCommitted |= results.Records.Count > 0;
+        (_late, _deadLetters, _firstError) = (_late + results.Late, _deadLetters + results.DeadLetters, _firstError ?? results.FirstError);
+        StreamsMetrics.Committed(context.Step.Group, results);
+    }
+}

@@ -1,0 +1,24 @@
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Producing;
+using ActorBroker.Streams.Tasks;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Streams.Running;
+
+/// <summary>What the parts of one run of a step share.</summary>
+/// <param name="Client">The connections of the run.</param>
+internal sealed record StepContext(
+    Step Step, StreamsOptions Options, StepTopics Topics, KafkaClient Client, ProducerOptions Producing, ILogger Log)
+{
+    /// <summary>Each restore has connections and buffers of its own, so only some run at a time.</summary>
+    public SemaphoreSlim Restores { get; } = new(4);
+
+    /// <summary>The clock for commits and waits. A test's clock may jump, so it decides only about event time.</summary>
+    public TimeProvider Time => Client.Options.Time;
+
+    public long NowMs => Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    public string IdOf(string topic) => Topics.Ids[topic].ToString();
+
+    public Stores.Checkpoint CheckpointAt(Protocol.Offset offset) => new(IdOf(Step.Changelog), offset.Value, NowMs);
+}

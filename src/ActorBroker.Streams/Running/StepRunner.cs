@@ -1,0 +1,84 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Producing;
+using ActorBroker.Protocol;
+using ActorBroker.Streams.Tasks;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Streams.Running;
+
+/// <summary>Runs a step on this instance, and starts a new run after each failure that time can mend.</summary>
+/// <param name="client">The options of the step's connections, whose client id names the instance.</param>
+/// <param name="topics">The topics that the start of the topology has prepared.</param>
+internal sealed class StepRunner(Step step, StreamsOptions options, ClientOptions client, StepTopics topics, ILogger log)
+{
+    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(200), MaxBackoff = TimeSpan.FromSeconds(30);
+
+    /// <summary>The open transaction of a crashed instance delays all readers of its topics for this long, as in Kafka Streams.</summary>
+    private static readonly TimeSpan TransactionTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>All runs have one id, so that each aborts the open transaction of the previous run at once.</summary>
+    private readonly ProducerOptions _producing = ProducerOptionsOf(client.Settings, $"{step.Group}-{Guid.NewGuid():N}");
+    private volatile StepRun? _run;
+
+    public Step Step => step;
+
+    /// <summary>The number of the step's tasks. It never changes for a step with state by key.</summary>
+    public int Partitions { get; } = topics.Partitions;
+
+    /// <summary>Runs until the cancellation.</summary>
+    /// <exception cref="Exception">A failure needs a person, such as a <see cref="TopologyException"/> or a missing right.</exception>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        var backoff = MinBackoff;
+        for (var prepared = topics; !stop.IsCancellationRequested; prepared = null)
+            try
+            {
+                _run = null;
+                await RunOnceAsync(prepared, stop).ConfigureAwait(false);
+            }
+            catch (Exception e) when (!IsFatal(e)) // The next run, or the next owner, continues after the last commit.
+            {
+                if (e is OperationCanceledException && stop.IsCancellationRequested) return;
+                if (_run is { HasCommitted: true }) backoff = MinBackoff;
+                Log.Restarts(log, e, step.Group, backoff, e.Message);
+                StreamsMetrics.Restarted(step.Group);
+                await Task.Delay(backoff, client.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                backoff = backoff * 2 < MaxBackoff ? backoff * 2 : MaxBackoff;
+            }
+    }
+
+    /// <inheritdoc cref="StepRun.QueryAsync"/>
+    public Task<StoredSlot[]?> QueryAsync(int partition, RecordKey key, CancellationToken cancellation) =>
+        _run?.QueryAsync(partition, key, cancellation) ?? Task.FromResult<StoredSlot[]?>(null);
+
+    private async Task RunOnceAsync(StepTopics? prepared, CancellationToken stop)
+    {
+        var connections = new KafkaClient(client);
+        await using var disconnecting = connections.ConfigureAwait(false);
+        prepared ??= await new TopicSetup(connections).PrepareAsync(step, stop).ConfigureAwait(false);
+        var run = new StepRun(new(step, options, prepared, connections, _producing, log));
+        await using var leaving = run.ConfigureAwait(false);
+        _run = run;
+        await run.RunAsync(stop).ConfigureAwait(false);
+    }
+
+    private static bool IsFatal(Exception error) =>
+        error is TopologyException or ClientConfigException or DllNotFoundException or TypeInitializationException or KafkaException
+        {
+            Code: ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed
+                or ErrorCode.UnsupportedVersion or ErrorCode.InvalidTransactionTimeout,
+        }
+        || (error.InnerException is { } cause && IsFatal(cause));
+
+    /// <summary>Queries and joins find a key by murmur2, so a step does not use the program's partitioner.</summary>
+    /// <exception cref="ClientConfigException">The settings exclude transactions.</exception>
+    private static ProducerOptions ProducerOptionsOf(ClientSettings settings, string id)
+    {
+        var given = new ProducerOptions(settings) { TransactionalId = id, Partitioner = null, Interceptors = [] };
+        if (!given.Idempotent) throw new ClientConfigException("A topology needs transactions, so enable.idempotence=true and acks=all");
+        return settings.Given.Any(setting => setting is { Key: "transaction.timeout.ms", Value: not null })
+            ? given
+            : given with { TransactionTimeout = TransactionTimeout };
+    }
+}

@@ -1,0 +1,190 @@
+using System.Collections.Concurrent;
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Streams.Running;
+
+/// <summary>Follows a compacted topic in the background. After a failure, or if the topic has new partitions or a new id, it reads the
+/// topic into a new dictionary, which replaces the old one when it is complete.</summary>
+internal sealed class TableReader<T> : IAsyncDisposable
+{
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
+
+    private readonly KafkaClient _client;
+    private readonly string _topic;
+    private readonly ISerializer<T> _serializer;
+    private readonly ILogger _log;
+    private readonly CancellationTokenSource _stop = new();
+    private Task _running = Task.CompletedTask;
+    private volatile Content _content = new(new(), new());
+    private volatile Exception? _failure;
+
+    /// <summary>The number of responses that were read into dictionaries before these were complete.</summary>
+    private long _loaded;
+
+    /// <summary>This task completes when the reader has made progress, and a new one replaces it.</summary>
+    private TaskCompletionSource _progress = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private TableReader(ClientOptions options, string topic, ISerializer<T> serializer) =>
+        (_client, _topic, _serializer, _log) = (new(options), topic, serializer, options.Logging.CreateLogger<Table<T>>());
+
+    public ConcurrentDictionary<RecordKey, Row> Rows =>
+        _stop.IsCancellationRequested ? throw new ObjectDisposedException($"The table {_topic}") : _content.Rows;
+
+    public static async Task<TableReader<T>> OpenAsync(
+        ClientOptions options, string topic, ISerializer<T> serializer, CancellationToken cancellation)
+    {
+        var reader = new TableReader<T>(options, topic, serializer);
+        try
+        {
+            var setup = new TopicSetup(reader._client);
+            await setup.EnsureAsync(topic, TopicSetup.Compacted(partitions: null), cancellation).ConfigureAwait(false);
+            await setup.RequireCompactedAsync(topic, cancellation).ConfigureAwait(false);
+            reader._running = Task.Run(reader.RunAsync, CancellationToken.None);
+            await reader.CatchUpAsync(cancellation).ConfigureAwait(false);
+            return reader;
+        }
+        catch
+        {
+            await reader.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    public async Task CatchUpAsync(CancellationToken cancellation)
+    {
+        var topic = await new TopicSetup(_client).DescribeAsync(_topic, cancellation).ConfigureAwait(false);
+        var ends = await CommittedReader.EndsAsync(_client, PartitionsOf(topic), cancellation).ConfigureAwait(false);
+        await WaitAsync(ends, cancellation, topic.TopicId).ConfigureAwait(false);
+    }
+
+    /// <param name="id">The id that the topic must have, or None for any.</param>
+    public async Task WaitAsync(Dictionary<TopicPartition, Offset> ends, CancellationToken cancellation, TopicId id = default)
+    {
+        var (time, since, last) = (_client.Options.Time, _client.Options.Time.GetTimestamp(), -1L);
+        while (true)
+        {
+            var (progress, content) = (Volatile.Read(ref _progress).Task, _content);
+            ObjectDisposedException.ThrowIf(_stop.IsCancellationRequested, this);
+            if ((id.IsNone || id == content.Id) && content.Has(ends)) return;
+            if (_failure is KafkaException { IsRetriable: false } refused) throw new KafkaException(refused.Code, cause: refused);
+            // Records of other partitions are no progress for this caller, unless the table is being loaded.
+            var reached = Volatile.Read(ref _loaded) + ends.Keys.Sum(partition => content.Positions.GetValueOrDefault(partition).Value);
+            if (reached != last) (since, last) = (time.GetTimestamp(), reached);
+            else if (time.GetElapsedTime(since) >= _client.Options.RetryTimeout)
+                throw new TimeoutException($"The table {_topic} makes no progress. A transaction may be open there.", _failure);
+            await progress.WaitAsync(CheckInterval, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_stop.IsCancellationRequested) return;
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await _running.ConfigureAwait(false);
+        Pulse();
+        await _client.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private static IEnumerable<TopicPartition> PartitionsOf(MetadataResponse.Topic topic) =>
+        topic.Partitions.Select(partition => new TopicPartition(topic.Name!, partition.Index));
+
+    private async Task RunAsync()
+    {
+        while (!_stop.IsCancellationRequested)
+            try
+            {
+                await FollowAsync().ConfigureAwait(false);
+            }
+            catch (Exception e) // The table keeps its values, and waiting callers get the cause.
+            {
+                if (_stop.IsCancellationRequested) return;
+                Log.TableFailed(_log, _topic, e.Message);
+                _failure = e;
+                Pulse();
+                await Task.Delay(CheckInterval, _client.Options.Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+    }
+
+    /// <summary>Returns when the topic has changed.</summary>
+    private async Task FollowAsync()
+    {
+        var setup = new TopicSetup(_client);
+        var topic = await setup.DescribeAsync(_topic, _stop.Token).ConfigureAwait(false);
+        var starts = await CommittedReader.StartsAsync(_client, PartitionsOf(topic), _stop.Token).ConfigureAwait(false);
+        var ends = await CommittedReader.EndsAsync(_client, starts.Keys, _stop.Token).ConfigureAwait(false);
+        var content = new Content(new(), new(starts)) { Id = topic.TopicId };
+        var reader = new CommittedReader(_client.Options);
+        await using var closing = reader.ConfigureAwait(false);
+        await reader.Consumer.AssignAsync(starts, _stop.Token).ConfigureAwait(false);
+        var time = _client.Options.Time;
+        for (var checkedAt = time.GetTimestamp(); ; _stop.Token.ThrowIfCancellationRequested())
+        {
+            if (_content != content && content.Has(ends)) (_content, _failure) = (content, null);
+            Pulse();
+            if (time.GetElapsedTime(checkedAt) >= CheckInterval)
+            {
+                var now = await setup.DescribeAsync(_topic, _stop.Token).ConfigureAwait(false);
+                if (now.TopicId != topic.TopicId || now.Partitions.Length > topic.Partitions.Length) return;
+                checkedAt = time.GetTimestamp();
+            }
+            if (reader.Consumer.TryNext(out var records)) Apply(content, records);
+            else await reader.Consumer.Partitions.IsReadable.WaitAsync(CheckInterval, time, _stop.Token).ConfigureAwait(false);
+        }
+    }
+
+    private void Apply(Content content, FetchedRecords records)
+    {
+        while (records.MoveNext())
+        {
+            var record = records.Current;
+            // A compacted topic refuses records without a key, but may have some from before it was compacted.
+            if (!record.HasKey) Log.Unreadable(_log, records.Partition, record.Offset.Value, "It has no key.");
+            else if (!record.HasValue) content.Rows.TryRemove(new RecordKey(record.Key), out _);
+            else content.Rows[new RecordKey(record.Key)] = Read(records);
+            records.Accept(record.Offset);
+        }
+        content.Positions[records.Partition] = records.Accepted;
+        if (_content != content) Interlocked.Increment(ref _loaded);
+    }
+
+    private Row Read(FetchedRecords records)
+    {
+        var record = records.Current;
+        try
+        {
+            return new(_serializer.Deserialize(record.Value), null);
+        }
+        catch (Exception e) // The user's serializer may throw anything. The key's previous value is outdated, so it must not stay.
+        {
+            Log.Unreadable(_log, records.Partition, record.Offset.Value, e.Message);
+            return new(default!, new(records.Partition, record.Offset.Value, record.Key.ToArray(), record.Value.ToArray(), e));
+        }
+    }
+
+    private void Pulse() =>
+        Interlocked.Exchange(ref _progress, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+
+    internal readonly struct Row(T value, DeserializationException? error)
+    {
+        public T Value => error is null ? value : throw error;
+    }
+
+    private sealed class Content(ConcurrentDictionary<RecordKey, Row> rows, ConcurrentDictionary<TopicPartition, Offset> positions)
+    {
+        public TopicId Id { get; init; }
+
+        public ConcurrentDictionary<RecordKey, Row> Rows => rows;
+
+        /// <summary>The offset after the applied records of each partition.</summary>
+        public ConcurrentDictionary<TopicPartition, Offset> Positions => positions;
+
+        public bool Has(Dictionary<TopicPartition, Offset> ends) =>
+            ends.All(end => positions.TryGetValue(end.Key, out var position) && position >= end.Value);
+    }
+}

@@ -1,0 +1,104 @@
+using System.Globalization;
+using System.Text.Json;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol;
+using ActorBroker.Streams.Stores;
+using ActorBroker.Streams.Tasks;
+
+namespace ActorBroker.Streams.Running;
+
+/// <summary>Brings the store of a newly assigned partition to the last commit of its previous owner.</summary>
+internal sealed class TaskRestore(StepContext context, RecordConsumer member, int partition)
+{
+    private const int MaxWriteBytes = 4 << 20;
+
+    private readonly TopicPartition _changelog = new(context.Step.Changelog, partition);
+
+    /// <returns>The task with the positions of its inputs, and its store, which the caller disposes.</returns>
+    /// <exception cref="TopologyException">Another program has written to the changelog.</exception>
+    public async Task<(StreamTask, RocksStore)> RunAsync(TopicPartition[] inputs, CancellationToken cancellation)
+    {
+        await context.Restores.WaitAsync(cancellation).ConfigureAwait(false);
+        RocksStore? store = null;
+        try
+        {
+            // This request waits for the previous owner's last transaction, and the group refuses its later ones. So the end of the
+            // changelog must be requested afterwards.
+            var committed = await member.CommittedAsync(inputs, cancellation).ConfigureAwait(false);
+            var starts = await CommittedReader.StartsAsync(context.Client, [.. inputs, _changelog], cancellation).ConfigureAwait(false);
+            var end = (await CommittedReader.EndsAsync(context.Client, [_changelog], cancellation).ConfigureAwait(false))[_changelog];
+            store = new(Path.Combine(context.Options.StateDirectory, context.Step.Group, partition.ToString(CultureInfo.InvariantCulture)));
+            var state = new StateTable(store);
+            await ReadAsync(state, FirstMissing(store, state, starts[_changelog], end), end, cancellation).ConfigureAwait(false);
+
+            var progress = state.Progress;
+            if (progress is null && committed.Count > 0 && !context.Step.Repartitions)
+                Log.NoState(context.Log, context.Step.Group, _changelog);
+            var settings = new TaskSettings(
+                context.Options, context.Topics.Partitions, context.Topics.Sources, context.Producing.MaxRequestBytes);
+            var task = new StreamTask(context.Step, partition, settings, state, context.NowMs);
+            // The group's offsets come first, so that an operator can change them.
+            foreach (var input in task.Inputs)
+                if (committed.TryGetValue(input.Partition, out var offset)) input.Next = offset;
+                else if (progress is not null && progress.Offsets.TryGetValue(context.IdOf(input.Partition.Topic), out var stored))
+                    input.Next = new(stored);
+                else input.Next = starts[input.Partition];
+            return (task, store);
+        }
+        catch (Exception e)
+        {
+            store?.Dispose();
+            if (e is not (InvalidDataException or JsonException)) throw;
+            throw new TopologyException($"{_changelog} has a record that the step has not written. Give the step a new name.", e);
+        }
+        finally
+        {
+            context.Restores.Release();
+        }
+    }
+
+    private Offset FirstMissing(RocksStore store, StateTable state, Offset start, Offset end)
+    {
+        if (state.Checkpoint is not { } checkpoint) return start;
+        var problem = checkpoint.ProblemWith(
+            context.IdOf(_changelog.Topic), start.Value, end.Value, context.Topics.TombstoneMs, context.NowMs);
+        if (problem is null) return new(checkpoint.Offset);
+        Log.StoreCleared(context.Log, _changelog, problem);
+        store.Clear();
+        return start;
+    }
+
+    private async Task ReadAsync(StateTable state, Offset from, Offset end, CancellationToken cancellation)
+    {
+        var (started, count) = (context.Time.GetTimestamp(), 0L);
+        if (from < end)
+        {
+            var reader = new CommittedReader(context.Client.Options);
+            await using var closing = reader.ConfigureAwait(false);
+            await reader.Consumer.AssignAsync(new Dictionary<TopicPartition, Offset> { [_changelog] = from }, cancellation)
+                .ConfigureAwait(false);
+            for (var next = from; next < end;)
+            {
+                cancellation.ThrowIfCancellationRequested();
+                var records = await reader.Consumer.NextAsync(cancellation).ConfigureAwait(false);
+                var changes = Copy(records);
+                state.Apply(new(changes, []), context.CheckpointAt(next = records.Accepted));
+                count += changes.Count;
+            }
+        }
+        Log.Restored(context.Log, _changelog, from.Value, count, (long)context.Time.GetElapsedTime(started).TotalMilliseconds);
+    }
+
+    private static List<Change> Copy(FetchedRecords records)
+    {
+        var changes = new List<Change>();
+        for (var bytes = 0L; bytes < MaxWriteBytes && records.MoveNext();)
+        {
+            var record = records.Current;
+            changes.Add(new(record.Key.ToArray(), record.HasValue ? record.Value.ToArray() : null));
+            bytes += record.Key.Length + record.Value.Length;
+            records.Accept(record.Offset);
+        }
+        return changes;
+    }
+}

@@ -1,0 +1,124 @@
+using System.Globalization;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Streams.Tasks;
+
+namespace ActorBroker.Streams.Running;
+
+/// <summary>The topics of a step as they were when it started.</summary>
+/// <param name="Ids">The ids of the inputs and the changelog.</param>
+/// <param name="Sources">See <see cref="TaskSettings"/>.</param>
+/// <param name="TombstoneMs">The changelog's <c>delete.retention.ms</c>.</param>
+internal sealed record StepTopics(int Partitions, Dictionary<string, TopicId> Ids, int[] Sources, long TombstoneMs)
+{
+    /// <summary>Returns a topic that has been created again or has more partitions now, or null.</summary>
+    public string? ChangedIn(ClusterMetadata metadata)
+    {
+        foreach (var (topic, id) in Ids)
+            if (metadata.Topic(topic) is { Partitions.Length: > 0 and var count } found && (found.TopicId != id || count > Partitions))
+                return topic;
+        return null;
+    }
+}
+
+/// <summary>Creates the missing topics of steps and tables, and checks the existing ones.</summary>
+internal sealed class TopicSetup(KafkaClient client)
+{
+    /// <summary>Compaction and retention skip the active segment, so large segments would make each restore read old records.</summary>
+    private const string SegmentBytes = "67108864";
+
+    private readonly AdminClient _admin = new(client);
+    private readonly TopicAdmin _topics = new(client);
+
+    public static TopicOptions Compacted(int? partitions) =>
+        new() { Partitions = partitions, Configs = { ["cleanup.policy"] = "compact", ["segment.bytes"] = SegmentBytes } };
+
+    /// <exception cref="TopologyException">An input does not exist, or the topics do not fit together.</exception>
+    public async Task<StepTopics> PrepareAsync(Step step, CancellationToken cancellation)
+    {
+        var inputs = await Task.WhenAll(step.Inputs.Select(input => InputAsync(input.Topic, cancellation))).ConfigureAwait(false);
+        var count = inputs[0].Partitions.Length;
+        if (inputs[^1].Partitions.Length != count)
+            throw new TopologyException(
+                $"The step {step.Name} joins {inputs[0].Name} with {count} partitions and {inputs[^1].Name} with "
+                + $"{inputs[^1].Partitions.Length}. Repartition one of them to the other's number.");
+        var changelog = await EnsureAsync(step.Changelog, Compacted(count), cancellation).ConfigureAwait(false);
+        if (step.Repartitions && changelog.Partitions.Length < count)
+            await _admin.CreatePartitionsAsync(step.Changelog, count, cancellation).ConfigureAwait(false);
+        else if (changelog.Partitions.Length != count)
+            throw new TopologyException(
+                $"{inputs[0].Name} has {count} partitions, but the state of the step {step.Name} is divided into "
+                + $"{changelog.Partitions.Length}. To process the topic again, delete the group {step.Group} and {step.Changelog}.");
+        var tombstoneMs = await RequireCompactedAsync(step.Changelog, cancellation).ConfigureAwait(false);
+        await PrepareOutputsAsync(step, count, cancellation).ConfigureAwait(false);
+        var sources = await Task.WhenAll(step.Repartitioners().Select(async source =>
+            source is null ? 0 : (await InputAsync(source.Inputs[0].Topic, cancellation).ConfigureAwait(false)).Partitions.Length))
+            .ConfigureAwait(false);
+        return new(count, inputs.Append(changelog).ToDictionary(topic => topic.Name!, topic => topic.TopicId), sources, tombstoneMs);
+    }
+
+    /// <summary>Creates a topic unless it exists. A user who may not create topics can use those that an operator has created.</summary>
+    public async Task<MetadataResponse.Topic> EnsureAsync(string topic, TopicOptions options, CancellationToken cancellation)
+    {
+        if (await IsMissingAsync(topic, cancellation).ConfigureAwait(false))
+            await _admin.CreateTopicAsync(topic, options, cancellation).ConfigureAwait(false);
+        return await DescribeAsync(topic, cancellation).ConfigureAwait(false);
+    }
+
+    /// <returns>The topic's <c>delete.retention.ms</c>.</returns>
+    /// <exception cref="TopologyException">The topic deletes records by age or size.</exception>
+    public async Task<long> RequireCompactedAsync(string topic, CancellationToken cancellation)
+    {
+        var configs = await Retry.RunAsync(client.Options, DescribeConfigsAsync, cancellation).ConfigureAwait(false);
+        return configs["cleanup.policy"].Value == "compact"
+            ? long.Parse(configs["delete.retention.ms"].Value!, CultureInfo.InvariantCulture)
+            : throw new TopologyException($"{topic} needs cleanup.policy=compact, or retention deletes the values of its keys.");
+
+        async Task<IReadOnlyDictionary<string, ConfigEntry>> DescribeConfigsAsync(CancellationToken token)
+        {
+            try
+            {
+                return await _admin.DescribeConfigsAsync(ConfigResourceType.Topic, topic, token).ConfigureAwait(false);
+            }
+            catch (TopicNotFoundException e) // This broker may not know a new topic yet.
+            {
+                throw new KafkaException(ErrorCode.UnknownTopicOrPartition, e.Message, e);
+            }
+        }
+    }
+
+    /// <summary>Waits for a topic that another broker may know earlier.</summary>
+    public Task<MetadataResponse.Topic> DescribeAsync(string topic, CancellationToken cancellation) =>
+        Retry.RunAsync(client.Options, token => _topics.RequireAsync(topic, token), cancellation);
+
+    private async Task PrepareOutputsAsync(Step step, int count, CancellationToken cancellation)
+    {
+        var options = new TopicOptions { Partitions = step.OutputPartitions ?? count };
+        // Repartitioned records keep their event time, so retention by age could delete them before they are read.
+        if (step.Repartitions)
+            (options.Configs["retention.ms"], options.Configs["retention.consumed"], options.Configs["segment.bytes"]) =
+                ("-1", step.Topology.Steps.Count(each => each.Repartitioners().Contains(step)) == 1 ? "true" : "false", SegmentBytes);
+        var output = await EnsureAsync(step.Output, options, cancellation).ConfigureAwait(false);
+        if (step.OutputPartitions is { } wanted && output.Partitions.Length != wanted)
+            throw new TopologyException(
+                $"{step.Output} has {output.Partitions.Length} partitions, not {wanted}. Give this step and the following ones new names.");
+        foreach (var topic in (string[])[step.Topology.LateTopic, step.Topology.DeadLetterTopic])
+            await EnsureAsync(topic, new(), cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Another broker may already know the topic, so this method asks for a second before it gives up.</summary>
+    private async Task<MetadataResponse.Topic> InputAsync(string topic, CancellationToken cancellation)
+    {
+        for (var attempt = 1; await IsMissingAsync(topic, cancellation).ConfigureAwait(false); attempt++)
+            if (attempt == 10) throw new TopologyException($"The input {topic} does not exist. Create it first.");
+            else await Task.Delay(TimeSpan.FromMilliseconds(100), client.Options.Time, cancellation).ConfigureAwait(false);
+        return await DescribeAsync(topic, cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<bool> IsMissingAsync(string topic, CancellationToken cancellation) =>
+        (await _topics.ListAsync([topic], cancellation).ConfigureAwait(false)).Topic(topic)
+        is null or { ErrorCode: ErrorCode.UnknownTopicOrPartition };
+}

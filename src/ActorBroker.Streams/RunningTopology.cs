@@ -1,0 +1,107 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Client.Hosting;
+using ActorBroker.Streams.Running;
+using Akka.Actor;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Streams;
+
+/// <summary>One instance of a <see cref="Topology"/>. After a failure of a broker, a transaction or a store, its steps log a warning and
+/// continue after their last commit.</summary>
+public sealed class RunningTopology : IAsyncDisposable
+{
+    private readonly Dictionary<string, StepRunner> _runners;
+    private readonly QueryRouter _router;
+    private readonly CancellationTokenSource _stop = new();
+
+    private RunningTopology(
+        Topology topology, ActorSystem system, StreamsOptions options, string name, Dictionary<string, StepRunner> runners, ILogger log)
+    {
+        var client = SystemClient.Get(system);
+        (_runners, _router) = (runners, new(system, client.Client, options.QueryTimeout));
+        var queries = system.ActorOf(Props.Create(() => new QueryActor(runners)), name);
+        Completion = Task.Run(async () =>
+        {
+            try
+            {
+                await Task.WhenAll(runners.Values.Select(runner => Task.Run(() => RunAsync(runner, topology, log)))).ConfigureAwait(false);
+            }
+            finally
+            {
+                system.Stop(queries);
+                client.Sources.Remove(this);
+            }
+        });
+        if (!client.Sources.TryAdd(this)) _stop.Cancel();
+        // The system may terminate without a coordinated shutdown.
+        system.WhenTerminated.ContinueWith(_ => _stop.Cancel(), _stop.Token, TaskContinuationOptions.None, TaskScheduler.Default);
+    }
+
+    /// <summary>Completes when the instance has stopped. It fails if a step needs a person, for example with a
+    /// <see cref="TopologyException"/> or because a right is missing. The other steps of this instance then stop too.</summary>
+    public Task Completion { get; }
+
+    /// <summary>Returns the committed state of a key in a step. If another instance owns the key, this instance asks it by
+    /// Akka.Remote. While the key's partition moves or is restored, the query waits.</summary>
+    /// <exception cref="TimeoutException">No owner has answered within <see cref="StreamsOptions.QueryTimeout"/>.</exception>
+    /// <exception cref="ArgumentException">The step is not one of this topology.</exception>
+    /// <exception cref="InvalidOperationException">The instance has stopped.</exception>
+    public async Task<TView> AskAsync<T, TView>(StatefulStream<T, TView> step, RecordKey key, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        if (!_runners.TryGetValue(step.Step.Name, out var runner) || runner.Step.Group != step.Step.Group)
+            throw new ArgumentException($"This instance has no step {step.Step.Group}.", nameof(step));
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _stop.Token);
+        try
+        {
+            either.Token.ThrowIfCancellationRequested();
+            return step.View(await _router.AskAsync(runner, key, either.Token).ConfigureAwait(false));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            throw new InvalidOperationException("The instance has stopped. Its Completion has the reason.");
+        }
+    }
+
+    /// <summary>Commits the finished work and leaves the groups, so that other instances continue at once. It does not throw the failure
+    /// of <see cref="Completion"/>.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    internal static async Task<RunningTopology> StartAsync(
+        Topology topology, ActorSystem system, StreamsOptions options, CancellationToken cancellation)
+    {
+        if (topology.Steps.Count == 0) throw new TopologyException("The topology has no step.");
+        options = options with { StateDirectory = Directory.CreateDirectory(options.StateDirectory).FullName };
+        var client = ActorBrokerClient.Get(system).Options;
+        var log = client.Logging.CreateLogger<RunningTopology>();
+        var name = $"streams-{topology.ApplicationId}-{Guid.NewGuid().ToString("N")[..8]}";
+        var queries = new RootActorPath(((ExtendedActorSystem)system).Provider.DefaultAddress) / "user" / name;
+        var member = client with { ClientId = QueryRouter.ClientIdOf(client.ClientId, queries) };
+        var connections = new KafkaClient(client);
+        await using var disconnecting = connections.ConfigureAwait(false);
+        var runners = new Dictionary<string, StepRunner>();
+        foreach (var step in topology.Steps)
+            runners[step.Name] = new(
+                step, options, member, await new TopicSetup(connections).PrepareAsync(step, cancellation).ConfigureAwait(false), log);
+        return new(topology, system, options, name, runners, log);
+    }
+
+    private async Task RunAsync(StepRunner runner, Topology topology, ILogger log)
+    {
+        try
+        {
+            await runner.RunAsync(_stop.Token).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            Log.Stopped(log, e, topology.ApplicationId, e.Message);
+            await _stop.CancelAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+}

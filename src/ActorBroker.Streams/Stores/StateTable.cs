@@ -1,0 +1,69 @@
+using System.Text.Json;
+using ActorBroker.Client;
+using ActorBroker.Streams.Tasks;
+
+namespace ActorBroker.Streams.Stores;
+
+/// <summary>The records that a commit or a restore applies to the store.</summary>
+/// <param name="EndedTimers">The timers whose index entries are deleted. A restore does not know them, and leaves them.</param>
+internal sealed record StateChanges(List<Change> Records, List<SlotTimer> EndedTimers);
+
+/// <summary>The store has all committed records of the changelog before an offset.</summary>
+/// <param name="TopicId">The id of the changelog, which differs if the topic was deleted and created again.</param>
+/// <param name="AtMs">The time at which the store reached the offset.</param>
+internal sealed record Checkpoint(string TopicId, long Offset, long AtMs)
+{
+    /// <summary>Returns why the changelog's later records can't complete the store, or null if they can.</summary>
+    /// <param name="tombstoneMs">The changelog's <c>delete.retention.ms</c>. Half of it is a margin for clocks and slow reads.</param>
+    public string? ProblemWith(string topicId, long startOffset, long endOffset, long tombstoneMs, long nowMs) =>
+        topicId != TopicId ? "the changelog is a new topic"
+        : Offset < startOffset || Offset > endOffset ? $"offset {Offset} is outside of the changelog"
+        // The marker of the last transaction follows the checkpoint.
+        : endOffset > Offset + 1 && nowMs - AtMs > tombstoneMs / 2 ? "compaction may have removed tombstones that it lacks"
+        : null;
+}
+
+/// <summary>The committed state of a task, which is its changelog partition as a table with an index of the timers.</summary>
+internal sealed class StateTable(IStateStore store)
+{
+    public Progress? Progress => Read<Progress>(StateLayout.StoredProgressKey);
+
+    public Checkpoint? Checkpoint => Read<Checkpoint>(StateLayout.CheckpointKey);
+
+    public SortedList<long, Cell> Load(RecordKey key)
+    {
+        var (first, last) = (StateLayout.SlotKeyOf(key.Bytes.Span, long.MinValue), StateLayout.SlotKeyOf(key.Bytes.Span, long.MaxValue));
+        var found = store.Scan(first, [.. last, 0], int.MaxValue);
+        var cells = new SortedList<long, Cell>(Math.Max(1, found.Count));
+        foreach (var (slotKey, value) in found) cells.Add(StateLayout.SlotOf(slotKey), StateLayout.CellOf(value));
+        return cells;
+    }
+
+    public StoredSlot[] Query(RecordKey key) => [.. Load(key).Select(cell => new StoredSlot(cell.Key, cell.Value.Value))];
+
+    public List<SlotTimer> TimersFrom(byte[] indexKey, int count) =>
+        store.Scan(indexKey, StateLayout.AfterTimers, count).ConvertAll(entry => StateLayout.TimerOf(entry.Key));
+
+    /// <summary>Writes committed changes together with their checkpoint.</summary>
+    /// <exception cref="InvalidDataException">A record is not of a changelog.</exception>
+    public void Apply(StateChanges changes, Checkpoint checkpoint) => store.Write(EntriesOf(changes, checkpoint));
+
+    private static IEnumerable<(byte[], byte[]?)> EntriesOf(StateChanges changes, Checkpoint checkpoint)
+    {
+        foreach (var timer in changes.EndedTimers) yield return (StateLayout.IndexKeyOf(timer), null);
+        foreach (var (key, value) in changes.Records)
+            if (key.AsSpan().SequenceEqual(StateLayout.ProgressKey)) yield return (StateLayout.StoredProgressKey, value);
+            else if (key.Length < StateLayout.Number || value is { Length: < StateLayout.Number })
+                throw new InvalidDataException("The changelog has a record that no step has written.");
+            else
+            {
+                yield return (StateLayout.SlotKeyOf(key), value);
+                if (value is not null && StateLayout.NumberAt(value) is not Cell.NoTimer and var timerMs)
+                    yield return (StateLayout.IndexKeyOf(timerMs, key), []);
+            }
+        yield return (StateLayout.CheckpointKey, JsonSerializer.SerializeToUtf8Bytes(checkpoint));
+    }
+
+    private T? Read<T>(byte[] key) where T : class =>
+        store.Scan(key, [.. key, 0], 1) is [var only] ? JsonSerializer.Deserialize<T>(only.Value) : null;
+}

@@ -1,0 +1,52 @@
+namespace ActorBroker.Streams;
+
+/// <summary>The options of one instance of a <see cref="Topology"/>. Connections and groups use the settings of the client.</summary>
+/// <param name="StateDirectory">The folder for the local copies of the state, as Kafka's <c>state.dir</c>. If it is lost, the instance
+/// reads all state from the changelog topics.</param>
+public sealed record StreamsOptions(string StateDirectory)
+{
+    /// <summary>A step commits at most this often, so results appear after about this time. The default is 100 ms.</summary>
+    public TimeSpan CommitInterval { get; init => field = Spans.Checked(value, minMs: 1); } = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The memory of each step for the state of recent keys. The default is 32 MiB.</summary>
+    public long CacheBytes
+    {
+        get;
+        init => field = value > 0 ? value : throw new ArgumentOutOfRangeException(nameof(value), "The cache needs a positive size.");
+    } = 32 << 20;
+
+    /// <summary>After a repartition, event time waits for the slowest source partition, unless that partition has sent nothing for this
+    /// long. The default is one minute, in which a group replaces an instance that has crashed.</summary>
+    public TimeSpan IdleTimeout { get; init => field = Spans.Checked(value, minMs: 1); } = TimeSpan.FromMinutes(1);
+
+    /// <summary>Whether event time follows the clock when a partition has had no record for <see cref="IdleTimeout"/>. Then windows close
+    /// and timers fire without further records, but records that an outage has delayed are late. The default is false.</summary>
+    public bool AdvancesWhenIdle { get; init; }
+
+    /// <summary>A record whose event time is further ahead of the clock is a dead letter. The default is 30 minutes.</summary>
+    public TimeSpan MaxTimestampAhead { get; init => field = Spans.Checked(value, minMs: 0); } = TimeSpan.FromMinutes(30);
+
+    /// <summary>If true, a record that can't be read or processed stops the instance instead of becoming a dead letter.</summary>
+    public bool StopsOnError { get; init; }
+
+    /// <summary>How long a query waits for the owner of its key. The default is 30 seconds.</summary>
+    public TimeSpan QueryTimeout { get; init => field = Spans.Checked(value, minMs: 1); } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The clock that limits event time and measures <see cref="IdleTimeout"/>, such as that of a <c>TestBroker</c>.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+}
+
+/// <summary>Checks lengths of time, so that no sum of them and a timestamp can overflow.</summary>
+internal static class Spans
+{
+    private static readonly TimeSpan Longest = TimeSpan.FromDays(36_500);
+
+    /// <exception cref="ArgumentOutOfRangeException">The time is too short, or longer than a century.</exception>
+    public static TimeSpan Checked(
+        TimeSpan span, long minMs, [System.Runtime.CompilerServices.CallerArgumentExpression(nameof(span))] string? name = null) =>
+        span.Ticks >= minMs * TimeSpan.TicksPerMillisecond && span <= Longest
+            ? span
+            : throw new ArgumentOutOfRangeException(name, span, $"The time must be from {minMs} ms to 100 years.");
+
+    public static long Ms(this TimeSpan span) => span.Ticks / TimeSpan.TicksPerMillisecond;
+}

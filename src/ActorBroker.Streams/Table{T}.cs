@@ -1,0 +1,92 @@
+using System.Collections;
+using System.Diagnostics.CodeAnalysis;
+using ActorBroker.Client;
+using ActorBroker.Streams.Running;
+
+namespace ActorBroker.Streams;
+
+/// <summary>Opens tables.</summary>
+public static class Tables
+{
+    /// <summary>Opens a compacted topic as a table, and returns when the table has all its records. Dispose it before the client.</summary>
+    /// <param name="topic">The topic. If it is missing, this method creates it with <c>cleanup.policy=compact</c>.</param>
+    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
+    /// <exception cref="TopologyException">The topic is not compacted.</exception>
+    /// <exception cref="TimeoutException">The table has made no progress for <c>default.api.timeout.ms</c>.</exception>
+    public static async Task<Table<T>> OpenTableAsync<T>(
+        this ActorBrokerClient client, string topic, ISerializer<T>? serializer = null, CancellationToken cancellation = default)
+    {
+        serializer ??= Serializers.Default<T>();
+        var reader = await TableReader<T>.OpenAsync(client.Options, topic, serializer, cancellation).ConfigureAwait(false);
+        return new(topic, reader, client.CreateProducer<byte[]>(), serializer);
+    }
+}
+
+/// <summary>A compacted topic as a dictionary in memory, which follows the topic's committed records. Each table has all partitions. Any
+/// number of threads may use it, and they must not change its values.</summary>
+/// <remarks>Reading a key whose latest value can't be deserialized throws a <see cref="DeserializationException"/>. While no broker
+/// answers, the table keeps its last values.</remarks>
+[SuppressMessage("Naming", "CA1710", Justification = "Table is the name in Kafka Streams and Pulsar.")]
+public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposable
+{
+    private readonly TableReader<T> _reader;
+    private readonly Producer<byte[]> _producer;
+    private readonly ISerializer<T> _serializer;
+
+    internal Table(string topic, TableReader<T> reader, Producer<byte[]> producer, ISerializer<T> serializer) =>
+        (Topic, _reader, _producer, _serializer) = (topic, reader, producer, serializer);
+
+    public string Topic { get; }
+
+    public int Count => _reader.Rows.Count;
+
+    public IEnumerable<RecordKey> Keys => _reader.Rows.Select(row => row.Key);
+
+    public IEnumerable<T> Values => _reader.Rows.Select(row => row.Value.Value);
+
+    public T this[RecordKey key] => _reader.Rows[key].Value;
+
+    public bool ContainsKey(RecordKey key) => _reader.Rows.ContainsKey(key);
+
+    public bool TryGetValue(RecordKey key, [MaybeNullWhen(false)] out T value)
+    {
+        var isFound = _reader.Rows.TryGetValue(key, out var row);
+        value = isFound ? row.Value : default;
+        return isFound;
+    }
+
+    /// <summary>Stores a value, and returns when this table has it or a later value.</summary>
+    /// <inheritdoc cref="WaitForAsync"/>
+    public Task SetAsync(RecordKey key, T value, CancellationToken cancellation = default) =>
+        WriteAsync(key, RecordKey.Of(value ?? throw new ArgumentNullException(nameof(value)), _serializer).Bytes.ToArray(), cancellation);
+
+    /// <summary>Stores a tombstone, and returns when this table has read it.</summary>
+    /// <inheritdoc cref="WaitForAsync"/>
+    public Task RemoveAsync(RecordKey key, CancellationToken cancellation = default) => WriteAsync(key, null, cancellation);
+
+    /// <summary>Returns when this table has read a record that any producer has stored in its topic.</summary>
+    /// <exception cref="TimeoutException">The table has made no progress for <c>default.api.timeout.ms</c>.</exception>
+    /// <exception cref="ArgumentException">The record is of another topic, or has no offset because of <c>acks=0</c>.</exception>
+    public Task WaitForAsync(Stored write, CancellationToken cancellation = default) => write.Topic == Topic && write.Offset >= 0
+        ? _reader.WaitAsync(new() { [new(Topic, write.Partition)] = new(write.Offset + 1) }, cancellation)
+        : throw new ArgumentException($"The write must have an offset in {Topic}.", nameof(write));
+
+    /// <summary>Returns when this table has read all that was stored before the call. It waits for open transactions.</summary>
+    /// <exception cref="TimeoutException">The table has made no progress for <c>default.api.timeout.ms</c>.</exception>
+    public Task CatchUpAsync(CancellationToken cancellation = default) => _reader.CatchUpAsync(cancellation);
+
+    public IEnumerator<KeyValuePair<RecordKey, T>> GetEnumerator() =>
+        _reader.Rows.Select(row => KeyValuePair.Create(row.Key, row.Value.Value)).GetEnumerator();
+
+    IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    /// <summary>Stops following the topic. Afterwards the table can't be read.</summary>
+    public ValueTask DisposeAsync() => _reader.DisposeAsync();
+
+    private async Task WriteAsync(RecordKey key, byte[]? value, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        await WaitForAsync(await _producer.SendAsync(new(Topic, key, value), cancellation).ConfigureAwait(false), cancellation)
+            .ConfigureAwait(false);
+    }
+}

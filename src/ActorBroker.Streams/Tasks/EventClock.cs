@@ -1,0 +1,53 @@
+namespace ActorBroker.Streams.Tasks;
+
+/// <summary>The event time of a task. Records come from origins, which are the source partitions of a repartition, or else the task's own
+/// inputs as one origin. Event time is the newest timestamp of the slowest origin that is not idle.</summary>
+/// <remarks>Origins are read at different speeds, so the newest timestamp of all would make the records of slower origins late.</remarks>
+internal sealed class EventClock
+{
+    private readonly long[] _newestMs, _seenAtMs;
+    private readonly long _idleMs;
+    private readonly bool _advancesWhenIdle;
+    private long _lastRecordAtMs;
+
+    /// <param name="stored">The progress of the last commit, or null for a new task.</param>
+    public EventClock(int origins, StreamsOptions options, Stores.Progress? stored, long nowMs)
+    {
+        (_newestMs, _seenAtMs) = (new long[origins], new long[origins]);
+        (_idleMs, _advancesWhenIdle, _lastRecordAtMs) = (options.IdleTimeout.Ms(), options.AdvancesWhenIdle, nowMs);
+        Array.Fill(_seenAtMs, nowMs);
+        if (stored is null) return;
+        TimeMs = stored.TimeMs;
+        Array.Copy(stored.NewestMs, _newestMs, Math.Min(origins, stored.NewestMs.Length));
+    }
+
+    /// <summary>Event time never goes back. It never passes the clock, so a record from the future can't close present windows.</summary>
+    public long TimeMs { get; private set; }
+
+    public IReadOnlyList<long> NewestMs => _newestMs;
+
+    public bool IsIdle(long nowMs) => nowMs - _lastRecordAtMs >= _idleMs;
+
+    public void Observe(int origin, long timestampMs, long nowMs)
+    {
+        // A silence of all origins may be an outage of this task, so it says nothing about any one of them.
+        if (IsIdle(nowMs)) Array.Fill(_seenAtMs, nowMs);
+        _seenAtMs[origin] = _lastRecordAtMs = nowMs;
+        if (timestampMs <= _newestMs[origin]) return;
+        _newestMs[origin] = timestampMs;
+        Tick(nowMs);
+    }
+
+    /// <summary>Lets the clock take effect. The task must have a record or have read all its inputs to their ends.</summary>
+    public void Tick(long nowMs)
+    {
+        var (slowest, newest) = (long.MaxValue, 0L);
+        for (var origin = 0; origin < _newestMs.Length; origin++)
+        {
+            if (nowMs - _seenAtMs[origin] < _idleMs) slowest = Math.Min(slowest, _newestMs[origin]);
+            newest = Math.Max(newest, _newestMs[origin]);
+        }
+        if (slowest == long.MaxValue) slowest = _advancesWhenIdle && newest > 0 ? newest + (nowMs - _lastRecordAtMs) : newest;
+        TimeMs = Math.Max(TimeMs, Math.Min(slowest, nowMs));
+    }
+}

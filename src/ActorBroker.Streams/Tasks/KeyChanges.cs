@@ -1,0 +1,112 @@
+using System.Buffers;
+using ActorBroker.Client;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Streams.Stores;
+
+namespace ActorBroker.Streams.Tasks;
+
+/// <summary>What one call of a handler does to the state of its key and to the results, in bytes. The task keeps all of it or undoes all
+/// of it. No method uses the store, so each exception in a handler concerns only its record.</summary>
+internal sealed class KeyChanges(Step step, StateCache cache, TaskResults results)
+{
+    private readonly List<(long Slot, Cell? Before, Cell? After)> _changes = [];
+    private readonly ArrayBufferWriter<byte> _buffer = new();
+    private KeySlots? _key;
+    private int _firstResult;
+
+    public RecordKey Key => _key!.Key;
+
+    /// <summary>The record that is being handled, or null for a timer.</summary>
+    public ConsumedRecord? Record { get; private set; }
+
+    /// <summary>The event time of the record or timer.</summary>
+    public long TimestampMs { get; private set; }
+
+    /// <inheritdoc cref="EventClock.TimeMs"/>
+    public long TimeMs { get; private set; }
+
+    public bool IsLate { get; private set; }
+
+    /// <param name="key">The slots of the key, or null in a step that repartitions.</param>
+    public void Begin(KeySlots? key, ConsumedRecord? record, long timestampMs, long timeMs)
+    {
+        (_key, Record, TimestampMs, TimeMs, IsLate, _firstResult) = (key, record, timestampMs, timeMs, false, results.Records.Count);
+        _changes.Clear();
+    }
+
+    public void Keep()
+    {
+        foreach (var (slot, before, after) in _changes) cache.Changed(_key!, slot, before, after);
+    }
+
+    public void Undo()
+    {
+        for (var i = _changes.Count - 1; i >= 0; i--) Put(_changes[i].Slot, _changes[i].Before);
+        results.Truncate(_firstResult);
+    }
+
+    public byte[]? Get(long slot) => _key!.Cells.TryGetValue(slot, out var cell) ? cell.Value : null;
+
+    public void Set<T>(long slot, T value, ISerializer<T> serializer, long timerMs) => Set(slot, Serialize(value, serializer), timerMs);
+
+    public void Set(long slot, byte[] value, long timerMs)
+    {
+        if (timerMs != Cell.NoTimer && step.OnTimer is null)
+            throw new InvalidOperationException($"The step {step.Name} sets a timer, but has no handler for timers.");
+        if (Record is null && timerMs <= TimestampMs)
+            throw new InvalidOperationException("The handler of a timer may set only later timers, or the timers would never end.");
+        results.CheckSize(Key, value);
+        Change(slot, new(value, timerMs));
+    }
+
+    public void Remove(long slot)
+    {
+        if (_key!.Cells.ContainsKey(slot)) Change(slot, null);
+    }
+
+    public long[] Slots(long from, long to)
+    {
+        var first = CountWhile(from, orEqual: false);
+        var slots = new long[Math.Max(0, CountWhile(to, orEqual: true) - first)];
+        for (var i = 0; i < slots.Length; i++) slots[i] = _key!.Cells.GetKeyAtIndex(first + i);
+        return slots;
+    }
+
+    public void Emit<T>(RecordKey key, T? value, ISerializer<T> serializer, long timestampMs) =>
+        results.Add(key, value is null ? null : Serialize(value, serializer), timestampMs);
+
+    public void MarkLate() => IsLate = Record is not null ? true : throw new InvalidOperationException("Only a record can be late.");
+
+    private byte[] Serialize<T>(T value, ISerializer<T> serializer)
+    {
+        _buffer.ResetWrittenCount();
+        serializer.Serialize(value, _buffer);
+        return _buffer.WrittenSpan.ToArray();
+    }
+
+    private void Change(long slot, Cell? after)
+    {
+        _changes.Add((slot, _key!.Cells.TryGetValue(slot, out var before) ? before : null, after));
+        Put(slot, after);
+    }
+
+    private void Put(long slot, Cell? cell)
+    {
+        if (cell is { } some) _key!.Cells[slot] = some;
+        else _key!.Cells.Remove(slot);
+    }
+
+    /// <summary>Counts the slots below a limit by binary search, which <see cref="SortedList{TKey, TValue}"/> does not offer.</summary>
+    private int CountWhile(long limit, bool orEqual)
+    {
+        var (low, high) = (0, _key!.Cells.Count);
+        while (low < high)
+        {
+            var middle = (low + high) / 2;
+            var slot = _key.Cells.GetKeyAtIndex(middle);
+            if (slot < limit || (orEqual && slot == limit)) low = middle + 1;
+            else high = middle;
+        }
+        return low;
+    }
+}

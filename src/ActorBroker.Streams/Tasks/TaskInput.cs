@@ -1,0 +1,54 @@
+using ActorBroker.Client.Consuming;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Streams.Tasks;
+
+/// <summary>The records of one partition that wait for their task.</summary>
+/// <param name="firstOrigin">The first of this input's origins in the task's <see cref="EventClock"/>.</param>
+internal sealed class TaskInput(StepInput input, int partition, int firstOrigin, int origins)
+{
+    private const int MaxRecords = 1000, MaxBytes = 1 << 20;
+
+    private readonly Queue<ConsumedRecord> _records = new();
+    private long _bytes;
+
+    public StepInput Input => input;
+
+    public TopicPartition Partition { get; } = new(input.Topic, partition);
+
+    /// <summary>The task has processed all records before this offset.</summary>
+    public Offset Next { get; set; }
+
+    /// <summary>Whether the partition has no records after the waiting ones, as far as the consumer knows (KIP-695).</summary>
+    public bool IsCaughtUp { get; set; }
+
+    public bool IsEmpty => _records.Count == 0;
+
+    public bool IsFull => _records.Count >= MaxRecords || _bytes >= MaxBytes;
+
+    public ConsumedRecord First => _records.Peek();
+
+    /// <summary>The first record in its deserialized form, or null if the task has not read it yet.</summary>
+    public (object Record, long EventTimeMs)? Read { get; set; }
+
+    public int OriginOfFirst => firstOrigin + (int)(TaskResults.OriginOf(First) % origins);
+
+    public void Add(ConsumedRecord record)
+    {
+        _records.Enqueue(record);
+        _bytes += SizeOf(record);
+    }
+
+    public void RemoveFirst()
+    {
+        var record = _records.Dequeue();
+        (_bytes, Next, Read) = (_bytes - SizeOf(record), record.Offset + 1, null);
+    }
+
+    private static long SizeOf(ConsumedRecord record)
+    {
+        long size = (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
+        foreach (var header in record.Headers) size += header.Key.Length + (header.Value?.Length ?? 0);
+        return size;
+    }
+}

@@ -1,0 +1,109 @@
+using System.Buffers.Binary;
+using ActorBroker.Client;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Client.Producing;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Streams.Tasks;
+
+/// <summary>The results, late records and dead letters of a task that wait for the next commit.</summary>
+/// <remarks>A record that the producer refuses would fail each transaction, so sizes are checked while they concern one input.</remarks>
+internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
+{
+    /// <summary>In a repartitioned record, this header has the number of its source partition as four bytes.</summary>
+    public const string OriginHeader = "__streams.origin";
+
+    /// <summary>In a late record or a dead letter, this header has the original timestamp in Unix milliseconds, as text.</summary>
+    public const string TimestampHeader = DeadLetterNames.Prefix + "timestamp";
+
+    private const int RecordBytes = 128, MarginBytes = 256, MaxReasonLength = 2000;
+
+    private readonly RecordHeader[]? _headers = step.Repartitions ? [new(OriginHeader, Int32(partition))] : null;
+
+    public List<ProducerRecord> Records { get; } = [];
+
+    /// <summary>An estimate of the memory, which only <see cref="Clear"/> lowers.</summary>
+    public long SizeBytes { get; private set; }
+
+    public int Late { get; private set; }
+
+    public int DeadLetters { get; private set; }
+
+    /// <summary>The cause of the first dead letter, or null.</summary>
+    public Exception? FirstError { get; private set; }
+
+    /// <summary>Returns the source partition of a repartitioned record, or 0 if another producer has written the record.</summary>
+    public static uint OriginOf(ConsumedRecord record) =>
+        record.Headers is [(OriginHeader, { Length: sizeof(int) } origin), ..] ? BinaryPrimitives.ReadUInt32BigEndian(origin) : 0;
+
+    public void CheckSize(RecordKey key, byte[]? value)
+    {
+        if (key.Bytes.Length + (value?.Length ?? 0) is var size && size > maxRequestBytes - MarginBytes)
+            throw new InvalidDataException($"The key and the value have {size} bytes, and max.request.size is {maxRequestBytes}.");
+    }
+
+    public void Add(RecordKey key, byte[]? value, long timestampMs)
+    {
+        CheckSize(key, value);
+        Add(new(step.Output, key.Bytes, Optional(value), Headers: _headers, TimestampMs: timestampMs));
+    }
+
+    public void AddLate(ConsumedRecord record, long eventTimeMs, long timeMs)
+    {
+        Late++;
+        var reason = $"Its event time is {RecordView.TimeOf(eventTimeMs):O}, and the step had reached {RecordView.TimeOf(timeMs):O}.";
+        AddLetter(step.Topology.LateTopic, record, [DeadLetterHeaders.Header(DeadLetterHeaders.ExceptionMessage, reason)]);
+    }
+
+    public void AddDeadLetter(ConsumedRecord record, Exception error)
+    {
+        (DeadLetters, FirstError) = (DeadLetters + 1, FirstError ?? error);
+        var reason = Array.ConvertAll(
+            DeadLetterHeaders.Reason(error),
+            header => header with { Value = header.Value![..Math.Min(header.Value.Length, MaxReasonLength)] });
+        AddLetter(step.Topology.DeadLetterTopic, record, reason);
+    }
+
+    public void Truncate(int count) => Records.RemoveRange(count, Records.Count - count);
+
+    public void Clear()
+    {
+        Records.Clear();
+        (SizeBytes, Late, DeadLetters, FirstError) = (0, 0, 0, null);
+    }
+
+    /// <summary>A letter gets the producer's time, because the broker may refuse the original timestamp, or delete the record at once for
+    /// its age. A letter that would be too large has only the headers that say where the record is.</summary>
+    private void AddLetter(string topic, ConsumedRecord record, RecordHeader[] reason)
+    {
+        RecordHeader[] source =
+        [
+            DeadLetterHeaders.Header(DeadLetterHeaders.Topic, record.Partition.Topic),
+            DeadLetterHeaders.Header(DeadLetterHeaders.Partition, record.Partition.Partition),
+            DeadLetterHeaders.Header(DeadLetterHeaders.Offset, record.Offset.Value),
+            DeadLetterHeaders.Header(DeadLetterHeaders.Group, step.Group),
+            DeadLetterHeaders.Header(TimestampHeader, record.TimestampMs),
+            .. reason,
+        ];
+        var own = record.Headers.Where(header => !header.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal));
+        var letter = new ProducerRecord(topic, Optional(record.Key), Optional(record.Value), Headers: [.. own, .. source]);
+        Add(letter.MaxBytes <= maxRequestBytes - MarginBytes ? letter : new(topic, null, null, Headers: source));
+        SizeBytes += MaxReasonLength;
+    }
+
+    private void Add(in ProducerRecord record)
+    {
+        Records.Add(record);
+        SizeBytes += RecordBytes + (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
+    }
+
+    /// <summary>C# would convert a null array to empty bytes.</summary>
+    public static ReadOnlyMemory<byte>? Optional(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes;
+
+    private static byte[] Int32(int value)
+    {
+        var bytes = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, value);
+        return bytes;
+    }
+}

@@ -1,0 +1,72 @@
+using ActorBroker.Client;
+using ActorBroker.Protocol;
+using ActorBroker.Streams.Tasks;
+using Akka.Actor;
+
+namespace ActorBroker.Streams;
+
+/// <summary>The steps of an application. Each step reads one topic or two, keeps state by key, and writes its results to a topic. All
+/// instances that start the same topology share its partitions.</summary>
+/// <remarks>A step commits its results, the changes of its state and its offsets in one transaction (KIP-447).</remarks>
+public sealed class Topology
+{
+    private readonly List<Step> _steps = [];
+
+    /// <param name="applicationId">The prefix of the application's groups, transactional ids and internal topics, as Kafka's
+    /// <c>application.id</c>.</param>
+    /// <exception cref="ArgumentException">The id can't be a part of a topic's name.</exception>
+    public Topology(string applicationId)
+    {
+        ApplicationId = CheckedTopic(applicationId);
+        (LateTopic, DeadLetterTopic) = (CheckedTopic($"{applicationId}-late"), CheckedTopic($"{applicationId}-dead-letters"));
+    }
+
+    public string ApplicationId { get; }
+
+    /// <summary>The topic for records whose window had closed. They have the <see cref="DeadLetterHeaders"/>.</summary>
+    public string LateTopic { get; }
+
+    /// <summary>The topic for records that a step can't read or process. They have the <see cref="DeadLetterHeaders"/>.</summary>
+    public string DeadLetterTopic { get; }
+
+    /// <summary>The steps, each after those whose results it reads.</summary>
+    internal IReadOnlyList<Step> Steps => _steps;
+
+    /// <summary>Declares a topic that steps read. It must exist when the topology starts.</summary>
+    /// <param name="serializer">The serializer of the values, or null for <see cref="Serializers.Default"/>.</param>
+    /// <param name="timestamp">Returns the event time of a value. With null, the record's timestamp is the event time.</param>
+    public TopicStream<T> Stream<T>(string topic, ISerializer<T>? serializer = null, Func<T, DateTimeOffset>? timestamp = null) =>
+        new(this, CheckedTopic(topic), serializer ?? Serializers.Default<T>()) { Timestamp = timestamp };
+
+    /// <summary>Creates the missing topics of the steps, and starts an instance with the client of the actor system. The instance stops
+    /// with the system.</summary>
+    /// <exception cref="TopologyException">An input does not exist, or the topics do not fit together.</exception>
+    /// <exception cref="IOException">No broker answers, or the state directory can't be created.</exception>
+    /// <exception cref="KafkaException">The broker refused a request, for example because the user lacks a right.</exception>
+    /// <exception cref="ClientConfigException">The client's settings exclude transactions.</exception>
+    public Task<RunningTopology> StartAsync(ActorSystem system, StreamsOptions options, CancellationToken cancellation = default) =>
+        RunningTopology.StartAsync(this, system, options, cancellation);
+
+    /// <summary>Adds a step that writes to a topic of the step's name, or to an internal topic if it repartitions.</summary>
+    internal Step Add(string name, StepInput[] inputs, Action<KeyChanges, long>? onTimer = null, bool repartitions = false)
+    {
+        var group = $"{ApplicationId}-{CheckedTopic(name)}";
+        var output = repartitions ? CheckedTopic($"{group}-repartition") : name;
+        if (_steps.Exists(step => step.Name == name))
+            throw new ArgumentException($"The topology has a step {name} already.", nameof(name));
+        if (_steps.SelectMany(step => step.Inputs).Concat(inputs).Any(input => input.Topic == output))
+            throw new ArgumentException($"The topology reads {output}, so results that go there could run in a circle.", nameof(name));
+        if (Array.Exists(inputs, input => input.Topic == LateTopic || input.Topic == DeadLetterTopic))
+            throw new ArgumentException("A step that fails would get its own letters. Read them in another topology.", nameof(inputs));
+        if (Array.Exists(inputs, input => input.Topology != this) || inputs.DistinctBy(input => input.Topic).Count() < inputs.Length)
+            throw new ArgumentException("A join needs two different topics of the same topology.", nameof(inputs));
+        _steps.Add(new(this, name, group, CheckedTopic($"{group}-changelog"), output, inputs, onTimer, repartitions));
+        return _steps[^1];
+    }
+
+    private static string CheckedTopic(string name) =>
+        TopicNames.Problem(name) is { } problem ? throw new ArgumentException($"'{name}': {problem}", nameof(name)) : name;
+}
+
+/// <summary>A topology can't run until a person changes the program or its topics. The message names the remedy.</summary>
+public sealed class TopologyException(string message, Exception? cause = null) : Exception(message, cause);
