@@ -4,7 +4,7 @@ using ActorBroker.Streams.Tasks;
 namespace ActorBroker.Streams;
 
 /// <summary>A topic as the input of steps. <see cref="Process"/> is the one operator with state, and <see cref="Aggregates"/>,
-/// <see cref="Windows"/> and <see cref="Joins"/> are built on it.</summary>
+/// <see cref="Windowing"/> and <see cref="Joins"/> are built on it.</summary>
 /// <remarks>The name of a step also names its state, so a step that is renamed starts again from the oldest record.</remarks>
 /// <typeparam name="T">The type of the values.</typeparam>
 public class TopicStream<T>

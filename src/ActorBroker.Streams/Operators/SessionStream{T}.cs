@@ -8,9 +8,9 @@ namespace ActorBroker.Streams;
 public sealed class SessionStream<T>
 {
     private readonly TopicStream<T> _stream;
-    private readonly SessionWindows _windows;
+    private readonly long _gapMs, _graceMs;
 
-    internal SessionStream(TopicStream<T> stream, SessionWindows windows) => (_stream, _windows) = (stream, windows);
+    internal SessionStream(TopicStream<T> stream, long gapMs, long graceMs) => (_stream, _gapMs, _graceMs) = (stream, gapMs, graceMs);
 
     /// <summary>Adds a step that counts the records of each key and session.</summary>
     /// <inheritdoc cref="TimeWindowedStream{T}.Count" path="/param"/>
@@ -33,8 +33,8 @@ public sealed class SessionStream<T>
         string output, Func<TState> initial, Func<TState, Record<T>, TState> add, Func<TState, TState, TState> merge, bool finalOnly,
         ISerializer<Windowed<TState>>? serializer, ISerializer<TState> aggregates)
     {
-        var (gap, states) = (_windows.GapMs, new NumberedSerializer<TState>(aggregates));
-        var openMs = gap + _windows.GraceMs + 1;
+        var (gap, states) = (_gapMs, new NumberedSerializer<TState>(aggregates));
+        var openMs = gap + _graceMs + 1;
         return _stream.Add<(long End, TState Value), Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
             output,
             (key, record) =>

@@ -7,9 +7,10 @@ namespace ActorBroker.Streams;
 public sealed class TimeWindowedStream<T>
 {
     private readonly TopicStream<T> _stream;
-    private readonly TimeWindows _windows;
+    private readonly (long SizeMs, long AdvanceMs, long GraceMs) _windows;
 
-    internal TimeWindowedStream(TopicStream<T> stream, TimeWindows windows) => (_stream, _windows) = (stream, windows);
+    internal TimeWindowedStream(TopicStream<T> stream, long sizeMs, long advanceMs, long graceMs) =>
+        (_stream, _windows) = (stream, (sizeMs, advanceMs, graceMs));
 
     /// <summary>Adds a step that counts the records of each key and window.</summary>
     /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
@@ -36,7 +37,7 @@ public sealed class TimeWindowedStream<T>
         string output, Func<TState> initial, Func<TState, Record<T>, TState> add, bool finalOnly,
         ISerializer<Windowed<TState>>? serializer, ISerializer<TState> states)
     {
-        var (size, advance, grace) = (_windows.SizeMs, _windows.AdvanceMs, _windows.GraceMs);
+        var (size, advance, grace) = _windows;
         return _stream.Add<TState, Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
             output,
             (key, record) =>

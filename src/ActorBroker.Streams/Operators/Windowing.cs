@@ -2,58 +2,31 @@ namespace ActorBroker.Streams;
 
 /// <summary>Groups the records of each key by their event time. A window closes when event time has passed its end by the grace period,
 /// and records that arrive later go to <see cref="Topology.LateTopic"/>. Times count in whole milliseconds.</summary>
-public static class Windows
+public static class Windowing
 {
     /// <summary>A record changes this many hopping windows at most.</summary>
     private const int MaxOverlap = 1000;
 
     /// <summary>Windows of one size without gaps, which are aligned to the Unix epoch.</summary>
     /// <param name="grace">How long a window accepts records after its end, in event time.</param>
-    public static TimeWindows Tumbling(TimeSpan size, TimeSpan grace) => Hopping(size, size, grace);
+    public static TimeWindowedStream<T> Tumbling<T>(this TopicStream<T> stream, TimeSpan size, TimeSpan grace) =>
+        stream.Hopping(size, size, grace);
 
     /// <summary>Overlapping windows of one size, which are aligned to the Unix epoch.</summary>
     /// <param name="advance">The time between the starts of two windows, from a thousandth of the size to the size.</param>
     /// <inheritdoc cref="Tumbling"/>
-    public static TimeWindows Hopping(TimeSpan size, TimeSpan advance, TimeSpan grace)
+    public static TimeWindowedStream<T> Hopping<T>(this TopicStream<T> stream, TimeSpan size, TimeSpan advance, TimeSpan grace)
     {
         var (sizeMs, advanceMs) = (Spans.Checked(size, minMs: 1).Ms(), Spans.Checked(advance, minMs: 1).Ms());
         return advanceMs <= sizeMs && sizeMs <= advanceMs * MaxOverlap
-            ? new(sizeMs, advanceMs, Spans.Checked(grace, minMs: 0).Ms())
+            ? new(stream, sizeMs, advanceMs, Spans.Checked(grace, minMs: 0).Ms())
             : throw new ArgumentOutOfRangeException(nameof(advance), advance, "Windows advance by a thousandth to all of their size.");
     }
 
     /// <summary>Sessions, each of which has the records that follow each other within a gap.</summary>
     /// <param name="grace">How long a session accepts records after its gap, in event time.</param>
-    public static SessionWindows Sessions(TimeSpan gap, TimeSpan grace) =>
-        new(Spans.Checked(gap, minMs: 1).Ms(), Spans.Checked(grace, minMs: 0).Ms());
-
-    /// <summary>Selects the windows for a count or an aggregate.</summary>
-    public static TimeWindowedStream<T> Windowed<T>(this TopicStream<T> stream, TimeWindows windows) => new(stream, windows);
-
-    /// <inheritdoc cref="Windowed{T}(TopicStream{T}, TimeWindows)"/>
-    public static SessionStream<T> Windowed<T>(this TopicStream<T> stream, SessionWindows windows) => new(stream, windows);
-}
-
-/// <summary>Tumbling or hopping windows, which <see cref="Windows"/> creates.</summary>
-public sealed class TimeWindows
-{
-    internal TimeWindows(long sizeMs, long advanceMs, long graceMs) => (SizeMs, AdvanceMs, GraceMs) = (sizeMs, advanceMs, graceMs);
-
-    internal long SizeMs { get; }
-
-    internal long AdvanceMs { get; }
-
-    internal long GraceMs { get; }
-}
-
-/// <summary>Session windows, which <see cref="Windows"/> creates.</summary>
-public sealed class SessionWindows
-{
-    internal SessionWindows(long gapMs, long graceMs) => (GapMs, GraceMs) = (gapMs, graceMs);
-
-    internal long GapMs { get; }
-
-    internal long GraceMs { get; }
+    public static SessionStream<T> Sessions<T>(this TopicStream<T> stream, TimeSpan gap, TimeSpan grace) =>
+        new(stream, Spans.Checked(gap, minMs: 1).Ms(), Spans.Checked(grace, minMs: 0).Ms());
 }
 
 /// <summary>The aggregate of a key in a window.</summary>
