@@ -8,6 +8,7 @@
     - href: serialization.md
     - href: workers.md
     - href: streams.md
+    - href: stateful-streams.md
     - href: transactions.md
     - href: persistence.md
     - href: store-and-forward.md

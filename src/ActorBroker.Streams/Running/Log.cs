@@ -5,48 +5,48 @@ namespace ActorBroker.Streams.Running;
 
 internal static partial class Log
 {
-    [LoggerMessage(15001, LogLevel.Information, "Restored {Changelog} from offset {From}: {Records} records in {ElapsedMs} ms")]
+    [LoggerMessage(18001, LogLevel.Information, "Restored {Changelog} from offset {From}: {Records} records in {ElapsedMs} ms")]
     public static partial void Restored(ILogger logger, TopicPartition changelog, long from, long records, long elapsedMs);
 
-    [LoggerMessage(15002, LogLevel.Warning, "The local store of {Changelog} is read again from the start, because {Why}")]
+    [LoggerMessage(18002, LogLevel.Warning, "The local store of {Changelog} is read again from the start, because {Why}")]
     public static partial void StoreCleared(ILogger logger, TopicPartition changelog, string why);
 
-    [LoggerMessage(15003, LogLevel.Warning, "The step {Group} continues after its last commit in {Backoff}: {Why}")]
+    [LoggerMessage(18003, LogLevel.Warning, "The step {Group} continues after its last commit in {Backoff}: {Why}")]
     public static partial void Restarts(ILogger logger, Exception error, string group, TimeSpan backoff, string why);
 
-    [LoggerMessage(15004, LogLevel.Error, "The application {Application} has stopped on this instance: {Why}")]
+    [LoggerMessage(18004, LogLevel.Error, "The application {Application} has stopped on this instance: {Why}")]
     public static partial void Stopped(ILogger logger, Exception error, string application, string why);
 
-    [LoggerMessage(15005, LogLevel.Warning, "The step {Group} has written {Count} dead letters to {Topic}")]
+    [LoggerMessage(18005, LogLevel.Warning, "The step {Group} has written {Count} dead letters to {Topic}")]
     public static partial void DeadLetters(ILogger logger, Exception? first, string group, long count, string topic);
 
     [LoggerMessage(
-        15006, LogLevel.Warning, "The step {Group} has written {Count} late records to {Topic}. A longer grace period counts them")]
+        18006, LogLevel.Warning, "The step {Group} has written {Count} late records to {Topic}. A longer grace period counts them")]
     public static partial void Late(ILogger logger, string group, long count, string topic);
 
     [LoggerMessage(
-        15007, LogLevel.Warning,
+        18007, LogLevel.Warning,
         "Partition {Partition} of the step {Group} gets no records, so its windows and timers wait at the event time {Time:O}. "
         + "With AdvancesWhenIdle they follow the clock")]
     public static partial void TimeStands(ILogger logger, int partition, string group, DateTimeOffset time);
 
-    [LoggerMessage(15008, LogLevel.Warning, "Partition {Partition} of the step {Group} has waited for {Waited} for {What}")]
+    [LoggerMessage(18008, LogLevel.Warning, "Partition {Partition} of the step {Group} has waited for {Waited} for {What}")]
     public static partial void Waits(ILogger logger, int partition, string group, TimeSpan waited, string what);
 
     [LoggerMessage(
-        15009, LogLevel.Warning,
+        18009, LogLevel.Warning,
         "{Input} has keys that murmur2 assigns to other partitions, so queries and joins of the step {Group} can miss them. "
         + "Repartition the topic first, or give librdkafka's producers partitioner=murmur2_random")]
     public static partial void Misplaced(ILogger logger, TopicPartition input, string group);
 
     [LoggerMessage(
-        15010, LogLevel.Warning,
+        18010, LogLevel.Warning,
         "The group {Group} has offsets, but {Changelog} is empty. The state will lack the records before these offsets")]
     public static partial void NoState(ILogger logger, string group, TopicPartition changelog);
 
-    [LoggerMessage(15011, LogLevel.Warning, "The table {Topic} is not up to date, and tries again: {Why}")]
+    [LoggerMessage(18011, LogLevel.Warning, "The table {Topic} is not up to date, and tries again: {Why}")]
     public static partial void TableFailed(ILogger logger, string topic, string why);
 
-    [LoggerMessage(15012, LogLevel.Warning, "A table can't use the record of {Partition} at offset {Offset}: {Why}")]
+    [LoggerMessage(18012, LogLevel.Warning, "A table can't use the record of {Partition} at offset {Offset}: {Why}")]
     public static partial void Unreadable(ILogger logger, TopicPartition partition, long offset, string why);
 }

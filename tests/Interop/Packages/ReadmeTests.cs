@@ -58,7 +58,7 @@ public sealed partial class ReadmeTests : IDisposable
         await BuildAsync("remote", ["ActorBroker.Messages"], remote, versions, others: ["Akka.Remote"]);
         var names = texts.Select(p => p.Name).ToArray();
         await BuildAsync(
-            "programs", ["ActorBroker", "ActorBroker.Client", "ActorBroker.Hosting", "ActorBroker.TestKit"],
+            "programs", ["ActorBroker", "ActorBroker.Client", "ActorBroker.Hosting", "ActorBroker.Streams", "ActorBroker.TestKit"],
             [.. names.Except(clients).Except(remote)], versions);
         using var broker = _feed.Start("dotnet", "bin/Broker.dll");
         Assert.Equal("ready", await broker.StandardOutput.ReadLineAsync());

@@ -1,0 +1,129 @@
+using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Streams;
+using ActorBroker.TestKit;
+
+namespace ActorBroker.Tests.Unit.Streams;
+
+/// <summary>Topologies as their users test them, and what the steps do with bad input.</summary>
+public sealed class TestTopologyTests
+{
+    private static readonly DateTimeOffset Noon = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
+    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+
+    private readonly Topology _topology = new("shop");
+
+    [Fact]
+    public void Steps_read_the_results_of_earlier_steps()
+    {
+        var lines = _topology.Stream<string>("lines");
+        var counts = lines.Repartition("words", line => line.Value!.Split(' ').Select(word => ((RecordKey)word, word))).Count("counts");
+        var test = new TestTopology(_topology);
+        test.Send(lines, null, "to be or not to be");
+        Assert.Equal(["to 1", "be 1", "or 1", "not 1", "to 2", "be 2"], test.Read(counts).Select(count => $"{count.Key} {count.Value}"));
+        Assert.Empty(test.Read(counts));
+        Assert.Equal((2, 0), (test.Ask(counts, "be"), test.Ask(counts, "question")));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_window_of_a_silent_partition_closes_only_if_time_advances_when_idle(bool advances)
+    {
+        var views = _topology.Stream<string>("views");
+        var counts = views.Tumbling(Minute, grace: Minute).Count("counts", finalOnly: true);
+        var test = new TestTopology(_topology, Noon, options => options with { AdvancesWhenIdle = advances });
+        test.Send(views, "ada", "/");
+        test.Advance(1.9 * Minute);
+        Assert.Equal([new(Noon, Noon + Minute, 1)], test.Ask(counts, "ada"));
+        test.Advance(0.1 * Minute);
+        Assert.Equal(advances ? 1 : 0, test.Read(counts).Count);
+        test.Send(views, "bob", "/");
+        Assert.Equal(advances ? 0 : 1, test.Read(counts).Count);
+    }
+
+    [Fact]
+    public void A_session_result_covers_the_sessions_that_it_has_merged()
+    {
+        var views = _topology.Stream<string>("views");
+        var sessions = views.Sessions(Minute, grace: 5 * Minute).Count("sessions");
+        var test = new TestTopology(_topology, Noon + (5 * Minute));
+        foreach (var minutes in (int[])[0, 2, 1]) test.Send(views, "ada", "/", Noon + (minutes * Minute));
+        Assert.Equal(new(Noon, Noon + (2 * Minute), 3), test.Read(sessions)[^1].Value);
+        Assert.Single(test.Ask(sessions, "ada"));
+    }
+
+    [Fact]
+    public void A_record_from_the_future_closes_no_present_window_and_one_from_the_past_is_late()
+    {
+        var views = _topology.Stream<DateTimeOffset>("views", timestamp: at => at);
+        var counts = views.Tumbling(Minute, TimeSpan.Zero).Count("counts");
+        var test = new TestTopology(_topology, Noon);
+        DateTimeOffset[] times = [Noon + (20 * Minute), DateTimeOffset.MaxValue, DateTimeOffset.MinValue, Noon.AddYears(-1), Noon];
+        foreach (var at in times)
+            test.Send(views, "ada", at);
+        Assert.Equal([Noon, Noon + (20 * Minute)], test.Ask(counts, "ada").Select(window => window.Start));
+        Assert.Equal(["1", "2"], test.DeadLetters.Select(letter => Header(letter, DeadLetterHeaders.Offset)));
+        Assert.Equal("3", Header(Assert.Single(test.LateRecords), DeadLetterHeaders.Offset));
+    }
+
+    [Fact]
+    public void Records_that_a_step_cannot_use_are_dead_letters_with_their_reasons()
+    {
+        var amounts = _topology.Stream<int>("amounts");
+        var texts = amounts.Aggregate("texts", () => "", (all, length) => all + new string('x', length));
+        var test = new TestTopology(_topology);
+        test.Send(amounts, "ada", 1);
+        test.Send(amounts, null, 1);
+        test.SendBytes("amounts", "ada", [.. "one"u8]);
+        test.SendBytes("amounts", "ada", null);
+        test.Send(amounts, "ada", -1);
+        test.Send(amounts, "ada", 2 << 20);
+        test.SendBytes("amounts", "ada", new byte[2 << 20]);
+        test.Send(amounts, "ada", 1);
+        Assert.Equal(["x", "xx"], test.Read(texts).Select(text => text.Value));
+        Assert.All(
+            test.DeadLetters.Zip(["no key", "invalid", "tombstone", "negative", "max.request.size", "invalid"]),
+            each => Assert.Contains(each.Second, Header(each.First, DeadLetterHeaders.ExceptionMessage), StringComparison.Ordinal));
+        Assert.Equal([1, 3, null, 2, 7, null], test.DeadLetters.Select(letter => letter.Value?.Length));
+    }
+
+    [Fact]
+    public void A_timer_that_fails_or_would_never_end_is_a_dead_letter_and_keeps_its_state()
+    {
+        var views = _topology.Stream<string>("views");
+        var state = views.Process<string, string>(
+            "alarms", (key, view) => key.Set(view.Value!, timer: view.Timestamp), (key, _) => key.Set("again", timer: key.Time));
+        var test = new TestTopology(_topology, Noon);
+        test.Send(views, "ada", "/");
+        Assert.Contains("later", Header(Assert.Single(test.DeadLetters), DeadLetterHeaders.ExceptionMessage), StringComparison.Ordinal);
+        Assert.Equal("/", test.Ask(state, "ada"));
+    }
+
+    [Fact]
+    public void With_StopsOnError_the_error_names_the_record()
+    {
+        _topology.Stream<int>("amounts").Count("counts");
+        var test = new TestTopology(_topology, configure: options => options with { StopsOnError = true });
+        var error = Assert.Throws<TopologyException>(() => test.SendBytes("amounts", "ada", [.. "one"u8]));
+        Assert.Contains("offset 0 of amounts-0", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_topology_that_cannot_work_is_refused_while_it_is_built()
+    {
+        var views = _topology.Stream<string>("views");
+        var counts = views.Count("counts");
+        Assert.Throws<ArgumentException>(() => views.Count("counts"));
+        Assert.Throws<ArgumentException>(() => counts.Count("views"));
+        Assert.Throws<ArgumentException>(() => views.Count("no spaces"));
+        Assert.Throws<ArgumentException>(() => views.JoinTable("pairs", views, (a, b) => a + b));
+        Assert.Throws<ArgumentException>(() => _topology.Stream<string>(_topology.DeadLetterTopic).Count("letters"));
+        Assert.Throws<ArgumentOutOfRangeException>(() => views.Tumbling(TimeSpan.Zero, Minute));
+        Assert.Throws<ArgumentOutOfRangeException>(() => views.Hopping(Minute, 2 * Minute, Minute));
+        Assert.Throws<ArgumentOutOfRangeException>(() => views.Sessions(Minute, TimeSpan.MaxValue));
+    }
+
+    private static string Header(Record<byte[]> letter, string name) =>
+        Encoding.UTF8.GetString(letter.Headers.Single(header => header.Key == name).Value!);
+}
