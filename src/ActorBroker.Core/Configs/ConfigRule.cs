@@ -23,6 +23,9 @@ internal abstract record ConfigRule
     /// <summary>A list with at least one of these values.</summary>
     public static ConfigRule ListOf(params string[] values) => new Choice(values, true);
 
+    /// <summary>A list, possibly empty, whose elements all pass a check.</summary>
+    public static ConfigRule Each(Predicate<string> isValid, string description) => new CheckedElements(isValid, description);
+
     /// <summary>Replicas in the format of <see cref="ThrottledReplicas"/>.</summary>
     public static readonly ConfigRule ReplicaList = new ReplicaPairs();
 
@@ -38,6 +41,13 @@ internal abstract record ConfigRule
         public override string Describe => "";
 
         public override bool Allows(string value) => true;
+    }
+
+    private sealed record CheckedElements(Predicate<string> IsValid, string Description) : ConfigRule
+    {
+        public override string Describe => Description;
+
+        public override bool Allows(string value) => Array.TrueForAll(Elements(value), IsValid);
     }
 
     private sealed record ReplicaPairs : ConfigRule

@@ -2,6 +2,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Core.Scheduling;
+using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
@@ -135,6 +136,9 @@ internal static class TopicConfigs
         new Synonym("log.roll.jitter.hours", Hour));
     public static readonly TopicKey<long> SegmentMs =
         new(Long("segment.ms", AtLeast(1)), "Age at which a segment is closed.", "log.roll.ms", new Synonym("log.roll.hours", Hour));
+    public static readonly OwnTopicKey<string[]> Sinks = new(Items(Sink.ConfigKey),
+        "The sinks that send the topic's records to HTTP servers or into files, as NAME?OPTION=VALUE&OPTION=VALUE. "
+        + "The command actorbroker sinks changes them.");
     public static readonly TopicKey<bool> UncleanLeaderElectionEnable = new(Flag("unclean.leader.election.enable"),
         "A replica that is not in sync can become leader, which can lose records.", "unclean.leader.election.enable");
 

@@ -54,8 +54,11 @@ internal static class ConfigRules
     }
 
     /// <summary>Checks the configs of a topic that depend on each other, or on other topics.</summary>
-    internal static Verdict CheckTopic(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
-        ExchangeRules.Check(image, topic, changes) is { IsOk: false } refusal ? refusal : KeyIndexRules.Check(image, topic, changes);
+    internal static Verdict CheckTopic(
+        MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes, BrokerSettings settings) =>
+        ExchangeRules.Check(image, topic, changes) is { IsOk: false } ofExchange ? ofExchange
+        : SinkRules.Check(image, topic, changes, settings) is { IsOk: false } ofSinks ? ofSinks
+        : KeyIndexRules.Check(image, topic, changes);
 
     private static Verdict ChangeOne(
         MetadataImage image, ConfigChange change, ControllerPolicy policy, out ImmutableSortedDictionary<string, string?> changes)
@@ -91,7 +94,7 @@ internal static class ConfigRules
         {
             ConfigResourceType.Group => GroupConfigRules.Check(image, change.Resource, changes, policy.Settings),
             ConfigResourceType.ClientQuota => GroupConfigRules.CheckCount(image, change.Resource),
-            ConfigResourceType.Topic => CheckTopic(image, change.Resource.Name, changes),
+            ConfigResourceType.Topic => CheckTopic(image, change.Resource.Name, changes, policy.Settings),
             _ => Verdict.Ok,
         };
     }

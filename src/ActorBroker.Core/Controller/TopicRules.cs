@@ -110,7 +110,7 @@ internal static class TopicRules
                 $"The topic name '{topic.Name}' collides with '{other}': '.' and '_' count as the same.");
 
         var verdict = ConfigRules.ForNewTopic(topic.Configs, out var configs);
-        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(image, topic.Name, configs);
+        if (verdict.IsOk) verdict = ConfigRules.CheckTopic(image, topic.Name, configs, policy.Settings);
         if (!verdict.IsOk) return verdict;
         verdict = Assign(image, topic, policy, out var assignment); // The placement comes last, because it costs the most.
         if (!verdict.IsOk) return verdict;

@@ -15,7 +15,7 @@ internal enum MetadataVersion : short
     V2 = 2,
 
     /// <summary>This level adds topics with a key index. An older leader would ignore conditions, and an older replica would compact events
-    /// away.</summary>
+    /// away. It also adds sinks, which an older leader would not run.</summary>
     V3 = 3,
 }
 

@@ -5,7 +5,7 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Shares;
 
-/// <summary>Makes the records for the dead-letter topic of a share group (KIP-1191).</summary>
+/// <summary>Makes the records for the dead-letter topic of a share group (KIP-1191) or a sink.</summary>
 /// <param name="source">The partition from which the group reads.</param>
 /// <param name="topic">The dead-letter topic.</param>
 /// <param name="copies">True if the letter has the key, value and headers of the record, not only the reason.</param>
@@ -21,7 +21,15 @@ internal sealed class DeadLetter(string group, TopicPartition source, string top
 
     /// <param name="nowMs">The letter's timestamp, so that the topic's retention starts now.</param>
     /// <returns>Null if the record has been in the dead-letter topic before, because it would otherwise circulate forever.</returns>
-    public RecordCopy? Of(in RecordView record, DeadLetters letters, long nowMs)
+    public RecordCopy? Of(in RecordView record, DeadLetters letters, long nowMs) => Of(record, letters.Deliveries, letters.Cause switch
+    {
+        DeadLetterCause.Rejected => "A consumer rejected the record.",
+        DeadLetterCause.Expired => "The record has expired.",
+        _ => "The record was delivered too often.",
+    }, nowMs);
+
+    /// <inheritdoc cref="Of(in RecordView, DeadLetters, long)"/>
+    public RecordCopy? Of(in RecordView record, int deliveries, string message, long nowMs)
     {
         List<RecordHeader> headers = [];
         string[] path = [];
@@ -36,13 +44,8 @@ internal sealed class DeadLetter(string group, TopicPartition source, string top
         Add(DeadLetterNames.Partition, source.Partition);
         Add(DeadLetterNames.Offset, record.Offset.Value);
         Add(DeadLetterNames.Group, group);
-        Add(DeadLetterNames.DeliveryCount, letters.Deliveries);
-        Add(DeadLetterNames.Message, letters.Cause switch
-        {
-            DeadLetterCause.Rejected => "A consumer rejected the record.",
-            DeadLetterCause.Expired => "The record has expired.",
-            _ => "The record was delivered too often.",
-        });
+        Add(DeadLetterNames.DeliveryCount, deliveries);
+        Add(DeadLetterNames.Message, message);
         Add(PathHeader, string.Join(',', path.Append(topic)));
         var key = copies && record.HasKey ? OptionalBytes.FromSpan(record.Key)
             : needsKey ? OptionalBytes.FromSpan(KeyOf(source.Topic, $"{source.Partition}", $"{record.Offset}"))

@@ -94,6 +94,10 @@ internal static class Cli
             ExchangesCommands.Create(io), ExchangesCommands.List(io), ExchangesCommands.Bind(io), ExchangesCommands.Unbind(io),
             ExchangesCommands.Delete(io),
         },
+        new("sinks", "Create, list, describe and delete sinks, which send records to HTTP servers or into files")
+        {
+            SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Delete(io),
+        },
         new("configs",
             "Describe and alter the configs of topics, brokers and groups") { ConfigsDescribe.Create(io), ConfigsAlter.Create(io) },
         new("acls", "List, add and remove ACLs, the rights of users")

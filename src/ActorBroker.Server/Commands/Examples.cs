@@ -51,6 +51,14 @@ internal static class Examples
             ["exchanges bind orders invoices --key '*.paid'", "exchanges bind files reports --header format=pdf --header type=report"],
         ["exchanges unbind"] = ["exchanges unbind orders invoices --key '*.paid'"],
         ["exchanges delete"] = ["exchanges delete orders"],
+        ["sinks create"] =
+        [
+            "sinks create archive --topic orders --format parquet",
+            "sinks create billing --topic orders --url https://billing.example.com/orders --dead-letters orders-dlq",
+        ],
+        ["sinks list"] = ["sinks list"],
+        ["sinks describe"] = ["sinks describe billing"],
+        ["sinks delete"] = ["sinks delete billing", "sinks delete archive --keep-offsets"],
         ["configs describe"] = ["configs describe topic orders", "configs describe broker 1 --all", "configs describe groups --json"],
         ["configs alter"] =
         [

@@ -10,8 +10,8 @@ using static ActorBroker.Exchanges.PositionMessages;
 
 namespace ActorBroker.Exchanges;
 
-/// <summary><c>/user/broker/coordinator-calls</c>: passes the <see cref="PositionMessages"/> of exchanges on any broker to this broker's
-/// coordinators, as the Kafka handlers do for a transactional producer.</summary>
+/// <summary><c>/user/broker/coordinator-calls</c>: passes the <see cref="PositionMessages"/> of exchanges and sinks on any broker to this
+/// broker's coordinators, as the Kafka handlers do for a transactional producer.</summary>
 internal sealed class CoordinatorCalls : ReceiveActor
 {
     /// <summary>Each transaction has its own producer epoch (KIP-890), so a late batch can't enter the next transaction.</summary>
@@ -29,12 +29,17 @@ internal sealed class CoordinatorCalls : ReceiveActor
             request => CallAsync(request).PipeTo(Sender, Self, failure: static _ => AnswerOf(ErrorCode.CoordinatorNotAvailable)));
     }
 
-    private Task<Answer> CallAsync(IRequest request) => request switch
+    private async Task<IPositionMessage> CallAsync(IRequest request) => request switch
     {
-        InitProducer init => InitAsync(init.TransactionalId),
-        ReadPosition read => ReadAsync(read),
-        AddPosition add => AddAsync(add),
-        EndTransaction end => EndAsync(end),
+        InitProducer init => await InitAsync(init.TransactionalId).ConfigureAwait(false),
+        ReadPosition read => await ReadAsync(
+            read.Group, read.Partition, static (offset, _) => new Answer(ErrorCode.None, ProducerIdentity.None, offset))
+            .ConfigureAwait(false),
+        ReadNotedPosition read => await ReadAsync(read.Group, read.Partition, static (offset, note) => new NotedPosition(offset, note))
+            .ConfigureAwait(false),
+        AddPosition add => await AddAsync(add, note: null).ConfigureAwait(false),
+        AddNotedPosition add => await AddAsync(add.Position, add.Note).ConfigureAwait(false),
+        EndTransaction end => await EndAsync(end).ConfigureAwait(false),
         _ => throw new InvalidOperationException($"{request.GetType().Name} is no request of an exchange."),
     };
 
@@ -48,25 +53,24 @@ internal sealed class CoordinatorCalls : ReceiveActor
         return new(reply.Error, reply.Producer, Offset.None);
     }
 
-    private async Task<Answer> ReadAsync(ReadPosition read)
+    private async Task<IPositionMessage> ReadAsync(string id, TopicPartition partition, Func<Offset, string, IPositionMessage> answerOf)
     {
         await _to.InternalTopics.EnsureAsync(TopicImage.ConsumerOffsets).ConfigureAwait(false);
         var (error, answer) = await _to.Groups.ReadAsync(
-            read.Group,
-            group => group?.IsStable(read.Partition) is false
-                ? AnswerOf(ErrorCode.UnstableOffsetCommit)
-                : new Answer(
-                    ErrorCode.None, ProducerIdentity.None, group?.Committed.GetValueOrDefault(read.Partition)?.Offset ?? Offset.None),
+            id,
+            group => group?.IsStable(partition) is false ? AnswerOf(ErrorCode.UnstableOffsetCommit)
+                : group?.Committed.GetValueOrDefault(partition) is { } committed ? answerOf(committed.Offset, committed.Metadata)
+                : answerOf(Offset.None, ""),
             default).ConfigureAwait(false);
         return answer ?? AnswerOf(error);
     }
 
-    private async Task<Answer> AddAsync(AddPosition add)
+    private async Task<Answer> AddAsync(AddPosition add, string? note)
     {
         var reply = await _to.Groups.CallAsync(
             add.Group,
             ticket => new GroupInput.CommitOffsets(
-                ticket, "", null, Generation: -1, Retention: null, [new(add.Partition, add.Position, Epoch.None, null)])
+                ticket, "", null, Generation: -1, Retention: null, [new(add.Partition, add.Position, Epoch.None, note)])
             {
                 Transaction = new(add.TransactionalId, add.Producer, AddsPartition: true),
             },

@@ -5,7 +5,6 @@ using ActorBroker.Core.Transactions;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
-using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Reading;
 using ActorBroker.Replicas;
 using Akka.Actor;
@@ -40,6 +39,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     private readonly ExchangesEnvironment _environment;
     private readonly string _group;
     private readonly string _transactionalId;
+    private readonly PositionRoute _route;
     private readonly LogReader _reader;
     private readonly RecordWriter _writer;
     private readonly RecordRoutes _routes;
@@ -83,6 +83,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         (_source, _environment, _turn) = (partition.Log.Partition, environment, (uint)partition.Log.Partition.Partition);
         _group = GroupOf(_source.Topic);
         _transactionalId = $"{_group}-{_source.Partition}";
+        _route = new(environment.Self, environment.Replicas, environment.CallsAt, _group, _transactionalId);
         _reader = new(partition, Self, environment.Log) { MaxBytes = ReadBytes, OnlyCommitted = true };
         _writer = new(environment.Appender, Self, environment.Time, Patience, (topic, record, why) => Refused(topic, record.Offset, why));
         (_routes, _rules) = (new(_source.Topic), new(environment.Self, environment.Replicas.Metadata, environment.Settings));
@@ -116,7 +117,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         _reader.Dispose();
         _actors.Dispose();
         // If the exchange is gone, no other forwarder ends the transaction, and consumers of the bound topics would wait for its timeout.
-        if (_isInTransaction) SendTo(new EndTransaction(_transactionalId, _producer, Commits: false), ActorRefs.NoSender);
+        if (_isInTransaction) _route.Send(new EndTransaction(_transactionalId, _producer, Commits: false), ActorRefs.NoSender);
     }
 
     private void Ticked(Tick tick)
@@ -125,7 +126,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         {
             case Tick.Deadline: GiveUp(_problem); break;
             case Tick.Idle: AddPosition(); break;
-            case Tick.Watch when _call is var (request, broker) && CoordinatorOf(request) != broker:
+            case Tick.Watch when _call is var (request, broker) && _route.CoordinatorOf(request) != broker:
                 // The previous coordinator may never answer, and its late answer must not count for another request.
                 GiveUp("its coordinator has moved");
                 break;
@@ -145,28 +146,10 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     private void Send(IRequest request)
     {
         // Without the lease another broker may lead already, and InitProducer would fence its forwarder.
-        var broker = _environment.Replicas.Lease.IsHeld ? SendTo(request, Self) : BrokerId.None;
+        var broker = _environment.Replicas.Lease.IsHeld ? _route.Send(request, Self) : BrokerId.None;
         _call = (request, broker);
         if (broker.IsNone) RetryLater("its coordinator is not reachable");
         else if (broker != _environment.Self) Timers.StartPeriodicTimer(Tick.Watch, Tick.Watch, RetryDelay);
-    }
-
-    /// <returns>The broker that gets the request, or none if the coordinator is not reachable.</returns>
-    private BrokerId SendTo(IRequest request, IActorRef? sender)
-    {
-        var broker = CoordinatorOf(request);
-        if (broker.IsNone || _environment.CallsAt(broker) is not { } calls) return BrokerId.None;
-        calls.Tell(request, sender);
-        return broker;
-    }
-
-    /// <summary>If the coordinators' topic is missing, this broker gets the request and creates the topic.</summary>
-    private BrokerId CoordinatorOf(IRequest request)
-    {
-        var (topic, key) = request is InitProducer or EndTransaction
-            ? (TopicImage.TransactionState, _transactionalId)
-            : (TopicImage.ConsumerOffsets, _group);
-        return Image.Topic(topic)?.Partitions is { } all ? all[JavaStringHash.PartitionOf(key, all.Length)].Leader : _environment.Self;
     }
 
     private void Answered(Answer answer)
@@ -176,8 +159,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         if (answer.Error is not ErrorCode.None)
         {
             var problem = $"its coordinator answers {request.GetType().Name} with {answer.Error}";
-            if (answer.Error is ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator
-                or ErrorCode.ConcurrentTransactions or ErrorCode.UnstableOffsetCommit) RetryLater(problem);
+            if (PositionRoute.IsTemporary(answer.Error)) RetryLater(problem);
             else GiveUp(problem);
             return;
         }

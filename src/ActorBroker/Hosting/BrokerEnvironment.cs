@@ -22,6 +22,10 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
     /// broker's clock.</summary>
     public TimeProvider ClientTime { get; init; } = Time;
 
+    /// <summary>The disk of sinks. It is the machine's disk even if the logs are in memory, because other programs read these
+    /// files.</summary>
+    public ILogFileSystem SinkFiles { get; init; } = PhysicalFileSystem.Instance;
+
     /// <summary>Connects to leaders on other brokers.</summary>
     public Func<FetchOptions, TimeProvider, IFetchSources> FetchSources { get; init; } =
         static (options, time) => new SocketFetchSources(options, time);

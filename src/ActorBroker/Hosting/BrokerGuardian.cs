@@ -19,6 +19,7 @@ using ActorBroker.Replicas.Regions;
 using ActorBroker.Retention;
 using ActorBroker.Scheduling;
 using ActorBroker.Shares;
+using ActorBroker.Sinks;
 using ActorBroker.Threads;
 using ActorBroker.Transactions;
 using Akka;
@@ -92,6 +93,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         Subscribe(Start(ScheduledOf(parts), "scheduled"));
         Start(CoordinatorCalls.Props(gateways), CallsName);
         Subscribe(Start(ExchangesOf(parts), "exchanges"));
+        Subscribe(Start(SinksOf(parts), "sinks"));
         if (parts.Options.Cluster.IsClustered) Subscribe(Start(VotersFileOf(parts), "voters"));
         Start(MetadataFollower.Props(FollowerPartsOf(parts, controller)), FollowerName);
         var sizes = BalancePolicy.From(parts.Options.Settings) is { } balance
@@ -244,6 +246,11 @@ internal sealed class BrokerGuardian : ReceiveActor
         parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, BrokersOf(parts, CallsName), parts.Exchanges,
         parts.Environment.Time, parts.LogOf<ExchangeForwarder>()));
 
+    private static Props SinksOf(BrokerParts parts) => SinkRunner.Props(new SinksEnvironment(
+        parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, BrokersOf(parts, CallsName), parts.Sinks,
+        parts.Environment.SinkFiles, parts.Environment.NewId, parts.Environment.Time, parts.Environment.ClientTime,
+        parts.LogOf<SinkRunner>()));
+
     private static Props GroupsOf(BrokerParts parts) => GroupCoordinators.Props(
         parts.Options.Id,
         GroupsEnvironment.From(
@@ -284,6 +291,8 @@ internal sealed record BrokerParts(
     public LocalShares Shares { get; } = new(Replicas.Lease);
 
     public ExchangeCounts Exchanges { get; } = new();
+
+    public SinkMetrics Sinks { get; } = new();
 
     /// <summary>Ends transactions in the partitions of this broker.</summary>
     public TransactionMarkers Markers => new(Replicas, Appender, Coordinators, Environment.Time, Environment.Pool);

@@ -95,8 +95,9 @@ internal abstract partial class ApiHandler<TRequest, TResponse>
             foreach (var type in new[] { AclResourceType.Topic, AclResourceType.Group, AclResourceType.Cluster })
                 Parts(new(operation, type), parts, (part, _) => Access.NameOf(resourceOf(part), type), with, add);
             if (changes is null) return this;
-            return Parts(Right.ReadTopic, parts, (part, _) => Access.ExchangeOf(resourceOf(part).Name, changes(part)), with, add)
-                .Parts(Right.WriteTopic, parts, (part, access) => access.MayBind(changes(part)), with, add);
+            return Parts(Right.ReadTopic, parts, (part, _) => Access.SourceOf(resourceOf(part).Name, changes(part)), with, add)
+                .Parts(Right.WriteTopic, parts, (part, access) => access.MayBind(changes(part)), with, add)
+                .Parts(Right.ReadGroup, parts, (part, access) => access.MayCommitForSinks(changes(part)), with, add);
         }
 
         /// <summary>Replaces a request for all resources with a request for the resources that the client may see.</summary>

@@ -15,10 +15,12 @@ internal sealed record Leadership(Epoch Epoch, LocalReplica Log);
 /// after a pause, when the run's actor stops or fails. The runner must subscribe to the metadata.</summary>
 internal abstract class PartitionRunner : ReceiveActor, IWithTimers
 {
+    private static readonly string[] OneRun = [""];
+
     private readonly BrokerId _self;
     private readonly LocalReplicas _replicas;
     private readonly ILogger _log;
-    private readonly Dictionary<RunKey, (Leadership Leadership, IActorRef Actor)> _runs = [];
+    private readonly Dictionary<RunKey, (Leadership Leadership, IActorRef Actor, bool IsSelected)> _runs = [];
 
     /// <summary>The runs that end when an actor stops. That actor is either the run's own actor or its replica's.</summary>
     private readonly Dictionary<IActorRef, List<RunKey>> _dependent = [];
@@ -55,6 +57,9 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
     /// <summary>Returns whether the topic's partitions have runs at all times. The answer may become true only with a change of
     /// that topic or its configs. Runs that begin only by <see cref="TryRun"/> need no such topic.</summary>
     protected abstract bool Selects(TopicImage topic);
+
+    /// <summary>Returns the groups for which each partition of a selected topic has a run.</summary>
+    protected virtual string[] GroupsOf(TopicImage topic) => OneRun;
 
     /// <summary>Begins a run, usually by starting a child.</summary>
     protected abstract IActorRef Begin(RunKey key, Leadership leadership);
@@ -104,15 +109,17 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
         if (ReferenceEquals(image, before) || image.Version < before.Version) return;
         Image = image;
         foreach (var (key, run) in _runs.ToList())
-            if (LedPartition(key)?.LeaderEpoch != run.Leadership.Epoch || (key.Group.Length == 0 && !IsWanted(key))) End(key);
+            if (LedPartition(key)?.LeaderEpoch != run.Leadership.Epoch || (run.IsSelected && !IsWanted(key))) End(key);
         var changes = image.TopicsChangedSince(before);
         foreach (var topic in changes.Select(change => change.Now).OfType<TopicImage>().Where(Selects))
             foreach (var partition in topic.Partitions)
-                if (partition.Leader == _self) BeginIfWanted(new(topic.Id, partition.Index));
+                if (partition.Leader == _self)
+                    foreach (var group in GroupsOf(topic)) BeginIfWanted(new(topic.Id, partition.Index, group));
         Updated(before, changes);
     }
 
-    private bool IsWanted(RunKey key) => LedPartition(key) is not null && Selects(Image.Topic(key.Topic)!);
+    private bool IsWanted(RunKey key) =>
+        LedPartition(key) is not null && Image.Topic(key.Topic) is { } topic && Selects(topic) && GroupsOf(topic).Contains(key.Group);
 
     private PartitionImage? LedPartition(RunKey key) =>
         Image.Topic(key.Topic)?.Partitions is { } all && (uint)key.Partition < (uint)all.Length && all[key.Partition].Leader == _self
@@ -134,7 +141,7 @@ internal abstract class PartitionRunner : ReceiveActor, IWithTimers
         if (LedPartition(key) is not { } partition || !_replicas.TryFind(key.Topic, key.Partition, out var replica)) return null;
         var leadership = new Leadership(partition.LeaderEpoch, replica);
         var actor = Begin(key, leadership);
-        _runs.Add(key, (leadership, actor));
+        _runs.Add(key, (leadership, actor, IsSelected: key.Group.Length == 0 || IsWanted(key)));
         foreach (var watched in (IActorRef[])[actor, replica.Actor])
         {
             if (!_dependent.TryGetValue(watched, out var keys)) _dependent.Add(Context.Watch(watched), keys = []);

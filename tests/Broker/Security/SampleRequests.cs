@@ -54,7 +54,7 @@ internal static class SampleRequests
         ApiKey.CreateTopics => FirstError(client, new CreateTopicsRequest([new()
         {
             Name = "new",
-            Configs = [new("exchange.type", "fanout"), new("exchange.bindings", "t")],
+            Configs = [new("exchange.type", "fanout"), new("exchange.bindings", "t"), new("sinks", "s?format=jsonl")],
         }])),
         ApiKey.DeleteTopics => FirstError(client, new DeleteTopicsRequest([new("t")], 10_000)),
         ApiKey.DeleteRecords => FirstError(client, new DeleteRecordsRequest([new("t", [new(0, Offset.Zero)])], 10_000)),
@@ -80,9 +80,12 @@ internal static class SampleRequests
         ApiKey.DescribeConfigs => FirstError(client, new DescribeConfigsRequest([new(TypeOf(need), NameOf(need), null)])),
         ApiKey.AlterConfigs => FirstError(client, new AlterConfigsRequest([new(
             TypeOf(need), NameOf(need),
-            need == AclResourceType.Topic ? [new("exchange.type", "fanout"), new("exchange.alternate", "t")] : [])])),
+            need == AclResourceType.Topic ? [new("exchange.type", "fanout"), new("exchange.alternate", "t")]
+                : need == AclResourceType.Group ? [new("sinks", "s")] : [])])),
         ApiKey.IncrementalAlterConfigs => FirstError(client, new IncrementalAlterConfigsRequest([new(
-            TypeOf(need), NameOf(need), need == AclResourceType.Topic ? [new("exchange.bindings", ConfigOperation.Append, "t")] : [])])),
+            TypeOf(need), NameOf(need),
+            need == AclResourceType.Topic ? [new("exchange.bindings", ConfigOperation.Append, "t")]
+                : need == AclResourceType.Group ? [new("sinks", ConfigOperation.Set, "s")] : [])])),
         ApiKey.AlterReplicaLogDirs => FirstError(client, new AlterReplicaLogDirsRequest([new("/nowhere", [new("t", [0])])])),
         ApiKey.DescribeLogDirs => FirstError(client, new DescribeLogDirsRequest(Topics: null)),
         ApiKey.CreatePartitions => FirstError(client, new CreatePartitionsRequest([new("t", 2, null)], 10_000)),

@@ -2,6 +2,7 @@ using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
+using ActorBroker.Core.Sinks;
 using ActorBroker.Exchanges;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -52,7 +53,7 @@ internal static class GroupsDescribe
             else
             {
                 if (!output.IsJson)
-                    foreach (var idle in groups.Where(g => g.Group.Group.Members.Length == 0 && !g.IsOfExchange))
+                    foreach (var idle in groups.Where(g => g.Group.Group.Members.Length == 0 && !g.IsOfBroker))
                         io.Warn($"Consumer group '{idle.Group.Group.GroupId}' has no active members.");
                 tables.Offsets(groups);
             }
@@ -90,6 +91,7 @@ internal static class GroupsDescribe
 /// <summary>A group and its lag in each partition.</summary>
 internal sealed record GroupLags(GroupDescription Group, List<GroupLag> Partitions)
 {
-    /// <summary>True for the group of an exchange. It has no members, because the broker itself forwards the records.</summary>
-    public bool IsOfExchange => Partitions.Exists(p => ExchangeForwarder.GroupOf(p.Partition.Topic) == Group.Group.GroupId);
+    /// <summary>True for the group of an exchange or a sink. It has no members, because the broker itself forwards the records.</summary>
+    public bool IsOfBroker => Group.Group.GroupId.StartsWith(Sink.GroupPrefix, StringComparison.Ordinal)
+        || Partitions.Exists(p => ExchangeForwarder.GroupOf(p.Partition.Topic) == Group.Group.GroupId);
 }

@@ -19,11 +19,14 @@ internal static class ClusterProblems
             .Where(g => g.Listed.GroupId != DlqRedrive.Group)
             .OrderByDescending(g => g.Lag.Seconds.Last).ToList();
         // A group that reads the dead letters handles them, so only its lag is a problem.
-        var dead = history.Topics.Values.Where(t => t.DeadLetters > 0 && !t.Readers.Exists(g => g.Listed.GroupState != "Empty"))
+        var dead = history.Topics.Values.Where(t => t.DeadLetters > 0 && !t.Readers.Exists(g => g.State != "Empty"))
             .OrderByDescending(t => t.DeadLetters).ToList();
+        var failing = history.Groups.Values.Select(g => g.Sink).OfType<SinkState>().Where(sink => sink.Problem is not null)
+            .OrderBy(sink => sink.Name, StringComparer.Ordinal).ToList();
         return
         [
             .. history.Health!.Problems,
+            .. Some(failing, "sinks fail", sink => $"sink {sink.Name} fails: {sink.Problem}"),
             .. Some(behind, "groups are behind", g => string.Create(
                 CultureInfo.InvariantCulture,
                 $"group {g.Listed.GroupId} is {g.Lag.Seconds.Last / 60:N0} minutes behind: its page says what helps")),

@@ -54,8 +54,14 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
 
         var ends = await OffsetsAsync(topics, ListOffsetsRequest.LatestTimestamp, cancellation);
         update(history => history.AddEnds(NowMs, ends));
-        var offsets = await CommittedAsync(groups, cancellation);
-        update(history => history.AddOffsets(NowMs, offsets));
+        Dictionary<string, SinkState> sinks = [];
+        var offsets = await CommittedAsync(groups, sinks, cancellation);
+        update(history =>
+        {
+            history.AddOffsets(NowMs, offsets);
+            foreach (var (name, _) in offsets)
+                if (history.Groups.TryGetValue(name, out var group)) group.Sink = sinks.GetValueOrDefault(name);
+        });
         if (isSlowTurn)
         {
             _silent = await _cluster.SilentAsync([.. described.Brokers.Where(b => !b.IsFenced)], cancellation);
@@ -134,8 +140,9 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         return found;
     }
 
+    /// <param name="sinks">Gets the state of each group that belongs to a sink.</param>
     private async Task<List<KeyValuePair<string, Dictionary<TopicPartition, long>>>> CommittedAsync(
-        List<ListGroupsResponse.Group> groups, CancellationToken cancellation)
+        List<ListGroupsResponse.Group> groups, Dictionary<string, SinkState> sinks, CancellationToken cancellation)
     {
         var found = new List<KeyValuePair<string, Dictionary<TopicPartition, long>>>(groups.Count);
         var shares = groups.Where(g => g.GroupType == ShareGroupOffsets.GroupType).Select(g => g.GroupId).ToHashSet();
@@ -151,10 +158,13 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
                     new OffsetFetchRequest([.. some.Select(id => new OffsetFetchRequest.Group(id, null))]), cancellation,
                     MaxOffsetFetchVersion);
                 foreach (var group in response.Groups.Where(g => g.ErrorCode == ErrorCode.None))
+                {
+                    if (SinkState.Of(group) is { } sink) sinks[group.GroupId] = sink;
                     found.Add(new(group.GroupId, group.Topics
                         .SelectMany(t => t.Partitions.Where(p => !p.CommittedOffset.IsNone), (t, p) =>
                             (Id: new TopicPartition(t.Name, p.Index), p.CommittedOffset))
                         .ToDictionary(p => p.Id, p => p.CommittedOffset.Value)));
+                }
             }
         }
         return found;

@@ -11,6 +11,11 @@ internal sealed class GroupHistory(ListGroupsResponse.Group listed)
 
     public ListGroupsResponse.Group Listed { get; set; } = listed;
 
+    /// <summary>The sink whose positions are the group's offsets, or null for the group of a program.</summary>
+    public SinkState? Sink { get; set; }
+
+    public string State => Sink is null ? Listed.GroupState : Sink.Problem is null ? "Sink" : "Failing sink";
+
     public Dictionary<TopicPartition, Progress> Offsets { get; } = [];
 
     /// <summary>The lag in all topics together.</summary>

@@ -97,7 +97,7 @@ internal static class LagAdvisor
     }
 
     /// <summary>Quotes one argument of a command line for a POSIX shell.</summary>
-    private static string Quote(string argument) =>
+    public static string Quote(string argument) =>
         argument.Length > 0 && argument.All(c => char.IsAsciiLetterOrDigit(c) || "-_.:=,/@%+".Contains(c))
             ? argument
             : $"'{argument.Replace("'", "'\\''", StringComparison.Ordinal)}'";

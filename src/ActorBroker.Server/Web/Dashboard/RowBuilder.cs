@@ -71,7 +71,7 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
         var sorted = query.Sort switch
         {
             "name" => Sort(matches, g => g.Listed.GroupId, query),
-            "state" => Sort(matches, g => g.Listed.GroupState, query),
+            "state" => Sort(matches, g => g.State, query),
             "records" => Sort(matches, g => g.Lag.Records.Last, query),
             "lag" => Sort(matches, g => g.Lag.Seconds.Last, query),
             "trend" => Sort(matches, g => g.Lag.Records.PerSecond(TrendWindow), query),
@@ -86,7 +86,7 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
         var offsets = group.Offsets.Where(o => topic is null || o.Key.Topic == topic).ToList();
         var lag = group.LagIn(topic);
         return new(
-            group.Listed.GroupId, group.Listed.GroupState, group.Listed.GroupType.Length > 0 ? group.Listed.GroupType : "classic",
+            group.Listed.GroupId, group.State, group.Listed.GroupType.Length > 0 ? group.Listed.GroupType : "classic",
             [.. group.Offsets.Keys.Select(p => p.Topic).Distinct().Order(StringComparer.Ordinal).Take(3)],
             offsets.Sum(o => history.LagOf(o.Key, o.Value.Offset) ?? 0),
             offsets.Count == 0 ? null : offsets.Max(o => history.SecondsOf(nowMs, o.Key, o.Value.Offset)),
@@ -123,8 +123,8 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
             Group(group), [.. paces.Select(p => p.Lag.Partition.Topic).Distinct()], described.Coordinator.ToString(),
             described.Group.ProtocolData,
             [
-                .. LagAdvisor.For(
-                    group.Listed.GroupId, paces, described.Group.Members.Length, group.Listed.GroupType == ShareGroupOffsets.GroupType)
+                .. (group.Sink?.Advice ?? LagAdvisor.For(
+                    group.Listed.GroupId, paces, described.Group.Members.Length, group.Listed.GroupType == ShareGroupOffsets.GroupType))
                     .Select(a => new PageRows.Advice(a.Text, a.Command, a.Partition?.Topic, a.Partition?.Partition, a.Record)),
             ],
             described.Group.Members.Length,

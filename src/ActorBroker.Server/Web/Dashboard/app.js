@@ -30,7 +30,7 @@ const topicColumns = [
 
 const groupColumns = [
   { title: 'Group', key: g => g.name, sort: 'name', cell: g => el('a', { href: link('groups', g.name) }, g.name) },
-  { title: 'State', sort: 'state', cell: g => g.state === 'Empty' && g.lag > 0 ? badge('Empty', 'warn') : g.state },
+  { title: 'State', sort: 'state', cell: g => g.state === 'Empty' && g.lag > 0 ? badge('Empty', 'warn') : g.state === 'Failing sink' ? badge(g.state, 'bad') : g.state },
   { title: 'Reads', cell: g => g.topics.length ? g.topics.map((t, i) => [i > 0 && ', ', topicLink(t)]) : '–' },
   { title: 'Lag', sort: 'lag', right: true, cell: g => [sparkline(g.lags), ' ', el('span.wide', null, g.lag > 0 && g.lagSeconds === null ? '?' : lag(g.lagSeconds))] },
   { title: 'Records behind', sort: 'records', right: true, cell: g => number(g.lag) },
@@ -135,7 +135,7 @@ const pages = {
         { title: 'Client', cell: m => [m.clientId, m.instance && ` (${m.instance})`] }, { title: 'Host', cell: m => el('code', null, m.host) },
         { title: 'Partitions', right: true, cell: m => m.partitions }, { title: 'Records behind', right: true, cell: m => number(m.lag) },
         { title: 'Id', cell: m => el('code.quiet', null, m.id) },
-      ], g.members, null, 'No member runs.'),
+      ], g.members, null, /sink$/i.test(g.group.state) ? 'The leaders of the partitions run this sink.' : 'No member runs.'),
       table('Partitions', [
         { title: 'Partition', key: p => `${p.topic} ${p.partition}`, cell: p => [topicLink(p.topic), ' ', String(p.partition)] },
         { title: 'Lag', sort: 'lag', right: true, cell: p => p.lag > 0 && p.lagSeconds === null ? '?' : lag(p.lagSeconds) },

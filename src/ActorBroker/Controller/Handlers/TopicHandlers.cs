@@ -20,8 +20,9 @@ internal sealed class CreateTopicsHandler(MetadataCache metadata, IController co
 
     protected override Rule Rights => new Rule(none: new([]))
         .Parts(Right.CreateTopic, request => request.Topics, (topic, _) => topic.Name, With, AddRefused, orCluster: true)
-        .Parts(Right.ReadTopic, request => request.Topics, (topic, _) => Access.ExchangeOf(topic.Name, ConfigsOf(topic)), With, AddRefused)
+        .Parts(Right.ReadTopic, request => request.Topics, (topic, _) => Access.SourceOf(topic.Name, ConfigsOf(topic)), With, AddRefused)
         .Parts(Right.WriteTopic, request => request.Topics, (topic, access) => access.MayBind(ConfigsOf(topic)), With, AddRefused)
+        .Parts(Right.ReadGroup, request => request.Topics, (topic, access) => access.MayCommitForSinks(ConfigsOf(topic)), With, AddRefused)
         .Hides(Right.DescribeTopicConfigs, (_, response, access) => response with
         {
             Topics = Array.ConvertAll(response.Topics, topic =>

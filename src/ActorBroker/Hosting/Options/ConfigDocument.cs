@@ -15,7 +15,7 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
 
     /// <summary>The roots of the actor system's settings.</summary>
     private static readonly string[] AkkaRoots =
-        ["akka", "akka-gateway", "partition-dispatcher", "log-dispatcher", "voter-dispatcher", "coordinator-journal"];
+        ["akka", "akka-gateway", "partition-dispatcher", "log-dispatcher", "voter-dispatcher", "sink-dispatcher", "coordinator-journal"];
 
     /// <summary>Reads HOCON or a server.properties.</summary>
     /// <exception cref="BrokerConfigException">The file can't be read, or its syntax is invalid.</exception>

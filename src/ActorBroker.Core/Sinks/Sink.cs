@@ -1,0 +1,125 @@
+using System.Globalization;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
+
+namespace ActorBroker.Core.Sinks;
+
+/// <summary>Sends the records of a topic to an HTTP server or into files. A sink is one element of its topic's config <c>sinks</c>, such as
+/// <c>archive?format=parquet&amp;linger.ms=5000</c>.</summary>
+/// <remarks>An element is complete, so the rights for a change follow from the request alone, and a deleted topic leaves no sink.</remarks>
+/// <param name="Url">The address to which the sink posts the records, or null if it writes files.</param>
+/// <param name="Format">The format and the extension of the files, or null if the sink uses HTTP.</param>
+internal sealed record Sink(string Name, Uri? Url, string? Format)
+{
+    public const string ConfigKey = "sinks", GroupPrefix = "sink-", JsonLines = "jsonl", Parquet = "parquet";
+
+    public const string UrlKey = "url", FormatKey = "format", DeadLettersKey = "dead.letters", RecordsKey = "batch.records",
+        BytesKey = "batch.bytes", LingerKey = "linger.ms", TimeoutKey = "timeout.ms", AttemptsKey = "max.attempts";
+
+    private const int MaxNameLength = 64;
+
+    /// <summary>The range and the defaults of each number. A number without a default for files belongs only to HTTP.</summary>
+    private static readonly (string Key, int Min, int Max, int ForHttp, int? ForFiles)[] Numbers =
+    [
+        (RecordsKey, 1, 500_000, 500, 100_000),
+        (BytesKey, 1, 32 << 20, 1 << 20, 16 << 20),
+        (LingerKey, 0, 3_600_000, 100, 60_000),
+        (TimeoutKey, 1, 300_000, 30_000, null),
+        (AttemptsKey, 0, 1_000_000, 0, null),
+    ];
+
+    /// <summary>The topic for the records that the HTTP server refuses, or null if the sink waits at such a record.</summary>
+    public string? DeadLetterTopic { get; private init; }
+
+    /// <summary>A batch has at most this many records.</summary>
+    public int BatchRecords { get; private init; }
+
+    /// <summary>A batch gets no further record when it has this many uncompressed bytes.</summary>
+    public int BatchBytes { get; private init; }
+
+    /// <summary>A batch that is not full waits this long for more records.</summary>
+    public TimeSpan Linger { get; private init; }
+
+    /// <summary>The time in which the HTTP server must answer.</summary>
+    public TimeSpan Timeout { get; private init; }
+
+    /// <summary>After this many failed requests, a batch counts as refused. Zero means no limit.</summary>
+    public int MaxAttempts { get; private init; }
+
+    /// <summary>The group whose offsets are the positions of the sink.</summary>
+    public string Group => GroupPrefix + Name;
+
+    /// <summary>Returns the elements of a topic's config.</summary>
+    public static string[] TextsOf(MetadataImage image, string topic) => TopicConfigs.Sinks.Of(image, topic);
+
+    /// <summary>Returns the name in an element, even if the rest of the element is invalid.</summary>
+    public static string NameIn(string text) => text.Split('?', 2)[0];
+
+    /// <summary>Returns the options in an element, without checking them.</summary>
+    public static IEnumerable<KeyValuePair<string, string>> OptionsIn(string text) =>
+        (text.Split('?', 2).ElementAtOrDefault(1) ?? "").Split('&', StringSplitOptions.RemoveEmptyEntries)
+        .Select(option => option.Split('=', 2))
+        .Select(parts => KeyValuePair.Create(parts[0], Uri.UnescapeDataString(parts.ElementAtOrDefault(1) ?? "")));
+
+    public static string TextOf(string name, IEnumerable<KeyValuePair<string, string>> options) =>
+        $"{Uri.EscapeDataString(name)}?{string.Join('&', options.Select(option => $"{option.Key}={Escape(option.Value)}"))}";
+
+    /// <summary>Reads an element that the controller has accepted.</summary>
+    public static Sink Of(string text) => Read(text, out var sink) is { } problem ? throw new InvalidDataException(problem) : sink!;
+
+    /// <returns>Null if the element is valid, or else a sentence that says why it is not.</returns>
+    public static string? Read(string text, out Sink? sink)
+    {
+        sink = null;
+        var name = NameIn(text);
+        if (!IsName(name))
+            return $"The name of a sink has 1 to {MaxNameLength} of the characters a-z, 0-9, - and _, and begins with a letter or digit.";
+        var options = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (key, value) in OptionsIn(text))
+            if (!options.TryAdd(key, value)) return $"The sink {name} has {key} twice.";
+        options.Remove(UrlKey, out var address);
+        options.Remove(FormatKey, out var format);
+        if (address is null == format is null) return $"The sink {name} needs either {UrlKey} or {FormatKey}.";
+        if (format is not (null or JsonLines or Parquet)) return $"The {FormatKey} of a sink is {JsonLines} or {Parquet}.";
+        var url = address is null ? null : SinkPolicy.UrlOf(address);
+        if (address is not null && url is null)
+            return $"The {UrlKey} of a sink begins with http:// or https://, and has only ASCII characters and no user or password.";
+        string? deadLetters = null;
+        if (url is not null) options.Remove(DeadLettersKey, out deadLetters);
+        if (TakeNumbers(options, isHttp: url is not null, out var numbers) is { } problem) return problem;
+        if (options.Count > 0) return $"A sink with {(url is null ? FormatKey : UrlKey)} has no option {options.Keys.First()}.";
+        if (numbers[AttemptsKey] > 0 && deadLetters is null) return $"{AttemptsKey} needs {DeadLettersKey}, or records would be lost.";
+        sink = new(name, url, format)
+        {
+            DeadLetterTopic = deadLetters,
+            BatchRecords = numbers[RecordsKey],
+            BatchBytes = numbers[BytesKey],
+            Linger = TimeSpan.FromMilliseconds(numbers[LingerKey]),
+            Timeout = TimeSpan.FromMilliseconds(numbers[TimeoutKey]),
+            MaxAttempts = numbers[AttemptsKey],
+        };
+        return null;
+    }
+
+    /// <summary>The name is also that of a folder. Hadoop ignores names that begin with _ or a dot, and some disks ignore case.</summary>
+    private static bool IsName(string name) => name is [not ('-' or '_'), ..] && name.Length <= MaxNameLength
+        && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '_');
+
+    /// <summary>Colons and slashes stay, so that a person can read a URL in the config.</summary>
+    private static string Escape(string value) =>
+        Uri.EscapeDataString(value).Replace("%3A", ":", StringComparison.Ordinal).Replace("%2F", "/", StringComparison.Ordinal);
+
+    private static string? TakeNumbers(Dictionary<string, string> options, bool isHttp, out Dictionary<string, int> numbers)
+    {
+        numbers = [];
+        foreach (var (key, min, max, forHttp, forFiles) in Numbers)
+        {
+            var number = isHttp ? forHttp : forFiles ?? 0;
+            if ((isHttp || forFiles is not null) && options.Remove(key, out var text)
+                && (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number) || number < min || number > max))
+                return $"The {key} of a sink is a number from {min} to {max}.";
+            numbers[key] = number;
+        }
+        return null;
+    }
+}

@@ -1,0 +1,43 @@
+using System.Globalization;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Sinks;
+
+/// <summary>Names the files of one partition: <c>date=2026-12-28/part-3-1f0c9a2e-00000000000000000042.parquet</c>.</summary>
+/// <remarks>The name has a part of the topic's id, because a new topic with the same name has the same offsets, and must not overwrite the
+/// files of the deleted topic.</remarks>
+internal sealed class SinkFiles(TopicId topic, int partition, string format)
+{
+    /// <summary>Hive and Spark read this folder as a null date.</summary>
+    public const string NoDateFolder = "date=__HIVE_DEFAULT_PARTITION__";
+
+    /// <summary>The first millisecond of the year 2100.</summary>
+    private const long LatestMs = 4_102_444_800_000;
+
+    private readonly string _prefix = string.Create(CultureInfo.InvariantCulture, $"part-{partition}-{(uint)topic.Value:x8}-");
+
+    /// <summary>Matches the names of the partition's files and temporary files.</summary>
+    public string Pattern => $"*{_prefix}*";
+
+    /// <summary>Returns the date in UTC, or null before 1970 and from 2100 on. The limits do not depend on the clock, because a repetition
+    /// must choose the same folder.</summary>
+    public static DateOnly? DateOf(long timestampMs) =>
+        timestampMs is >= 0 and < LatestMs ? DateOnly.FromDateTime(DateTime.UnixEpoch.AddMilliseconds(timestampMs)) : null;
+
+    public static string FolderOf(DateOnly? date) =>
+        date is { } known ? string.Create(CultureInfo.InvariantCulture, $"date={known:yyyy-MM-dd}") : NoDateFolder;
+
+    public string NameOf(Offset first) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}{first.Value:D20}.{format}");
+
+    /// <summary>Hadoop ignores a name that begins with a dot, and a pattern such as <c>*.parquet</c> does not match its end.</summary>
+    /// <param name="writer">Distinguishes the writers, because an earlier leader may still write the same file.</param>
+    public string TemporaryNameOf(Offset first, string writer) => $".{NameOf(first)}.{writer}.tmp";
+
+    public bool IsTemporary(string name) =>
+        name.StartsWith($".{_prefix}", StringComparison.Ordinal) && name.EndsWith(".tmp", StringComparison.Ordinal);
+
+    /// <returns>The first offset of the file, or null if the name is not that of a file of this partition.</returns>
+    public Offset? FirstOffsetOf(string name) => name.Length > _prefix.Length + 20
+        && long.TryParse(name.AsSpan(_prefix.Length, 20), NumberStyles.None, CultureInfo.InvariantCulture, out var first)
+        && name == NameOf(new(first)) ? new Offset(first) : null;
+}

@@ -1,0 +1,56 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Sinks;
+
+namespace ActorBroker.Sinks;
+
+/// <summary>Metrics of the sinks whose partitions this broker leads. Thread-safe.</summary>
+internal sealed class SinkMetrics
+{
+    private readonly ConcurrentDictionary<(string Sink, string Topic), Counts> _sinks = [];
+
+    public enum Count
+    {
+        Delivered,
+        DeadLetters,
+        Skipped,
+        Failures,
+        FailingPartitions,
+    }
+
+    public Counts Of(string sink, string topic) => _sinks.GetOrAdd((sink, topic), static _ => new());
+
+    public void RemoveDeleted(MetadataImage image)
+    {
+        foreach (var (key, _) in _sinks)
+            if (!Sink.TextsOf(image, key.Topic).Select(Sink.NameIn).Contains(key.Sink)) _sinks.TryRemove(key, out _);
+    }
+
+    public void AddTo(Meter meter)
+    {
+        Counter("actorbroker_sink_records_total", "Records that the sink's target has accepted", Count.Delivered);
+        Counter("actorbroker_sink_dead_letters_total", "Records that the sink has written to its dead-letter topic", Count.DeadLetters);
+        Counter("actorbroker_sink_skipped_total", "Offsets that the sink has skipped, because they were deleted or unreadable", Count.Skipped);
+        Counter("actorbroker_sink_failures_total", "Failed attempts of the sink", Count.Failures);
+        meter.CreateObservableGauge(
+            "actorbroker_sink_failing_partitions", () => Measure(Count.FailingPartitions),
+            description: "Partitions in which the sink's last attempt has failed");
+
+        void Counter(string name, string description, Count count) =>
+            meter.CreateObservableCounter(name, () => Measure(count), description: description);
+    }
+
+    private IEnumerable<Measurement<long>> Measure(Count count) =>
+        _sinks.Select(sink => new Measurement<long>(sink.Value[count], new("sink", sink.Key.Sink), new("topic", sink.Key.Topic)));
+
+    /// <summary>The numbers of one sink.</summary>
+    public sealed class Counts
+    {
+        private readonly long[] _values = new long[(int)Count.FailingPartitions + 1];
+
+        public long this[Count count] => Volatile.Read(ref _values[(int)count]);
+
+        public void Add(Count count, long value) => Interlocked.Add(ref _values[(int)count], value);
+    }
+}

@@ -1,0 +1,99 @@
+using System.Collections.Immutable;
+using ActorBroker.Appending;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Sinks;
+using ActorBroker.Journal.Files;
+using ActorBroker.Leading;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Replicas;
+using Akka.Actor;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Sinks;
+
+/// <summary><c>/user/broker/sinks</c>: runs a <see cref="PartitionSink"/> for each sink of each partition that this broker leads. A run is
+/// named by the whole text of its sink, so a changed sink gets a new run.</summary>
+internal sealed class SinkRunner : PartitionRunner
+{
+    private readonly SinksEnvironment _environment;
+    private readonly SinkTurns<IActorRef> _turns = new();
+    private readonly HashSet<IActorRef> _running = [];
+
+    /// <summary>The connections of all HTTP sinks. The first such sink creates them, so other brokers do not load the HTTP
+    /// client.</summary>
+    private HttpConnections? _http;
+
+    /// <summary>A partition wants to read a batch into memory. The answer is <see cref="Turn.Begin"/>.</summary>
+    public sealed record AskForTurn(string Sink);
+
+    public enum Turn
+    {
+        Begin,
+
+        /// <summary>The partition has released its batch.</summary>
+        End,
+    }
+
+    public static Props Props(SinksEnvironment environment) => Akka.Actor.Props.Create(() => new SinkRunner(environment));
+
+    public SinkRunner(SinksEnvironment environment)
+        : base(environment.Self, environment.Replicas, environment.Log)
+    {
+        _environment = environment;
+        Receive<AskForTurn>(ask =>
+        {
+            if (_running.Contains(Sender) && _turns.Ask(ask.Sink, Sender)) Sender.Tell(Turn.Begin);
+        });
+        Receive<Turn>(_ => _turns.End(Sender)?.Tell(Turn.Begin));
+    }
+
+    protected override TimeSpan Pause => TimeSpan.FromSeconds(1);
+
+    protected override bool Selects(TopicImage topic) => Image.ConfigsOf(ConfigResource.Topic(topic.Name)).ContainsKey(Sink.ConfigKey);
+
+    protected override string[] GroupsOf(TopicImage topic) => Sink.TextsOf(Image, topic.Name);
+
+    protected override IActorRef Begin(RunKey key, Leadership leadership)
+    {
+        var (sink, partition) = (Sink.Of(key.Group), leadership.Log.Partition);
+        ISinkTarget target = sink.Url is null
+            ? new FileTarget(sink, key.Topic, partition, _environment, Context.System.Dispatchers.Lookup(FileTarget.Dispatcher))
+            : new HttpTarget(sink, partition, _http ??= new(), _environment);
+        var actor = Context.ActorOf(
+            PartitionSink.Props(sink, leadership, target, _environment.Counts.Of(sink.Name, partition.Topic), _environment));
+        _running.Add(actor);
+        return actor;
+    }
+
+    protected override void End(IActorRef actor)
+    {
+        _running.Remove(actor);
+        _turns.End(actor)?.Tell(Turn.Begin);
+        base.End(actor);
+    }
+
+    protected override void Updated(MetadataImage before, ImmutableArray<TopicChange> changes)
+    {
+        if (!ReferenceEquals(before.Configs, Image.Configs)) _environment.Counts.RemoveDeleted(Image);
+    }
+
+    protected override void PostStop() => _http?.Dispose();
+}
+
+/// <summary>Where one partition of a sink sends its batches. A target gets one batch at a time.</summary>
+internal interface ISinkTarget
+{
+    /// <param name="from">The offset at which the batch begins. It may be before the first record.</param>
+    /// <param name="end">The offset after the batch.</param>
+    /// <returns>Null if the target has stored all records.</returns>
+    Task<SinkFailure?> DeliverAsync(List<RecordCopy> records, Offset from, Offset end, CancellationToken stopped);
+}
+
+/// <summary>What all sinks of a broker share.</summary>
+/// <param name="CallsAt">Returns the <see cref="Exchanges.CoordinatorCalls"/> of a broker, or null if its node is not known.</param>
+/// <param name="ClientTime">The clock for the timeouts of HTTP requests.</param>
+internal sealed record SinksEnvironment(
+    BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, Func<BrokerId, ICanTell?> CallsAt,
+    SinkMetrics Counts, ILogFileSystem Files, Func<UInt128> NewId, TimeProvider Time, TimeProvider ClientTime, ILogger Log);
