@@ -20,6 +20,13 @@ install_programs() {
   if "$own_policy"; then rm "$policy"; fi
   [ "$status" -eq 0 ] || abort "apt-get failed."
   npm ci --silent --prefix tests/Interop/Scripts/node || abort "npm ci failed."
+  # Debian has no DuckDB, which reads the files of sinks. Only the link is in the PATH, because the environment also has an openssl.
+  if ! command -v duckdb >/dev/null; then
+    local duckdb=$HOME/.cache/actorbroker/duckdb
+    [ -x "$duckdb/bin/duckdb" ] || micromamba create -y -q -p "$duckdb" --override-channels -c conda-forge duckdb-cli=1.5.1 >/dev/null ||
+      abort "Put duckdb into the PATH, or install micromamba, which gets it from conda-forge."
+    ln -sf "$duckdb/bin/duckdb" /usr/local/bin/duckdb
+  fi
 }
 
 build() {

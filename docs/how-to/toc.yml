@@ -24,6 +24,7 @@
     - href: share-groups.md
     - href: delayed.md
     - href: exchanges.md
+    - href: sinks.md
     - href: keys.md
     - href: http.md
 - name: Operate brokers

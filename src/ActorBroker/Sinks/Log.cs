@@ -17,7 +17,8 @@ internal static partial class Log
     [LoggerMessage(13104, LogLevel.Error, "Sink {Sink} skips the offsets {First} to {Last} of {Partition}: {Reason}")]
     public static partial void Skipped(ILogger log, string sink, Offset first, Offset last, TopicPartition partition, string reason);
 
-    [LoggerMessage(13105, LogLevel.Warning, "Sink {Sink} has written offset {Offset} of {Partition} to the dead letters in {Topic}: {Reason}")]
+    [LoggerMessage(13105, LogLevel.Warning,
+        "Sink {Sink} has written offset {Offset} of {Partition} to the dead letters in {Topic}: {Reason}")]
     public static partial void DeadLetter(ILogger log, string sink, Offset offset, TopicPartition partition, string topic, string reason);
 
     [LoggerMessage(13106, LogLevel.Warning, "Sink {Sink} can't commit its offset in {Partition}, and starts again: {Reason}")]

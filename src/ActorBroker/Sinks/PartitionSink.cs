@@ -68,7 +68,8 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
 
     public PartitionSink(Sink sink, Leadership partition, ISinkTarget target, Counts counts, SinksEnvironment environment)
     {
-        (_sink, _source, _target, _counts, _environment, _retries) = (sink, partition.Log.Partition, target, counts, environment, new(sink));
+        (_sink, _source, _target, _counts, _environment) = (sink, partition.Log.Partition, target, counts, environment);
+        _retries = new(sink);
         _reader = new(partition, Self, environment.Log) { MaxBytes = ReadBytes, OnlyCommitted = true };
         _store = Context.Watch(Context.ActorOf(SinkPosition.Props(sink, _source, counts, environment)));
         Receive<Terminated>(_ => Context.Stop(Self));

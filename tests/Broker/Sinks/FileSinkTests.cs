@@ -1,0 +1,174 @@
+using System.Diagnostics;
+using System.Text.Json;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Broker.Acceptance;
+
+namespace ActorBroker.Tests.Broker.Sinks;
+
+public sealed class FileSinkTests : SinkTest
+{
+    /// <summary>The last millisecond of 2024-02-29 in UTC.</summary>
+    private const long BeforeMidnightMs = 1_709_251_199_999;
+
+    private const string Create = "sinks create s --topic t --format jsonl --linger-ms 0";
+
+    [Fact]
+    public async Task Files_are_in_the_folders_of_their_dates_and_named_by_their_first_offsets()
+    {
+        await Client.ProduceAsync("t", 0, TestBatch.At(BeforeMidnightMs, "a", "b", "c"));
+        await Client.ProduceAsync("t", 0, TestBatch.At(BeforeMidnightMs - 5, "late"));
+        await Client.ProduceAsync("t", 0, TestBatch.At(-1, "none"));
+        await Client.ProduceAsync("t", 0, TestBatch.At(long.MaxValue / 2, "far"));
+        await RunAsync(Create);
+        await UntilAtAsync(6);
+        Assert.Equal(["date=2024-02-29 0: a late", "date=2024-03-01 1: b c", "date=__HIVE_DEFAULT_PARTITION__ 4: none far"], Files(Root));
+        Assert.True(Log.Has("Warning Offset 4 of t-0 has the timestamp -1"));
+    }
+
+    [Fact]
+    public async Task A_batch_that_is_repeated_after_a_restart_ends_where_it_did_before()
+    {
+        Disk.Fault = path => path.Contains("2024-03-01", StringComparison.Ordinal) ? FaultyFileSystem.InputOutputError(path) : null;
+        await Client.ProduceAsync("t", 0, TestBatch.At(BeforeMidnightMs, "a", "b"));
+        await RunAsync(Create);
+        await UntilProblemAsync("2024-03-01");
+        Assert.Equal(["date=2024-02-29 0: a"], Files(Root));
+        await Client.ProduceAsync("t", 0, TestBatch.At(BeforeMidnightMs, "c", "d"));
+        var written = Directory.GetFiles(Root, "*", SearchOption.AllDirectories).Single();
+        await File.WriteAllTextAsync(Path.Combine(Path.GetDirectoryName(written)!, $".{Path.GetFileName(written)}.crashed.tmp"), "{");
+        await RestartAsync();
+        Disk.Fault = null;
+        await UntilAtAsync(4);
+        Assert.Equal(["date=2024-02-29 0: a", "date=2024-02-29 2: c", "date=2024-03-01 1: b", "date=2024-03-01 3: d"], Files(Root));
+    }
+
+    [Fact]
+    public async Task After_a_reset_of_the_offsets_larger_files_replace_the_earlier_files()
+    {
+        await RunAsync(Create);
+        for (var i = 1; i <= 3; i++)
+        {
+            await Client.ProduceAsync("t", 0, TestBatch.At(0, $"{i}"));
+            await UntilAtAsync(i);
+        }
+        Assert.Equal(3, Files(Root).Count);
+        await RunAsync("groups reset-offsets sink-s --topic t --to-earliest --execute");
+        await UntilAtAsync(3);
+        Assert.Equal(["date=1970-01-01 0: 1 2 3"], Files(Root));
+    }
+
+    [Fact]
+    public async Task A_deleted_topic_has_no_sink_and_its_successor_overwrites_no_file()
+    {
+        foreach (var value in (string[])["new", "old"])
+        {
+            await RunAsync(Create);
+            await Client.ProduceAsync("t", 0, TestBatch.At(0, value));
+            await UntilAtAsync(1);
+            await Client.DeleteTopicAsync("t");
+            await Client.CreateAsync("t", 1);
+            Assert.Single((await RunAsync("sinks list")).Lines);
+        }
+        Assert.Equal(["date=1970-01-01 0: new", "date=1970-01-01 0: old"], Files(Root));
+    }
+
+    [Fact]
+    public async Task A_full_disk_is_reported_and_leaves_no_partial_file()
+    {
+        Disk.FreeBytes = 10;
+        await RunAsync(Create);
+        await Client.ProduceAsync("t", 0, TestBatch.At(0, "a"));
+        await UntilProblemAsync("No space left");
+        Assert.Empty(Directory.GetFiles(Root, "part-*", SearchOption.AllDirectories));
+        Disk.FreeBytes = long.MaxValue;
+        await UntilAtAsync(1);
+        Assert.Equal(["date=1970-01-01 0: a"], Files(Root));
+    }
+
+    [Theory]
+    [InlineData("s")]
+    [InlineData("s/date=1970-01-01")]
+    public async Task A_sink_follows_no_link(string link)
+    {
+        var outside = Directory.CreateDirectory(Path.Combine(Root, "outside"));
+        Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(Root, link))!);
+        Directory.CreateSymbolicLink(Path.Combine(Root, link), outside.FullName);
+        await RunAsync(Create);
+        await Client.ProduceAsync("t", 0, TestBatch.At(0, "a"));
+        await UntilProblemAsync("is a link");
+        Assert.Empty(outside.GetFileSystemInfos());
+    }
+
+    [Fact]
+    public async Task A_missing_directory_is_reported_and_not_created()
+    {
+        Directory.Delete(Root);
+        await RunAsync(Create);
+        await Client.ProduceAsync("t", 0, "a");
+        await UntilProblemAsync($"sinks.files.dir {Root} does not exist");
+        Directory.CreateDirectory(Root);
+        await UntilAtAsync(1);
+    }
+
+    [SkippableFact]
+    [Trait("Category", "Process")]
+    public async Task DuckDB_reads_the_files_of_both_formats_with_their_dates()
+    {
+        var duckdb = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+            .Select(folder => Path.Combine(folder, "duckdb")).FirstOrDefault(File.Exists);
+        Skip.If(duckdb is null, "duckdb is not installed");
+        using var builder = new RecordBatchBuilder(new() { Codec = CompressionCodec.Gzip });
+        builder.Append(BeforeMidnightMs, "k"u8.ToArray(), "{\n\"n\": 1}"u8.ToArray(), [new("h", "x"u8.ToArray()), new("h", null)]);
+        builder.Append(BeforeMidnightMs + 1, OptionalBytes.Null, OptionalBytes.Null);
+        builder.Append(-1, Array.Empty<byte>(), new byte[] { 0xff });
+        await Client.ProduceAsync("t", 0, builder.Build());
+        for (var i = 0; i < 5; i++) await Client.ProduceAsync("t", 0, TestBatch.At(0, [.. Enumerable.Repeat("{\"n\":2}", 1000)]));
+        foreach (var format in (string[])["parquet", "jsonl"])
+        {
+            await RunAsync($"sinks create {format} --topic t --format {format} --linger-ms 0 --batch-records 2000");
+            await UntilAtAsync(5003, format);
+        }
+
+        var parquet = $"read_parquet('{Root}/parquet/*/*.parquet', hive_partitioning = true)";
+        Assert.Equal(
+            [
+                "2024-02-29|t|0|0|1709251199999|k|{\\x0A\\x22n\\x22: 1}|[{'key': h, 'value': x}, {'key': h, 'value': NULL}]",
+                "2024-03-01|t|0|1|1709251200000|NULL|NULL|[]",
+                "NULL|t|0|2|NULL||\\xFF|[]",
+            ],
+            await QueryAsync(
+                $"select date, topic, partition, \"offset\", epoch_ms(timestamp), key, value, headers from {parquet} order by 4 limit 3"));
+        Assert.Equal(
+            ["DATE|TIMESTAMP WITH TIME ZONE|5000|5000|10000"],
+            await QueryAsync("select any_value(typeof(date)), any_value(typeof(timestamp)), count(*), count(distinct \"offset\"), "
+                + $"sum((decode(value)->>'n')::int) from {parquet} where date = '1970-01-01'"));
+        Assert.Equal(
+            ["1970-01-01|5000|10000|NULL", "2024-02-29|1|1|NULL", "2024-03-01|1|NULL|NULL", "NULL|1|NULL|/w=="],
+            await QueryAsync("select date, count(*), sum(value.n), any_value(valueBase64) "
+                + $"from read_json('{Root}/jsonl/*/*.jsonl', hive_partitioning = true, union_by_name = true) group by 1 order by 1"));
+
+        async Task<string[]> QueryAsync(string sql)
+        {
+            using var process = Process.Start(new ProcessStartInfo(duckdb!, ["-list", "-noheader", "-nullvalue", "NULL", "-c", sql])
+            {
+                RedirectStandardOutput = true,
+                RedirectStandardError = true,
+            })!;
+            var texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+            Assert.True(texts[1].Length == 0, texts[1]);
+            return texts[0].Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        }
+    }
+
+    /// <summary>Returns the folder, the offset in the name, and the values of each file, also of temporary files.</summary>
+    internal static List<string> Files(string root) =>
+    [
+        .. Directory.GetFiles(root, "*", SearchOption.AllDirectories).Select(path =>
+            $"{Path.GetFileName(Path.GetDirectoryName(path))} "
+            + $"{Path.GetFileNameWithoutExtension(path)[^20..].TrimStart('0').PadLeft(1, '0')}: "
+            + string.Join(' ', ValuesIn(path))).Order(StringComparer.Ordinal),
+    ];
+
+    internal static IEnumerable<string> ValuesIn(string path) =>
+        File.ReadLines(path).Select(line => JsonSerializer.Deserialize<JsonElement>(line).GetProperty("value").ToString());
+}

@@ -1,0 +1,241 @@
+using System.Diagnostics.Metrics;
+using ActorBroker.Client;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+using ActorBroker.Server.Web;
+using ActorBroker.Server.Web.Metrics;
+using ActorBroker.Tests.Broker.Server.Support;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Broker.Sinks;
+
+public sealed class HttpSinkTests : SinkTest
+{
+    [Fact]
+    public async Task A_sink_posts_batches_in_order_with_the_operators_secret_which_no_command_shows()
+    {
+        string? seen = null;
+        Server.Answer = (context, _) => Task.FromResult(seen = $"{context.Request.Headers.Authorization} {context.Request.QueryString}");
+        await Client.ProduceAsync("t", 0, "1", "2", "3", "4", "5");
+        await RunAsync($"sinks create s --topic t --url {Server.Origin}/in?a=1,2&token=%26 --batch-records 2");
+        await UntilAtAsync(5);
+        Assert.Equal([["1", "2"], ["3", "4"], ["5"]], Server.Batches);
+        Assert.Equal("Bearer c2VjcmV0== ?a=1,2&token=%26", seen);
+        Assert.Equal(
+            ["s", "t", $"{Server.Origin}/in", "running", "0"],
+            (await RunAsync("sinks list")).Lines[1].Split(' ', StringSplitOptions.RemoveEmptyEntries));
+        foreach (var command in (string[])["sinks describe s", "configs describe topic t", $"configs describe broker {Broker.Id} --all"])
+            Assert.DoesNotContain("c2VjcmV0", (await RunAsync(command)).Out, StringComparison.Ordinal);
+        Assert.Empty((await RunAsync("groups describe sink-s")).Error);
+
+        await RunAsync("sinks delete s");
+        Assert.Single((await RunAsync("sinks list")).Lines);
+        Assert.DoesNotContain("sink-s", (await RunAsync("groups list")).Lines);
+    }
+
+    [Fact]
+    public async Task A_sink_continues_after_a_restart_and_where_its_offsets_were_kept()
+    {
+        await CreateAsync();
+        await Client.ProduceAsync("t", 0, "1");
+        await UntilAtAsync(1);
+        await RestartAsync();
+        await Client.ProduceAsync("t", 0, "2");
+        await UntilAtAsync(2);
+        await RunAsync("sinks delete s --keep-offsets");
+        await Client.ProduceAsync("t", 0, "3");
+        await CreateAsync("--batch-records 7");
+        await UntilAtAsync(3);
+        Assert.Equal(["1", "2", "3"], Server.Values);
+    }
+
+    [Fact]
+    public async Task Only_committed_records_are_posted_and_markers_leave_no_lag()
+    {
+        await CreateAsync();
+        await using var client = await ActorBrokerClient.ConnectAsync(Broker.BootstrapServers);
+        await using var producer = client.CreateTransactionalProducer("p");
+        foreach (var value in (string[])["aborted", "committed", "aborted"])
+        {
+            await using var transaction = await producer.BeginAsync();
+            await transaction.SendAsync(new Record<string>("t", null, value));
+            await UntilAsync(async () => (await Client.BoundsAsync("t", 0)).End % 2 == 1);
+            if (value == "committed") await transaction.CommitAsync();
+            else await transaction.AbortAsync();
+            await UntilAsync(async () => (await Client.BoundsAsync("t", 0)).End % 2 == 0);
+        }
+        await UntilAtAsync(6);
+        Assert.Equal(["committed"], Server.Values);
+    }
+
+    [Fact]
+    public async Task A_delayed_record_is_posted_when_it_is_due()
+    {
+        await Client.CreateAsync("later", 1, ("delivery.delay.ms", "200"));
+        await RunAsync($"sinks create s --topic later --url {Server.Origin}");
+        await Client.ProduceAsync("later", 0, "1");
+        await UntilAtAsync(1);
+        Assert.Equal(["1"], Server.Values);
+    }
+
+    [Theory]
+    [InlineData(400, "")]
+    [InlineData(500, " --max-attempts 2")]
+    public async Task Only_the_refused_records_of_a_batch_become_dead_letters(int status, string options)
+    {
+        await Client.CreateAsync("dead", 1, ("errors.deadletterqueue.group.enable", "true"));
+        Server.AnswerWith(values => values.Contains("bad") ? status : 200);
+        await Client.ProduceAsync("t", 0, "1", "2", "bad", "4", "5", "6", "bad", "8");
+        await CreateAsync($"--dead-letters dead{options}");
+        await UntilAtAsync(8);
+        Assert.Equal(["1", "2", "4", "5", "6", "8"], Server.Values);
+        Assert.Equal(["bad", "bad"], await Client.ReadValuesAsync("dead", 0));
+        Assert.Contains($"answers {status}", (await RunAsync("dlq show dead --group sink-s")).Out, StringComparison.Ordinal);
+        Assert.Equal((6, 2), (Metric("records_total"), Metric("dead_letters_total")));
+
+        await Client.DeleteTopicAsync("dead");
+        await Client.ProduceAsync("t", 0, "bad");
+        await UntilProblemAsync("dead can't get the dead letter: the topic does not exist");
+    }
+
+    [Fact]
+    public async Task Without_a_dead_letter_topic_the_sink_waits_at_a_refused_record_until_an_operator_skips_it()
+    {
+        Server.AnswerWith(values => values.Contains("bad") ? 422 : 200);
+        await Client.ProduceAsync("t", 0, "1", "bad", "3");
+        await CreateAsync();
+        await UntilProblemAsync("answers 422 to offset 1, and the sink has no dead-letter topic");
+        Assert.Equal(1, Metric("failing_partitions"));
+        Assert.EndsWith("failing 2", (await RunAsync("sinks list")).Lines[1], StringComparison.Ordinal);
+        await RunAsync("groups reset-offsets sink-s --topic t:0 --to-offset 2 --execute");
+        await UntilAtAsync(3);
+        Assert.Equal(["1", "3"], Server.Values);
+        Assert.Equal(0, Metric("failing_partitions"));
+    }
+
+    [Theory]
+    [InlineData("slow", "does not answer within 1000 ms")]
+    [InlineData("closes", "fails: ")]
+    [InlineData("503", "answers 503")]
+    [InlineData("401", "answers 401")]
+    [InlineData("307", "answers 307, and a sink follows no redirect")]
+    public async Task A_bad_server_is_reported_and_gets_all_records_when_it_has_recovered(string fault, string problem)
+    {
+        await using var forbidden = await TestServer.StartAsync();
+        await Client.CreateAsync("dead", 1, ("errors.deadletterqueue.group.enable", "true"));
+        Server.Answer = (context, _) =>
+        {
+            context.Response.Headers.Location = forbidden.Origin;
+            context.Response.StatusCode = int.TryParse(fault, out var status) ? status : 500;
+            if (fault == "closes") context.Abort();
+            return fault == "slow" ? Task.Delay(Timeout.Infinite, context.RequestAborted) : Task.CompletedTask;
+        };
+        await CreateAsync("--timeout-ms 1000 --dead-letters dead");
+        await Client.ProduceAsync("t", 0, "1", "2");
+        await UntilProblemAsync(problem);
+        Server.AnswerWith(_ => 200);
+        await UntilAtAsync(2);
+        Assert.Equal(["1", "2"], Server.Values.Distinct());
+        Assert.Empty(forbidden.Batches);
+        Assert.Empty(await Client.ReadValuesAsync("dead", 0));
+    }
+
+    [Fact]
+    public async Task An_endless_response_is_not_read()
+    {
+        Server.Answer = async (context, _) =>
+        {
+            while (!context.RequestAborted.IsCancellationRequested) await context.Response.WriteAsync(new string('x', 10_000));
+        };
+        await CreateAsync();
+        await Client.ProduceAsync("t", 0, "1");
+        await UntilAtAsync(1);
+    }
+
+    [Fact]
+    public async Task A_sink_that_hangs_has_few_requests_and_stops_no_other_sink()
+    {
+        var (hanging, release) = (0, new TaskCompletionSource());
+        Server.Answer = (context, _) => context.Request.Path == "/hangs" && Interlocked.Increment(ref hanging) > 0
+            ? release.Task
+            : Task.CompletedTask;
+        await Client.CreateAsync("wide", 10);
+        for (var partition = 0; partition < 10; partition++) await Client.ProduceAsync("wide", partition, $"{partition}");
+        await RunAsync($"sinks create hangs --topic wide --url {Server.Origin}/hangs --timeout-ms 300000");
+        await UntilAsync(() => Volatile.Read(ref hanging) >= 4);
+        await RunAsync($"sinks create s --topic wide --url {Server.Origin}");
+        await UntilAsync(() => Server.Values.Count == 10);
+        Assert.Equal(4, Volatile.Read(ref hanging));
+        release.SetResult();
+        await UntilAsync(() => Server.Values.Count == 20);
+    }
+
+    [Fact]
+    public async Task Records_that_were_deleted_before_their_delivery_are_reported()
+    {
+        Server.AnswerWith(_ => 503);
+        await CreateAsync();
+        await Client.ProduceAsync("t", 0, "1", "2");
+        await UntilProblemAsync("answers 503");
+        await Client.DeleteRecordsAsync("t", 0, before: 2);
+        await UntilAtAsync(2);
+        Assert.True(Log.Has("Error Sink s skips the offsets 0 to 1 of t-0"));
+        Assert.Equal(2, Metric("skipped_total"));
+    }
+
+    [Fact]
+    public async Task A_server_that_the_operator_no_longer_allows_gets_no_records()
+    {
+        await CreateAsync();
+        await RunAsync($"configs alter broker {Broker.Id} --add sinks.http.allowed.origins=http://other", succeeds: false);
+        Assert.Contains(
+            "http://other is not in sinks.http.allowed.origins",
+            (await RunAsync("sinks create other --topic t --url http://other/in", succeeds: false)).Error, StringComparison.Ordinal);
+        Configs["sinks.http.allowed.origins"] = "";
+        await RestartAsync();
+        await Client.ProduceAsync("t", 0, "1");
+        await UntilProblemAsync("is not in sinks.http.allowed.origins");
+        Assert.Empty(Server.Batches);
+        await RunAsync("sinks delete s");
+    }
+
+    [Fact]
+    public async Task The_dashboard_shows_a_sink_whose_server_is_down_with_its_lag_and_problem()
+    {
+        await Client.ProduceAsync("t", 0, "1", "2", "3");
+        await RunAsync("sinks create s --topic t --url http://127.0.0.1:1");
+        await UntilProblemAsync("the request to http://127.0.0.1:1 fails");
+        await using var groups = new GroupMetrics(Broker, NullLoggerFactory.Instance);
+        await using var web = WebServer.Start(Broker, groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
+        using var http = new HttpClient { BaseAddress = new((await web.UrlAsync())!) };
+        await UntilShownAsync("overview", "sink s fails: the request to", "\"name\":\"sink-s\",\"state\":\"Failing sink\"", "\"lag\":3");
+        await UntilShownAsync("group?name=sink-s", "actorbroker sinks describe s");
+
+        async Task UntilShownAsync(string page, params string[] texts)
+        {
+            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(90));
+            using var events = new StreamReader(await http.GetStreamAsync($"/api/dashboard/live/{page}", patience.Token));
+            for (var line = ""; !texts.All(text => line.Contains(text, StringComparison.Ordinal));)
+                line = await events.ReadLineAsync(patience.Token) ?? throw new EndOfStreamException();
+        }
+    }
+
+    private Task<TestIo> CreateAsync(string options = "") =>
+        RunAsync($"sinks create s --topic t --url {Server.Origin} {options}".TrimEnd());
+
+    private long Metric(string name)
+    {
+        var sum = 0L;
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter == Broker.Host.Metrics.Meter && instrument.Name == $"actorbroker_sink_{name}")
+                listener.EnableMeasurementEvents(instrument);
+        };
+        listener.SetMeasurementEventCallback<long>((_, value, _, _) => sum += value);
+        listener.Start();
+        listener.RecordObservableInstruments();
+        return sum;
+    }
+}

@@ -1,0 +1,54 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorBroker.Tests.Broker.Sinks;
+
+/// <summary>An HTTP server to which sinks post. It accepts each batch, unless <see cref="Answer"/> sets another status.</summary>
+internal sealed class TestServer : IAsyncDisposable
+{
+    private readonly WebApplication _app;
+
+    private TestServer()
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(System.Net.IPAddress.Loopback, 0));
+        _app = builder.Build();
+        _app.Run(HandleAsync);
+    }
+
+    public string Origin => _app.Urls.Single();
+
+    /// <summary>Gets each request with the values of its records.</summary>
+    public Func<HttpContext, string[], Task> Answer { get; set; } = (_, _) => Task.CompletedTask;
+
+    /// <summary>The values of each accepted batch.</summary>
+    public ConcurrentQueue<string[]> Batches { get; } = [];
+
+    public List<string> Values => [.. Batches.SelectMany(batch => batch)];
+
+    public static async Task<TestServer> StartAsync()
+    {
+        var server = new TestServer();
+        await server._app.StartAsync();
+        return server;
+    }
+
+    public void AnswerWith(Func<string[], int> status) => Answer = (context, values) =>
+    {
+        context.Response.StatusCode = status(values);
+        return Task.CompletedTask;
+    };
+
+    public ValueTask DisposeAsync() => _app.DisposeAsync();
+
+    private async Task HandleAsync(HttpContext context)
+    {
+        using var body = await JsonDocument.ParseAsync(context.Request.Body);
+        string[] values = [.. body.RootElement.EnumerateArray().Select(record => record.GetProperty("value").ToString())];
+        await Answer(context, values);
+        if (context.Response.StatusCode == 200 && !context.RequestAborted.IsCancellationRequested) Batches.Enqueue(values);
+    }
+}

@@ -1,0 +1,103 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Sinks;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Tests.Unit.Core.Controller;
+
+public sealed class SinkRulesTests
+{
+    private static readonly ControllerPolicy Allowing = Clusters.DefaultPolicy with
+    {
+        Settings = Clusters.DefaultPolicy.Settings with
+        {
+            Given = ImmutableDictionary<string, string>.Empty.Add("sinks.files.dir", "/lake")
+                .Add("sinks.http.allowed.origins", "https://api.example.com, http://10.0.0.5:8080"),
+        },
+    };
+
+    private readonly Clusters _cluster = new() { Policy = Allowing };
+
+    public SinkRulesTests()
+    {
+        _cluster.Register(0);
+        foreach (var topic in (string[])["a", "b"]) Assert.True(_cluster.Create(topic).Verdict.IsOk);
+    }
+
+    [Theory]
+    [InlineData("s?url=https://api.example.com/in")]
+    [InlineData("s?url=HTTPS://API.example.com:443")]
+    [InlineData("s-1_a?url=http://10.0.0.5:8080&batch.records=1")]
+    [InlineData("s?format=parquet&linger.ms=0")]
+    public void An_allowed_target_is_accepted(string sink) => Assert.Equal(Verdict.Ok, Add("a", sink));
+
+    [Theory]
+    [InlineData("s?url=http://api.example.com", "is not in sinks.http.allowed.origins")]
+    [InlineData("s?url=https://api.example.com:444", "is not in")]
+    [InlineData("s?url=https://api.example.com.evil.org", "is not in")]
+    [InlineData("s?url=https://evil.org%23@api.example.com", "is not in")]
+    [InlineData("s?url=https://api.example.com@evil.org", "no user or password")]
+    [InlineData("s?url=file:///etc/passwd", "begins with http")]
+    [InlineData("s?url=https://api.example.com&url=https://evil.org", "has url twice")]
+    [InlineData("..?format=jsonl", "The name of a sink")]
+    [InlineData("a/b?format=jsonl", "The name of a sink")]
+    [InlineData("_s?format=jsonl", "The name of a sink")]
+    [InlineData("s", "either url or format")]
+    [InlineData("s?format=../x", "jsonl or parquet")]
+    [InlineData("s?format=jsonl&timeout.ms=1", "has no option timeout.ms")]
+    [InlineData("s?format=jsonl&batch.bytes=2000000000", "a number from 1 to 33554432")]
+    [InlineData("s?url=https://api.example.com&max.attempts=3", "needs dead.letters")]
+    [InlineData("s?url=https://api.example.com&dead.letters=a", "need another topic")]
+    [InlineData("s?url=https://api.example.com&dead.letters=b", "'b' can't get dead letters")]
+    public void A_wrong_sink_is_refused(string sink, string message) =>
+        Assert.Contains(message, Add("a", sink).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("s?format=jsonl", "has no sinks.files.dir")]
+    [InlineData("s?url=http://127.0.0.1", "is not in sinks.http.allowed.origins")]
+    public void By_default_no_target_is_allowed(string sink, string message) => Assert.Contains(
+        message, Clusters.Of(1).Create("t", configs: [new(Sink.ConfigKey, sink)]).Verdict.Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void A_cluster_with_an_older_broker_has_no_sinks() => Assert.Equal(
+        ErrorCode.UnsupportedVersion,
+        Clusters.Of(1, versions: new(MetadataVersion.V1, MetadataVersion.V2)).Create("t", configs: [new(Sink.ConfigKey, "s?format=jsonl")])
+            .Verdict.Error);
+
+    [Fact]
+    public void A_name_belongs_to_one_sink_until_its_topic_is_deleted()
+    {
+        Assert.True(Add("a", "s?format=jsonl").IsOk);
+        Assert.True(Add("a", "s?format=jsonl").IsOk); // A client may repeat its request.
+        Assert.Equal("There is already a sink s.", Add("a", "s?format=parquet").Message);
+        Assert.Equal("There is already a sink s.", Add("b", "s?format=jsonl").Message);
+        _cluster.Delete("a");
+        Assert.True(Add("b", "s?format=jsonl").IsOk);
+    }
+
+    [Fact]
+    public void A_sink_that_has_lost_its_dead_letter_topic_does_not_block_other_changes()
+    {
+        _cluster.Create("dead", configs: [new("errors.deadletterqueue.group.enable", "true")]);
+        Assert.True(Add("a", "s?url=https://api.example.com&dead.letters=dead").IsOk);
+        _cluster.Delete("dead");
+        Assert.True(Add("a", "other?format=jsonl").IsOk);
+    }
+
+    [Fact]
+    public void The_number_of_sinks_is_limited()
+    {
+        for (var i = 0; i < SinkRules.MaxInCluster; i++)
+        {
+            if (i % SinkRules.MaxPerTopic == 0) _cluster.Create($"t{i / SinkRules.MaxPerTopic}");
+            Assert.True(Add($"t{i / SinkRules.MaxPerTopic}", $"s{i}?format=jsonl").IsOk);
+        }
+        Assert.StartsWith("A topic has at most", Add("t0", "s?format=jsonl").Message, StringComparison.Ordinal);
+        Assert.StartsWith("A cluster has at most", Add("a", "s?format=jsonl").Message, StringComparison.Ordinal);
+    }
+
+    private Verdict Add(string topic, string sink) =>
+        _cluster.Configure(ConfigResource.Topic(topic), false, new ConfigEdit(Sink.ConfigKey, ConfigOperation.Append, sink));
+}

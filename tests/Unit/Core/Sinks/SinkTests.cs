@@ -1,0 +1,158 @@
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.Json;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Sinks;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Tests.Unit.Core.Sinks;
+
+public sealed class SinkTests
+{
+    private static readonly Sink Http = Sink.Of("s?url=http://h&batch.records=8&dead.letters=d");
+    private static readonly SinkFailure Refusal = SinkFailure.OfStatus("h", 400, default)!;
+    private static readonly SinkFailure Outage = SinkFailure.OfStatus("h", 503, default)!;
+
+    [Fact]
+    public void A_url_survives_the_text_of_its_sink()
+    {
+        var text = Sink.TextOf("s", [new(Sink.UrlKey, "https://h/a?b=1,2&c=%26%2F")]);
+        Assert.Equal("https://h/a?b=1,2&c=%26%2F", Sink.Of(Assert.Single(ConfigRule.Elements(text))).Url!.OriginalString);
+    }
+
+    [Theory]
+    [InlineData("https://a/in", "Basic dTpw==")]
+    [InlineData("https://b:8443", "Bearer x")]
+    [InlineData("http://a/in", null)]
+    [InlineData("https://b", null)]
+    public void A_secret_goes_only_to_its_origin(string url, string? header) => Assert.Equal(header, SinkPolicy.AuthorizationFor(
+        new(url),
+        new(
+            ImmutableDictionary<string, string>.Empty.Add("sinks.http.authorization", "https://a=Basic dTpw==, https://b:8443=Bearer x"),
+            ImmutableDictionary<string, string>.Empty, _ => "")));
+
+    [Theory]
+    [InlineData("sinks.http.allowed.origins", "https://a/only/here")]
+    [InlineData("sinks.http.allowed.origins", "*")]
+    [InlineData("sinks.http.authorization", "Bearer secret")]
+    [InlineData("sinks.http.authorization", "https://a=secret\r\nHost: b")]
+    public void A_wrong_setting_of_the_operator_is_refused_without_its_secret(string key, string value) =>
+        Assert.DoesNotContain("secret", Assert.IsType<string>(BrokerConfigs.ByName[key].Problem(value)), StringComparison.Ordinal);
+
+    [Fact]
+    public void A_note_is_read_as_it_was_written_and_other_metadata_is_no_note()
+    {
+        foreach (var note in (SinkNote[])[SinkNote.None, new(new(7)), new(Offset.None, "a: b"), new(new(7), "end=1")])
+            Assert.Equal(note, SinkNote.Read(note.ToString()));
+        foreach (var other in (string?[])[null, "", "sinks", "sink end=-5", "sink end=x"]) Assert.Null(SinkNote.Read(other));
+        Assert.InRange(new SinkNote(Offset.None, new('x', 9999)).ToString().Length, 0, 500);
+    }
+
+    [Fact]
+    public void The_pause_doubles_up_to_a_limit_and_a_server_can_only_lengthen_it_up_to_another()
+    {
+        var retries = new SinkRetries(Http);
+        List<TimeSpan> pauses = [.. Enumerable.Range(0, 100).Select(_ => retries.Delay())];
+        Assert.Equal([250, 500, 1000], pauses.Take(3).Select(pause => pause.TotalMilliseconds));
+        Assert.Equal(SinkRetries.LongestDelay, pauses[^1]);
+        Assert.Equal(SinkRetries.LongestRetryAfter, retries.Delay(TimeSpan.FromDays(1)));
+        retries.Advanced(isAccepted: true);
+        Assert.Equal(SinkRetries.FirstDelay, retries.Delay(TimeSpan.FromDays(-1)));
+    }
+
+    [Fact]
+    public void A_refused_batch_is_halved_down_to_one_record_and_accepted_batches_grow_again()
+    {
+        var retries = new SinkRetries(Http);
+        Assert.Equal((SinkRetries.Step.Retry, 8), (retries.After(Outage, 7), retries.MaxRecords));
+        Assert.Equal((SinkRetries.Step.Halve, 3), (retries.After(Refusal, 7), retries.MaxRecords));
+        Assert.Equal((SinkRetries.Step.Halve, 1), (retries.After(Refusal, 3), retries.MaxRecords));
+        Assert.Equal(SinkRetries.Step.DeadLetter, retries.After(Refusal, 1));
+        for (var i = 0; i < 5; i++) retries.Advanced(isAccepted: true);
+        Assert.Equal(8, retries.MaxRecords);
+        Assert.Equal(SinkRetries.Step.Retry, new SinkRetries(Sink.Of("s?url=http://h")).After(Refusal, 1));
+    }
+
+    [Fact]
+    public void Each_sink_has_its_own_turns_and_passes_them_on_in_order()
+    {
+        var turns = new SinkTurns<string>();
+        Assert.Equal([true, true, true, true, false, false, false], "abcdefg".Select(partition => turns.Ask("slow", $"{partition}")));
+        Assert.True(turns.Ask("other", "x"));
+        Assert.Null(turns.End("e"));
+        Assert.Equal("f", turns.End("b"));
+        Assert.Null(turns.End("b"));
+        Assert.Equal("g", turns.End("f"));
+        Assert.Null(turns.End("a"));
+    }
+
+    [Theory]
+    [InlineData("s?format=jsonl&batch.records=5", 5)]
+    [InlineData("s?format=jsonl&batch.bytes=1", 1)]
+    [InlineData("s?format=jsonl", SinkBatch.MaxDates)]
+    [InlineData("s?url=http://h", 500)]
+    public void A_batch_is_limited_by_records_bytes_and_the_dates_of_its_files(string text, int records)
+    {
+        var sink = Sink.Of(text);
+        var batch = new SinkBatch(sink, sink.BatchRecords);
+        for (var day = 0L; !batch.IsFull; day++) batch.Add(RecordOf([], day * 86_400_000).View);
+        Assert.Equal(records, batch.Records);
+    }
+
+    [Theory]
+    [InlineData(0, "date=1970-01-01")]
+    [InlineData(4_102_444_799_999, "date=2099-12-31")]
+    [InlineData(4_102_444_800_000, SinkFiles.NoDateFolder)]
+    [InlineData(-1, SinkFiles.NoDateFolder)]
+    [InlineData(long.MinValue, SinkFiles.NoDateFolder)]
+    [InlineData(long.MaxValue, SinkFiles.NoDateFolder)]
+    public void Each_timestamp_has_a_folder(long timestampMs, string folder) =>
+        Assert.Equal(folder, SinkFiles.FolderOf(SinkFiles.DateOf(timestampMs)));
+
+    [Fact]
+    public void A_partition_recognizes_only_its_own_files()
+    {
+        var files = new SinkFiles(new(0xabc), 1, Sink.Parquet);
+        Assert.Equal("part-1-00000abc-00000000000000000042.parquet", files.NameOf(new(42)));
+        Assert.Equal(new Offset(42), files.FirstOffsetOf(files.NameOf(new(42))));
+        Assert.Null(files.FirstOffsetOf(files.TemporaryNameOf(new(42), "w")));
+        Assert.True(files.IsTemporary(files.TemporaryNameOf(new(42), "w")));
+        foreach (var other in (SinkFiles[])[new(new(0xabd), 1, Sink.Parquet), new(new(0xabc), 11, Sink.Parquet)])
+            Assert.True(files.FirstOffsetOf(other.NameOf(new(42))) is null && !files.IsTemporary(other.TemporaryNameOf(new(42), "w")));
+    }
+
+    [Theory]
+    [InlineData("{\n \"a\": [1]\n}", JsonValueKind.Object)]
+    [InlineData("line\nbreak", JsonValueKind.String)]
+    [InlineData("12", JsonValueKind.String)]
+    [InlineData("{\"a\":", JsonValueKind.String)]
+    [InlineData("{} {}", JsonValueKind.String)]
+    [InlineData("{\"a\":1,\"a\":2}", JsonValueKind.String)]
+    [InlineData("[\"\\ud800\"]", JsonValueKind.String)]
+    [InlineData("{\"\\ud800\":1}", JsonValueKind.String)]
+    public void Each_value_fits_into_one_line_of_valid_json(string value, JsonValueKind kind)
+    {
+        var written = LineOf(Encoding.UTF8.GetBytes(value)).GetProperty("value");
+        Assert.Equal(kind, written.ValueKind);
+        if (kind is JsonValueKind.String) Assert.Equal(value, written.GetString());
+    }
+
+    [Fact]
+    public void Deep_json_is_text_and_other_bytes_are_base64()
+    {
+        var deep = Encoding.UTF8.GetBytes(new string('[', 64) + new string(']', 64));
+        Assert.Equal(JsonValueKind.String, LineOf(deep).GetProperty("value").ValueKind);
+        Assert.Equal([(byte)'{', 0xff], LineOf([(byte)'{', 0xff]).GetProperty("valueBase64").GetBytesFromBase64());
+    }
+
+    private static RecordCopy RecordOf(byte[] value, long timestampMs = 0) =>
+        RecordCopy.Of(Offset.Zero, timestampMs, OptionalBytes.Null, value, []);
+
+    private static JsonElement LineOf(byte[] value)
+    {
+        var lines = Encoding.UTF8.GetString(SinkJson.LinesOf(new("t", 0), [RecordOf(value), RecordOf(value)]).Span).Split('\n');
+        Assert.Equal([lines[0], lines[0], ""], lines);
+        return JsonSerializer.Deserialize<JsonElement>(lines[0]);
+    }
+}
