@@ -12,7 +12,7 @@ internal sealed class SinkBatch(Sink sink, int maxRecords)
     /// <summary>A record counts with this many bytes beside its content, because empty records need memory too.</summary>
     private const int RecordOverheadBytes = 32;
 
-    private readonly HashSet<DateOnly?> _dates = [];
+    private readonly HashSet<DateOnly> _dates = [];
     private long _bytes;
 
     public int Records { get; private set; }

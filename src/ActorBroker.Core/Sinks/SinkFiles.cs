@@ -8,9 +8,6 @@ namespace ActorBroker.Core.Sinks;
 /// files of the deleted topic.</remarks>
 internal sealed class SinkFiles(TopicId topic, int partition, string format)
 {
-    /// <summary>Hive and Spark read this folder as a null date.</summary>
-    public const string NoDateFolder = "date=__HIVE_DEFAULT_PARTITION__";
-
     /// <summary>The first millisecond of the year 2100.</summary>
     private const long LatestMs = 4_102_444_800_000;
 
@@ -19,13 +16,15 @@ internal sealed class SinkFiles(TopicId topic, int partition, string format)
     /// <summary>Matches the names of the partition's files and temporary files.</summary>
     public string Pattern => $"*{_prefix}*";
 
-    /// <summary>Returns the date in UTC, or null before 1970 and from 2100 on. The limits do not depend on the clock, because a repetition
-    /// must choose the same folder.</summary>
-    public static DateOnly? DateOf(long timestampMs) =>
-        timestampMs is >= 0 and < LatestMs ? DateOnly.FromDateTime(DateTime.UnixEpoch.AddMilliseconds(timestampMs)) : null;
+    /// <summary>The limits do not depend on the clock, because a repetition must choose the same folder.</summary>
+    public static bool IsPlausible(long timestampMs) => timestampMs is >= 0 and < LatestMs;
 
-    public static string FolderOf(DateOnly? date) =>
-        date is { } known ? string.Create(CultureInfo.InvariantCulture, $"date={known:yyyy-MM-dd}") : NoDateFolder;
+    /// <summary>Returns the date in UTC, limited to 1970-01-01 and 2100-01-01. Hive's folder for null is no alternative, because DuckDB
+    /// would then read the dates of all files as text.</summary>
+    public static DateOnly DateOf(long timestampMs) =>
+        DateOnly.FromDateTime(DateTime.UnixEpoch.AddTicks(Math.Clamp(timestampMs, 0, LatestMs) * TimeSpan.TicksPerMillisecond));
+
+    public static string FolderOf(DateOnly date) => string.Create(CultureInfo.InvariantCulture, $"date={date:yyyy-MM-dd}");
 
     public string NameOf(Offset first) => string.Create(CultureInfo.InvariantCulture, $"{_prefix}{first.Value:D20}.{format}");
 

@@ -52,10 +52,10 @@ internal sealed class FileTarget(Sink sink, TopicId topic, TopicPartition source
         // A missing directory may be a disk that is not mounted, so the broker does not create it.
         if (!_files.DirectoryExists(root)) throw new DirectoryNotFoundException($"{BrokerConfigs.SinksFilesDir} {root} does not exist");
         var own = Folder(root, sink.Name);
+        WarnOnceAboutTimestamps(records);
         foreach (var ofDate in records.GroupBy(record => SinkFiles.DateOf(record.View.TimestampMs)))
         {
             stopped.ThrowIfCancellationRequested();
-            if (ofDate.Key is null) WarnOnce(ofDate.First());
             var (folder, first) = (Folder(own, SinkFiles.FolderOf(ofDate.Key)), ofDate.First().Offset);
             var earlier = EarlierFilesIn(folder, from);
             var content = sink.Format == Sink.Parquet ? ParquetFile.Of(source, ofDate) : SinkJson.LinesOf(source, ofDate);
@@ -112,9 +112,11 @@ internal sealed class FileTarget(Sink sink, TopicId topic, TopicPartition source
         return _earlier[folder] = found;
     }
 
-    private void WarnOnce(RecordCopy record)
+    private void WarnOnceAboutTimestamps(List<RecordCopy> records)
     {
-        if (!_hasWarned) Log.NoDate(environment.Log, record.Offset, source, record.View.TimestampMs, sink.Name, SinkFiles.NoDateFolder);
+        if (_hasWarned || records.Find(record => !SinkFiles.IsPlausible(record.View.TimestampMs)) is not { } odd) return;
+        var timestampMs = odd.View.TimestampMs;
+        Log.NoDate(environment.Log, odd.Offset, source, timestampMs, sink.Name, SinkFiles.FolderOf(SinkFiles.DateOf(timestampMs)));
         _hasWarned = true;
     }
 }

@@ -167,12 +167,13 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
 
     private void Scanned(SinkPass pass)
     {
-        var hasAdvanced = pass.Position > _position;
-        if (pass.IsComplete || (hasAdvanced && _sink.Linger == TimeSpan.Zero)) Plan(pass.Position);
-        else if (!hasAdvanced && _problem is not null) Advance(isAccepted: false); // The log can be read again, and nothing waits.
+        // A backlog fills whole batches, so the time counts only from the end of the log on.
+        var lingers = pass.Position > _position && _reader.IsAtEnd;
+        if (pass.IsComplete || (lingers && _sink.Linger == TimeSpan.Zero)) Plan(pass.Position);
+        else if (pass.Position == _position && _problem is not null) Advance(isAccepted: false); // The log can be read again, and nothing waits.
         else
         {
-            if (hasAdvanced && !Timers.IsTimerActive(Tick.Linger)) Timers.StartSingleTimer(Tick.Linger, Tick.Linger, _sink.Linger);
+            if (lingers && !Timers.IsTimerActive(Tick.Linger)) Timers.StartSingleTimer(Tick.Linger, Tick.Linger, _sink.Linger);
             _reader.Read(pass.Position, waits: true);
         }
     }

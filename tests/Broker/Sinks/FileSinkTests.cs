@@ -21,7 +21,8 @@ public sealed class FileSinkTests : SinkTest
         await Client.ProduceAsync("t", 0, TestBatch.At(long.MaxValue / 2, "far"));
         await RunAsync(Create);
         await UntilAtAsync(6);
-        Assert.Equal(["date=2024-02-29 0: a late", "date=2024-03-01 1: b c", "date=__HIVE_DEFAULT_PARTITION__ 4: none far"], Files(Root));
+        Assert.Equal(
+            ["date=1970-01-01 4: none", "date=2024-02-29 0: a late", "date=2024-03-01 1: b c", "date=2100-01-01 5: far"], Files(Root));
         Assert.True(Log.Has("Warning Offset 4 of t-0 has the timestamp -1"));
     }
 
@@ -120,7 +121,7 @@ public sealed class FileSinkTests : SinkTest
         using var builder = new RecordBatchBuilder(new() { Codec = CompressionCodec.Gzip });
         builder.Append(BeforeMidnightMs, "k"u8.ToArray(), "{\n\"n\": 1}"u8.ToArray(), [new("h", "x"u8.ToArray()), new("h", null)]);
         builder.Append(BeforeMidnightMs + 1, OptionalBytes.Null, OptionalBytes.Null);
-        builder.Append(-1, Array.Empty<byte>(), new byte[] { 0xff });
+        builder.Append(long.MaxValue / 2, Array.Empty<byte>(), new byte[] { 0xff });
         await Client.ProduceAsync("t", 0, builder.Build());
         for (var i = 0; i < 5; i++) await Client.ProduceAsync("t", 0, TestBatch.At(0, [.. Enumerable.Repeat("{\"n\":2}", 1000)]));
         foreach (var format in (string[])["parquet", "jsonl"])
@@ -134,7 +135,7 @@ public sealed class FileSinkTests : SinkTest
             [
                 "2024-02-29|t|0|0|1709251199999|k|{\\x0A\\x22n\\x22: 1}|[{'key': h, 'value': x}, {'key': h, 'value': NULL}]",
                 "2024-03-01|t|0|1|1709251200000|NULL|NULL|[]",
-                "NULL|t|0|2|NULL||\\xFF|[]",
+                "2100-01-01|t|0|2|NULL||\\xFF|[]",
             ],
             await QueryAsync(
                 $"select date, topic, partition, \"offset\", epoch_ms(timestamp), key, value, headers from {parquet} order by 4 limit 3"));
@@ -143,7 +144,7 @@ public sealed class FileSinkTests : SinkTest
             await QueryAsync("select any_value(typeof(date)), any_value(typeof(timestamp)), count(*), count(distinct \"offset\"), "
                 + $"sum((decode(value)->>'n')::int) from {parquet} where date = '1970-01-01'"));
         Assert.Equal(
-            ["1970-01-01|5000|10000|NULL", "2024-02-29|1|1|NULL", "2024-03-01|1|NULL|NULL", "NULL|1|NULL|/w=="],
+            ["1970-01-01|5000|10000|NULL", "2024-02-29|1|1|NULL", "2024-03-01|1|NULL|NULL", "2100-01-01|1|NULL|/w=="],
             await QueryAsync("select date, count(*), sum(value.n), any_value(valueBase64) "
                 + $"from read_json('{Root}/jsonl/*/*.jsonl', hive_partitioning = true, union_by_name = true) group by 1 order by 1"));
 

@@ -1,9 +1,12 @@
 using System.Diagnostics.Metrics;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
+using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Web;
 using ActorBroker.Server.Web.Metrics;
+using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Server.Support;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -182,6 +185,25 @@ public sealed class HttpSinkTests : SinkTest
         await UntilAtAsync(2);
         Assert.True(Log.Has("Error Sink s skips the offsets 0 to 1 of t-0"));
         Assert.Equal(2, Metric("skipped_total"));
+    }
+
+    [Fact]
+    public async Task A_batch_that_cannot_be_read_is_reported_and_skipped()
+    {
+        foreach (var value in (string[])["1", "2", "3"]) await Client.ProduceAsync("t", 0, value);
+        // The record of the second batch gets a negative length. An earlier release has stored such batches unread.
+        await RestartAsync(disk =>
+        {
+            using var segment = disk.Open("data/t-0/00000000000000000000.log", LogFileMode.OpenExisting);
+            var batch = new byte[segment.LengthBytes / 3];
+            segment.Read(batch, batch.Length);
+            batch[RecordBatchHeader.SizeBytes] = 0x7f;
+            segment.Write(TestBatch.With(batch, header => header), batch.Length);
+        });
+        await CreateAsync();
+        await UntilAtAsync(3);
+        Assert.Equal(["1", "3"], Server.Values);
+        Assert.True(Log.Has("Error Sink s skips the offsets 1 to 1 of t-0: their batch can't be read"));
     }
 
     [Fact]

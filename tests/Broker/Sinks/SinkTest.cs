@@ -53,10 +53,12 @@ public abstract class SinkTest : IAsyncLifetime
         Directory.Delete(Root, recursive: true);
     }
 
-    internal async Task RestartAsync()
+    /// <param name="meanwhile">Gets the disk of the logs while the broker is stopped.</param>
+    internal async Task RestartAsync(Action<ILogFileSystem>? meanwhile = null)
     {
         Client.Dispose();
         await Broker.DisposeAsync();
+        meanwhile?.Invoke(_logs);
         await StartAsync();
     }
 

@@ -103,10 +103,10 @@ public sealed class SinkTests
     [Theory]
     [InlineData(0, "date=1970-01-01")]
     [InlineData(4_102_444_799_999, "date=2099-12-31")]
-    [InlineData(4_102_444_800_000, SinkFiles.NoDateFolder)]
-    [InlineData(-1, SinkFiles.NoDateFolder)]
-    [InlineData(long.MinValue, SinkFiles.NoDateFolder)]
-    [InlineData(long.MaxValue, SinkFiles.NoDateFolder)]
+    [InlineData(4_102_444_800_000, "date=2100-01-01")]
+    [InlineData(-1, "date=1970-01-01")]
+    [InlineData(long.MinValue, "date=1970-01-01")]
+    [InlineData(long.MaxValue, "date=2100-01-01")]
     public void Each_timestamp_has_a_folder(long timestampMs, string folder) =>
         Assert.Equal(folder, SinkFiles.FolderOf(SinkFiles.DateOf(timestampMs)));
 
