@@ -170,7 +170,7 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
         // A backlog fills whole batches, so the time counts only from the end of the log on.
         var lingers = pass.Position > _position && _reader.IsAtEnd;
         if (pass.IsComplete || (lingers && _sink.Linger == TimeSpan.Zero)) Plan(pass.Position);
-        else if (pass.Position == _position && _problem is not null) Advance(isAccepted: false); // The log can be read again, and nothing waits.
+        else if (pass.Position == _position && _problem is not null) Advance(isAccepted: false); // The problem has passed.
         else
         {
             if (lingers && !Timers.IsTimerActive(Tick.Linger)) Timers.StartSingleTimer(Tick.Linger, Tick.Linger, _sink.Linger);
