@@ -24,11 +24,12 @@ public sealed class ChaosTests(ITestOutputHelper output)
     private const string Topic = "chaos";
     private const int Partitions = 6;
     private static readonly TimeSpan _healing = TimeSpan.FromSeconds(90);
-    private static readonly int _seed = Setting("SEED", 1);
 
     private static readonly Fault[] _kinds = Environment.GetEnvironmentVariable("ACTORBROKER_CHAOS_FAULTS") is { } names
         ? [.. names.Split(',').Select(Enum.Parse<Fault>)]
         : Enum.GetValues<Fault>();
+
+    internal static int Seed { get; } = Setting("SEED", 1);
 
     internal static TimeSpan Duration { get; } = TimeSpan.FromSeconds(Setting("SECONDS", 0));
 
@@ -37,7 +38,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
     {
         ExternalClient.Confluent.OrSkip();
         ExternalClient.KafkaJs.OrSkip();
-        output.WriteLine($"Seed {_seed}");
+        output.WriteLine($"Seed {Seed}");
         using var folder = new TempFolder();
         await using var cluster = await ChaosCluster.StartAsync(folder, Workers.Settings);
         try
@@ -70,7 +71,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         var injector = new FaultInjector(cluster, load, Topic, outages, output.WriteLine);
         var running = Stopwatch.StartNew();
         var injected = 0;
-        foreach (var planned in FaultPlan.Of(_seed).Where(planned => _kinds.Contains(planned.Fault)))
+        foreach (var planned in FaultPlan.Of(Seed).Where(planned => _kinds.Contains(planned.Fault)))
         {
             await injector.InjectAsync(planned);
             if (++injected >= _kinds.Length && running.Elapsed > Duration) break;

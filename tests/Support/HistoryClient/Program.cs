@@ -1,7 +1,12 @@
 using ActorBroker.Tests.Support.HistoryClient;
 
-// The command line and the events are those of tests/Interop/Scripts/history.py.
+// Except for the verb count, the command line and the events are those of tests/Interop/Scripts/history.py.
 var options = args.Skip(1).Chunk(2).ToDictionary(pair => pair[0].TrimStart('-'), pair => pair[1]);
+if (args[0] == "count")
+{
+    await Counting.RunAsync(options);
+    return;
+}
 var ended = Task.Run(Console.In.ReadToEndAsync); // Console.In has no asynchronous reads.
 if (args[0] == "produce") await Producing.RunAsync(options, ended);
 else
