@@ -166,6 +166,18 @@ internal sealed class ConsumerPartitions(ConsumerOptions options)
         lock (_lock) EndRead();
     }
 
+    /// <summary>Ends the reading for an application that copies records into queues of its own. The next read begins with the next
+    /// partition, and <see cref="FindStuck"/> counts the call as progress.</summary>
+    public void PassTurn(TimeProvider time)
+    {
+        lock (_lock)
+        {
+            var next = (_turn + 1) % Math.Max(1, _sorted.Length);
+            EndRead();
+            (_turn, _askedAt) = (next, time.GetTimestamp());
+        }
+    }
+
     /// <summary>Tracks a record that the application has received and will pass to <see cref="Finish"/>.</summary>
     public void Track(FetchedRecords from, Offset record)
     {

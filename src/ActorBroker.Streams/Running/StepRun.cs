@@ -148,7 +148,7 @@ internal sealed class StepRun : IAsyncDisposable
         for (var isBusy = true; isBusy;)
         {
             if (isBusy = _consumer.TryNext(out var records)) Find(records!.Partition.Partition)!.Receive(records);
-            _consumer.EndReading();
+            _consumer.Partitions.PassTurn(_context.Time);
             var (nowMs, cached, uncommitted) = (_context.NowMs, 0L, 0L);
             foreach (var owned in _tasks)
                 (cached, uncommitted) = (cached + (owned.Task?.CacheBytes ?? 0), uncommitted + (owned.Task?.UncommittedBytes ?? 0));
