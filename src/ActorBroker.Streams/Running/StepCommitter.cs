@@ -11,18 +11,26 @@ namespace ActorBroker.Streams.Running;
 /// <remarks>The transaction begins when the handlers have ended, so a slow handler can't make it time out.</remarks>
 internal sealed class StepCommitter(StepContext context, RecordConsumer consumer) : IAsyncDisposable
 {
+    private const long SmallestBytes = 64 << 10, LargestBytes = 8 << 20;
+
     private readonly TransactionalProducer _producer = new(context.Client, context.Producing);
     private long _late, _deadLetters;
     private Exception? _firstError;
 
     public bool HasCommitted { get; private set; }
 
+    /// <summary>The size at which the tasks must commit. It starts small and grows while commits are fast, because under a quota or on a
+    /// slow network a large transaction would time out at each attempt.</summary>
+    public long MaxBytes { get; private set; } = SmallestBytes;
+
+    /// <param name="isFull">Whether the size of the changes has caused this commit.</param>
     /// <exception cref="Exception">The transaction may be committed or not. The tasks must not be used again.</exception>
-    public async Task CommitAsync(List<OwnedTask> tasks)
+    public async Task CommitAsync(List<OwnedTask> tasks, bool isFull)
     {
         var offsets = new Dictionary<AssignedPartition, Offset>();
         var written = new List<(StreamTask Task, StateChanges Changes, Delivery Last)>();
         var transaction = await _producer.BeginAsync().ConfigureAwait(false);
+        var started = context.Time.GetTimestamp();
         await using (transaction.ConfigureAwait(false))
         {
             foreach (var owned in tasks)
@@ -37,6 +45,9 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
             await consumer.CommitAsync(transaction, offsets, CancellationToken.None).ConfigureAwait(false);
             await transaction.CommitAsync().ConfigureAwait(false);
         }
+        if (context.Time.GetElapsedTime(started) > context.Producing.TransactionTimeout / 5)
+            MaxBytes = Math.Max(SmallestBytes, MaxBytes / 2);
+        else if (isFull) MaxBytes = Math.Min(LargestBytes, MaxBytes + (MaxBytes / 4));
         foreach (var (task, changes, last) in written)
         {
             task.State.Apply(changes, context.CheckpointAt(await last.OffsetAsync().ConfigureAwait(false) + 1));

@@ -11,8 +11,6 @@ namespace ActorBroker.Streams.Running;
 /// <remarks>The loop, the group's callbacks and queries take turns. Nothing is committed after a failure.</remarks>
 internal sealed class StepRun : IAsyncDisposable
 {
-    private const long MaxUncommittedBytes = 8 << 20;
-
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(100), WarnInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
 
@@ -163,7 +161,7 @@ internal sealed class StepRun : IAsyncDisposable
                 {
                     isBusy = true;
                     _isFull = cached + task.CacheBytes > _context.Options.CacheBytes
-                        || uncommitted + task.UncommittedBytes > MaxUncommittedBytes;
+                        || uncommitted + task.UncommittedBytes > _committer.MaxBytes;
                     if (_isFull || _context.Time.GetTimestamp() >= until) return true;
                 }
                 (cached, uncommitted) = (cached + task.CacheBytes, uncommitted + task.UncommittedBytes);
@@ -178,7 +176,7 @@ internal sealed class StepRun : IAsyncDisposable
         if (_context.Topics.ChangedIn(_context.Client.Metadata) is { } topic) throw Changed(topic);
         if (_tasks.Where(task => task.NeedsCommit).ToList() is { Count: > 0 } changed)
         {
-            await _committer.CommitAsync(changed).ConfigureAwait(false);
+            await _committer.CommitAsync(changed, _isFull).ConfigureAwait(false);
             _committedAt = _context.Time.GetTimestamp();
         }
         if (_tasks.Sum(owned => owned.Task?.CacheBytes) > _context.Options.CacheBytes)

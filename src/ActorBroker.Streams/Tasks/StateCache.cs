@@ -20,6 +20,9 @@ internal sealed class StateCache(StateTable state)
     /// <summary>An estimate of the memory, which only <see cref="Clear"/> lowers.</summary>
     public long SizeBytes { get; private set; }
 
+    /// <summary>An estimate of the changelog records that the next commit writes.</summary>
+    public long ChangedBytes { get; private set; }
+
     public bool HasChanges => _changed.Count + _outdated.Count > 0;
 
     /// <param name="isNew">Whether the key was not in the cache.</param>
@@ -37,8 +40,9 @@ internal sealed class StateCache(StateTable state)
     /// <param name="before">The earlier content, or null if the slot was empty.</param>
     public void Changed(KeySlots key, long slot, Cell? before, Cell? after)
     {
-        _changed.TryAdd((key, slot), before?.TimerMs ?? Cell.NoTimer);
-        SizeBytes += Math.Max(0, SizeOf(after) - SizeOf(before));
+        var growth = Math.Max(0, SizeOf(after) - SizeOf(before));
+        SizeBytes += growth;
+        ChangedBytes += _changed.TryAdd((key, slot), before?.TimerMs ?? Cell.NoTimer) ? key.Key.Bytes.Length + SizeOf(after) : growth;
         if (after is { TimerMs: not Cell.NoTimer and var atMs } && atMs != before?.TimerMs) Timers.Add(new(atMs, key.Key, slot));
     }
 
@@ -56,6 +60,7 @@ internal sealed class StateCache(StateTable state)
             if (storedTimerMs != Cell.NoTimer && storedTimerMs != cell?.TimerMs) changes.EndedTimers.Add(new(storedTimerMs, key.Key, slot));
         }
         _changed.Clear();
+        ChangedBytes = 0;
         _outdated.Clear();
         Timers.Committed();
         return changes;

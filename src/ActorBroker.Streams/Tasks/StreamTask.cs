@@ -57,8 +57,8 @@ internal sealed class StreamTask
 
     public long CacheBytes => _cache.SizeBytes;
 
-    /// <summary>An estimate of the memory that the next commit frees.</summary>
-    public long UncommittedBytes => Results.SizeBytes + (64L * _cache.Timers.InMemory);
+    /// <summary>An estimate of the bytes that the next commit writes or frees.</summary>
+    public long UncommittedBytes => Results.SizeBytes + _cache.ChangedBytes + (64L * _cache.Timers.InMemory);
 
     /// <summary>Whether a timer would have fired if the partition had not become silent.</summary>
     public bool HoldsTimers(long nowMs) =>
