@@ -64,8 +64,8 @@ public sealed class RunningTopology : IAsyncDisposable
         }
     }
 
-    /// <summary>Commits the finished work and leaves the groups, so that other instances continue at once. It does not throw the failure
-    /// of <see cref="Completion"/>.</summary>
+    /// <summary>Commits the finished work and leaves the groups, so that other instances continue at once. It gives up a commit after ten
+    /// seconds, and does not throw the failure of <see cref="Completion"/>.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);

@@ -65,6 +65,13 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
         (_late, _deadLetters, _firstError) = (0, 0, null);
     }
 
+    /// <summary>Makes a waiting commit fail, by closing the producer and all connections of the run. Any thread may call it.</summary>
+    public async Task GiveUpAsync()
+    {
+        await _producer.DisposeAsync().ConfigureAwait(false);
+        await context.Client.DisposeAsync().ConfigureAwait(false);
+    }
+
     public ValueTask DisposeAsync()
     {
         Warn();

@@ -12,7 +12,7 @@ namespace ActorBroker.Streams.Running;
 internal sealed class StepRun : IAsyncDisposable
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(100), WarnInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1), StopTimeout = TimeSpan.FromSeconds(10);
 
     private readonly StepContext _context;
     private readonly RecordConsumer _consumer;
@@ -43,10 +43,13 @@ internal sealed class StepRun : IAsyncDisposable
     /// <summary>Whether the run has committed any work.</summary>
     public bool HasCommitted => _committer.HasCommitted;
 
-    /// <summary>Works until the cancellation, and then commits.</summary>
+    /// <summary>Works until the cancellation, and then commits. A commit that takes too long is left to the next owner.</summary>
     /// <exception cref="Exception">The run has failed.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
+        using var overdue = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _context.Time);
+        using var stopping = stop.Register(() => overdue.CancelAfter(StopTimeout));
+        using var givingUp = overdue.Token.Register(() => _ = _committer.GiveUpAsync());
         _consumer.Subscribe([_context.Step.Inputs[0].Topic]);
         var wait = _context.Options.CommitInterval < MaxWait ? _context.Options.CommitInterval : MaxWait;
         while (!stop.IsCancellationRequested)
