@@ -39,7 +39,8 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
             var task = new StreamTask(context.Step, partition, settings, state, context.NowMs);
             // The group's offsets come first, so that an operator can change them.
             foreach (var input in task.Inputs)
-                if (committed.TryGetValue(input.Partition, out var offset)) input.Next = offset;
+                if (committed.TryGetValue(input.Partition, out var offset) && !IsOfDeletedTopic(input.Partition.Topic, offset, progress))
+                    input.Next = offset;
                 else if (progress is not null && progress.Offsets.TryGetValue(context.IdOf(input.Partition.Topic), out var stored))
                     input.Next = new(stored);
                 else input.Next = starts[input.Partition];
@@ -56,6 +57,11 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
             context.Restores.Release();
         }
     }
+
+    /// <summary>A transaction commits offsets by the topic's name, so its retry can reach a topic that was created again. The progress of
+    /// the same transaction has that offset under the old id.</summary>
+    private bool IsOfDeletedTopic(string topic, Offset committed, Progress? progress) =>
+        progress is not null && !progress.Offsets.ContainsKey(context.IdOf(topic)) && progress.Offsets.ContainsValue(committed.Value);
 
     private Offset FirstMissing(RocksStore store, StateTable state, Offset start, Offset end)
     {
