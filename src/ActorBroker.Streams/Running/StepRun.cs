@@ -23,7 +23,7 @@ internal sealed class StepRun : IAsyncDisposable
     private readonly Queue<OwnedTask> _tasks = new();
     private volatile Exception? _failure;
     private long _committedAt, _warnedAt;
-    private bool _isFull;
+    private bool _isFull, _lacksInput;
 
     public StepRun(StepContext context)
     {
@@ -133,6 +133,7 @@ internal sealed class StepRun : IAsyncDisposable
 
     private async Task RevokeAsync(IReadOnlyCollection<TopicPartition> revoked)
     {
+        _ = RefreshInputAsync();
         await CommitAsync().ConfigureAwait(false);
         for (var left = _tasks.Count; left > 0; left--)
             if (_tasks.Dequeue() is var task && revoked.Any(each => each.Partition == task.Partition))
@@ -193,7 +194,16 @@ internal sealed class StepRun : IAsyncDisposable
         _warnedAt = _context.Time.GetTimestamp();
         _committer.Warn();
         foreach (var task in _tasks) task.Warn(Patience);
+        var deleted = Array.Find(
+            _context.Step.Inputs, input => _context.Client.Metadata.Topic(input.Topic)?.ErrorCode == ErrorCode.UnknownTopicOrPartition);
+        if (deleted is not null && !_lacksInput) Log.InputDeleted(_context.Log, deleted.Topic, _context.Step.Group);
+        _lacksInput = deleted is not null;
     }
+
+    /// <summary>The group also revokes the partitions of a deleted topic, and then the consumer requests no metadata for it.</summary>
+    private async Task RefreshInputAsync() =>
+        await ((Task)_context.Client.RefreshAsync([_context.Step.Inputs[0].Topic], CancellationToken.None))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private OwnedTask? Find(int partition) => _tasks.FirstOrDefault(task => task.Partition == partition);
 
