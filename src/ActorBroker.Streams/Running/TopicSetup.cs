@@ -2,6 +2,7 @@ using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
+using ActorBroker.Client.Producing;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Streams.Tasks;
@@ -29,6 +30,9 @@ internal sealed class TopicSetup(KafkaClient client)
 {
     /// <summary>Compaction and retention skip the active segment, so large segments would make each restore read old records.</summary>
     private const string SegmentBytes = "67108864";
+
+    /// <summary>The default of <c>max.request.size</c>, which topics accept by default.</summary>
+    private const int UsualRequestBytes = 1 << 20;
 
     private readonly AdminClient _admin = new(client);
     private readonly TopicAdmin _topics = new(client);
@@ -63,6 +67,9 @@ internal sealed class TopicSetup(KafkaClient client)
     /// <summary>Creates a topic unless it exists. A user who may not create topics can use those that an operator has created.</summary>
     public async Task<MetadataResponse.Topic> EnsureAsync(string topic, TopicOptions options, CancellationToken cancellation)
     {
+        // A record that the producer accepts and the topic refuses would fail each transaction of its step.
+        if (new ProducerOptions(client.Options.Settings).MaxRequestBytes is > UsualRequestBytes and var maxBytes)
+            options.Configs["max.message.bytes"] = maxBytes.ToString(CultureInfo.InvariantCulture);
         if (await IsMissingAsync(topic, cancellation).ConfigureAwait(false))
             await _admin.CreateTopicAsync(topic, options, cancellation).ConfigureAwait(false);
         return await DescribeAsync(topic, cancellation).ConfigureAwait(false);
