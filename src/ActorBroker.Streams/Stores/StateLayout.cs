@@ -15,7 +15,8 @@ internal readonly record struct Cell(byte[] Value, long TimerMs)
 /// <param name="TimeMs">The event time.</param>
 /// <param name="NewestMs">The newest timestamp of each origin.</param>
 /// <param name="Offsets">The next offset of each input, by the id of its topic. The group's offsets can expire, unlike these.</param>
-internal sealed record Progress(long TimeMs, long[] NewestMs, Dictionary<string, long> Offsets);
+/// <param name="LatestMs">The newest timestamp of all records.</param>
+internal sealed record Progress(long TimeMs, long[] NewestMs, Dictionary<string, long> Offsets, long LatestMs = 0);
 
 /// <summary>A record of a changelog. A null value is a tombstone.</summary>
 internal readonly record struct Change(byte[] Key, byte[]? Value);

@@ -17,7 +17,7 @@ internal sealed class EventClock
         (_idleMs, _advancesWhenIdle, _lastRecordAtMs) = (options.IdleTimeout.Ms(), options.AdvancesWhenIdle, nowMs);
         Array.Fill(_seenAtMs, nowMs);
         if (stored is null) return;
-        TimeMs = stored.TimeMs;
+        (TimeMs, LatestMs) = (stored.TimeMs, stored.LatestMs);
         Array.Copy(stored.NewestMs, _newestMs, Math.Min(origins, stored.NewestMs.Length));
     }
 
@@ -26,13 +26,19 @@ internal sealed class EventClock
 
     public IReadOnlyList<long> NewestMs => _newestMs;
 
+    /// <summary>The newest timestamp of all records, which event time reaches when all origins are idle.</summary>
+    public long LatestMs { get; private set; }
+
     public bool IsIdle(long nowMs) => nowMs - _lastRecordAtMs >= _idleMs;
 
-    public void Observe(int origin, long timestampMs, long nowMs)
+    /// <param name="writerTimeMs">The event time of the task that has written the record, which may still write records from that time
+    /// on.</param>
+    public void Observe(int origin, long timestampMs, long nowMs, long writerTimeMs = long.MaxValue)
     {
         // A silence of all origins may be an outage of this task, so it says nothing about any one of them.
         if (IsIdle(nowMs)) Array.Fill(_seenAtMs, nowMs);
         _seenAtMs[origin] = _lastRecordAtMs = nowMs;
+        (LatestMs, timestampMs) = (Math.Max(LatestMs, timestampMs), Math.Min(timestampMs, writerTimeMs));
         if (timestampMs <= _newestMs[origin]) return;
         _newestMs[origin] = timestampMs;
         Tick(nowMs);
@@ -41,7 +47,7 @@ internal sealed class EventClock
     /// <summary>Lets the clock take effect. The task must have a record or have read all its inputs to their ends.</summary>
     public void Tick(long nowMs)
     {
-        var (slowest, newest) = (long.MaxValue, 0L);
+        var (slowest, newest) = (long.MaxValue, LatestMs);
         for (var origin = 0; origin < _newestMs.Length; origin++)
         {
             if (nowMs - _seenAtMs[origin] < _idleMs) slowest = Math.Min(slowest, _newestMs[origin]);

@@ -73,7 +73,7 @@ internal sealed class KeyChanges(Step step, StateCache cache, TaskResults result
     }
 
     public void Emit<T>(RecordKey key, T? value, ISerializer<T> serializer, long timestampMs) =>
-        results.Add(key, value is null ? null : Serialize(value, serializer), timestampMs);
+        results.Add(key, value is null ? null : Serialize(value, serializer), timestampMs, TimeMs);
 
     public void MarkLate() => IsLate = Record is not null ? true : throw new InvalidOperationException("Only a record can be late.");
 

@@ -79,7 +79,8 @@ internal sealed class StreamTask
             else if (input.Read is null && !TryRead(input, nowMs)) return true;
             else if (next is null || Precedes(input, next)) next = input;
         if (next is null) _clock.Tick(nowMs);
-        else if (!next.Input.IsTable) _clock.Observe(next.OriginOfFirst, next.Read!.Value.EventTimeMs, nowMs);
+        else if (!next.Input.IsTable)
+            _clock.Observe(next.OriginOfFirst, next.Read!.Value.EventTimeMs, nowMs, TaskResults.TimeOfWriter(next.First));
         if (TryFire()) return true;
         if (next is null) return false;
         Handle(next);
@@ -92,7 +93,7 @@ internal sealed class StreamTask
     public StateChanges TakeChanges(Dictionary<string, long> offsets)
     {
         var changes = _cache.TakeChanges();
-        changes.Records.Add(StateLayout.ChangeOf(new Progress(_clock.TimeMs, [.. _clock.NewestMs], offsets)));
+        changes.Records.Add(StateLayout.ChangeOf(new Progress(_clock.TimeMs, [.. _clock.NewestMs], offsets, _clock.LatestMs)));
         return changes;
     }
 

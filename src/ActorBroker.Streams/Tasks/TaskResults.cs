@@ -13,12 +13,17 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     /// <summary>In a repartitioned record, this header has the number of its source partition as four bytes.</summary>
     public const string OriginHeader = "__streams.origin";
 
+    /// <summary>In a result that is ahead of its task's event time, this header has that time as eight bytes. Without the header, the next
+    /// step would follow the fastest origin of this step, and the records of the other origins would be late.</summary>
+    public const string TimeHeader = "__streams.time";
+
     /// <summary>In a late record or a dead letter, this header has the original timestamp in Unix milliseconds, as text.</summary>
     public const string TimestampHeader = DeadLetterNames.Prefix + "timestamp";
 
     private const int RecordBytes = 128, MarginBytes = 256, MaxReasonLength = 2000;
 
     private readonly RecordHeader[]? _headers = step.Repartitions ? [new(OriginHeader, Int32(partition))] : null;
+    private readonly bool _hasNextStep = step.Topology.Steps.SelectMany(next => next.Inputs).Any(input => input.Topic == step.Output);
 
     public List<ProducerRecord> Records { get; } = [];
 
@@ -36,16 +41,23 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     public static uint OriginOf(ConsumedRecord record) =>
         record.Headers is [(OriginHeader, { Length: sizeof(int) } origin), ..] ? BinaryPrimitives.ReadUInt32BigEndian(origin) : 0;
 
+    /// <summary>Returns the value of <see cref="TimeHeader"/>, or the greatest number if the record lacks that header.</summary>
+    public static long TimeOfWriter(ConsumedRecord record) => record.Headers is [.., (TimeHeader, { Length: sizeof(long) } time)]
+        ? BinaryPrimitives.ReadInt64BigEndian(time)
+        : long.MaxValue;
+
     public void CheckSize(RecordKey key, byte[]? value)
     {
         if (key.Bytes.Length + (value?.Length ?? 0) is var size && size > maxRequestBytes - MarginBytes)
             throw new InvalidDataException($"The key and the value have {size} bytes, and max.request.size is {maxRequestBytes}.");
     }
 
-    public void Add(RecordKey key, byte[]? value, long timestampMs)
+    /// <param name="timeMs">The event time of the task.</param>
+    public void Add(RecordKey key, byte[]? value, long timestampMs, long timeMs)
     {
         CheckSize(key, value);
-        Add(new(step.Output, key.Bytes, Optional(value), Headers: _headers, TimestampMs: timestampMs));
+        var headers = _hasNextStep && timestampMs > timeMs ? [.. _headers ?? [], new(TimeHeader, Int64(timeMs))] : _headers;
+        Add(new(step.Output, key.Bytes, Optional(value), Headers: headers, TimestampMs: timestampMs));
     }
 
     public void AddLate(ConsumedRecord record, long eventTimeMs, long timeMs)
@@ -104,6 +116,13 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     {
         var bytes = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32BigEndian(bytes, value);
+        return bytes;
+    }
+
+    private static byte[] Int64(long value)
+    {
+        var bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, value);
         return bytes;
     }
 }
