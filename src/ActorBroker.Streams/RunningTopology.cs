@@ -86,8 +86,15 @@ public sealed class RunningTopology : IAsyncDisposable
         await using var disconnecting = connections.ConfigureAwait(false);
         var runners = new Dictionary<string, StepRunner>();
         foreach (var step in topology.Steps)
-            runners[step.Name] = new(
-                step, options, member, await new TopicSetup(connections).PrepareAsync(step, cancellation).ConfigureAwait(false), log);
+            try
+            {
+                runners[step.Name] = new(
+                    step, options, member, await new TopicSetup(connections).PrepareAsync(step, cancellation).ConfigureAwait(false), log);
+            }
+            catch (KafkaException e) when (StepRights.Explain(step, e) is { } refused)
+            {
+                throw refused;
+            }
         return new(topology, system, options, name, runners, log);
     }
 

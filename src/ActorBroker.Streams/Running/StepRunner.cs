@@ -37,6 +37,10 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
                 _run = null;
                 await RunOnceAsync(prepared, stop).ConfigureAwait(false);
             }
+            catch (Exception e) when (StepRights.Explain(step, e) is { } refused)
+            {
+                throw refused;
+            }
             catch (Exception e) when (!IsFatal(e)) // The next run, or the next owner, continues after the last commit.
             {
                 if (e is OperationCanceledException && stop.IsCancellationRequested) return;
@@ -64,11 +68,8 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
     }
 
     private static bool IsFatal(Exception error) =>
-        error is TopologyException or ClientConfigException or DllNotFoundException or TypeInitializationException or KafkaException
-        {
-            Code: ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed
-                or ErrorCode.UnsupportedVersion or ErrorCode.InvalidTransactionTimeout,
-        }
+        error is TopologyException or ClientConfigException or DllNotFoundException or TypeInitializationException
+            or KafkaException { Code: ErrorCode.UnsupportedVersion or ErrorCode.InvalidTransactionTimeout }
         || (error.InnerException is { } cause && IsFatal(cause));
 
     /// <summary>Queries and joins find a key by murmur2, so a step does not use the program's partitioner.</summary>

@@ -1,0 +1,26 @@
+using ActorBroker.Client;
+using ActorBroker.Protocol;
+using ActorBroker.Streams.Tasks;
+
+namespace ActorBroker.Streams.Running;
+
+/// <summary>Lists the rights of a step, because the broker's refusal often names neither the resource nor the right.</summary>
+internal static class StepRights
+{
+    /// <returns>An exception that lists the rights, or null if the error is not caused by a missing right.</returns>
+    public static KafkaException? Explain(Step step, Exception? error) => error switch
+    {
+        null => null,
+        KafkaException
+        {
+            Code: ErrorCode.TopicAuthorizationFailed or ErrorCode.GroupAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed,
+        } refused => new(
+            refused.Code,
+            $"The step {step.Name} lacks a right. It needs Read for {string.Join(" and ", step.Inputs.Select(input => input.Topic))}; "
+            + $"Read, Write and DescribeConfigs for {step.Changelog}; Write for {step.Output}, {step.Topology.LateTopic} and "
+            + $"{step.Topology.DeadLetterTopic}; Create for those that are missing; Read for the group {step.Group}; "
+            + $"and Write for the transactional ids that begin with {step.Group}-.",
+            refused),
+        _ => Explain(step, error.InnerException),
+    };
+}
