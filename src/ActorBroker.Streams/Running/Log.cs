@@ -50,6 +50,6 @@ internal static partial class Log
     [LoggerMessage(18012, LogLevel.Warning, "A table can't use the record of {Partition} at offset {Offset}: {Why}")]
     public static partial void Unreadable(ILogger logger, TopicPartition partition, long offset, string why);
 
-    [LoggerMessage(15013, LogLevel.Warning, "{Topic} was deleted, so the step {Group} waits until it is created again")]
+    [LoggerMessage(18013, LogLevel.Warning, "{Topic} was deleted, so the step {Group} waits until it is created again")]
     public static partial void InputDeleted(ILogger logger, string topic, string group);
 }
