@@ -13,7 +13,10 @@ internal sealed class CountingInstance(string bootstrap, string stateDirectory) 
 
     public void Start(bool isClassic) => _process = ChildProcess.Start(
         "dotnet",
-        [Repository.HistoryClient, "count", "--bootstrap", bootstrap, "--state", stateDirectory, "--protocol", isClassic ? "classic" : "new"]);
+        [
+            Repository.HistoryClient, "count", "--bootstrap", bootstrap, "--state", stateDirectory,
+            "--protocol", isClassic ? "classic" : "consumer",
+        ]);
 
     public void Signal(string name) => _process!.Signal(name);
 

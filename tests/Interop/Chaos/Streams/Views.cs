@@ -42,7 +42,9 @@ internal sealed class Views : IAsyncDisposable
         Dictionary<string, string> compacted =
             new() { ["cleanup.policy"] = "compact", ["segment.ms"] = "3000", ["min.cleanable.dirty.ratio"] = "0.01" };
         await admin.CreateTopicsAsync(
-            [Topic("views", []), Topic("names", []), Topic("shop-counts-changelog", compacted), Topic("shop-windows-changelog", compacted)]);
+        [
+            Topic("views", []), Topic("names", []), Topic("shop-counts-changelog", compacted), Topic("shop-windows-changelog", compacted),
+        ]);
         await Task.WhenAll(Users.Select(user => _producer.ProduceAsync(
             "names", new() { Key = user, Value = user.ToUpperInvariant(), Timestamp = At(_firstMs - 60_000) })));
         _sending = Task.Run(() => SendAsync(new Random(seed)));
