@@ -19,9 +19,14 @@ public abstract class StreamsKit : IAsyncLifetime
 
     protected Topology Topology { get; } = new("shop");
 
+    protected Dictionary<string, string> BrokerConfigs { get; } = [];
+
     public async Task InitializeAsync() => Broker = await TestBroker.StartAsync(options =>
+    {
         (options.Configs["group.consumer.min.heartbeat.interval.ms"], options.Configs["group.consumer.heartbeat.interval.ms"]) =
-            ("100", "100"));
+            ("100", "100");
+        foreach (var (key, value) in BrokerConfigs) options.Configs[key] = value;
+    });
 
     public async Task DisposeAsync()
     {
@@ -38,12 +43,14 @@ public abstract class StreamsKit : IAsyncLifetime
 
     protected Task<RunningTopology> StartAsync(string folder) => Topology.StartAsync(NewSystem(), OptionsIn(folder));
 
-    protected ActorSystem NewSystem(string provider = "local")
+    /// <param name="settings">The settings of the client, as HOCON.</param>
+    protected ActorSystem NewSystem(string provider = "local", string settings = "")
     {
         var system = ActorSystem.Create("shop", $$"""
             akka { stdout-loglevel = OFF, loggers = [], actor.provider = {{provider}} }
             akka.remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
             actorbroker.client.bootstrap.servers = "{{Broker.BootstrapServers}}"
+            actorbroker.client { {{settings}} }
             """);
         system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Logger(Log))), typeof(LogEvent));
         _systems.Add(system);

@@ -1,0 +1,58 @@
+using ActorBroker.Client;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Streams;
+
+namespace ActorBroker.Tests.Broker.Streams;
+
+/// <summary>The rights that an application needs, and what happens without each of them.</summary>
+public sealed class StreamRightsTests : StreamsKit
+{
+    private static readonly Acl[] Needed =
+    [
+        Allow(AclResourceType.Topic, "views", AclOperation.Read),
+        Allow(AclResourceType.Topic, "counts", AclOperation.Create),
+        Allow(AclResourceType.Topic, "counts", AclOperation.Write),
+        Allow(AclResourceType.Topic, "shop-", AclOperation.Create),
+        Allow(AclResourceType.Topic, "shop-", AclOperation.Read),
+        Allow(AclResourceType.Topic, "shop-", AclOperation.Write),
+        Allow(AclResourceType.Topic, "shop-", AclOperation.DescribeConfigs),
+        Allow(AclResourceType.Group, "shop-", AclOperation.Read),
+        Allow(AclResourceType.TransactionalId, "shop-", AclOperation.Write),
+    ];
+
+    public StreamRightsTests() =>
+        (BrokerConfigs["authorizer.class.name"], BrokerConfigs["allow.everyone.if.no.acl.found"]) = ("acls", "true");
+
+    [Fact]
+    public async Task These_rights_are_enough_and_each_missing_one_stops_the_instance_with_its_name()
+    {
+        var counts = (await CreateAsync<string>("views", 1)).Repartition("by-page", page => page).Count("counts");
+        await SendAsync([new Record<string>("views", null, "/")]);
+        var admin = Broker.Client.Admin;
+        // A resource with any ACL is closed to all other operations.
+        await admin.CreateAclsAsync(
+        [
+            .. Needed.Select(acl => acl with { Principal = "User:other" }),
+            Allow(AclResourceType.Cluster, "kafka-cluster", AclOperation.Alter),
+        ]);
+        var system = NewSystem();
+        // The missing right to create a topic comes first, because it matters only while the topic is missing.
+        foreach (var missing in Needed.OrderBy(acl => (acl.Operation != AclOperation.Create, acl.ResourceName != "shop-")))
+        {
+            await admin.DeleteAclsAsync(AclFilter.All with { PrincipalFilter = "User:*", ResourceTypeFilter = missing.ResourceType });
+            await admin.CreateAclsAsync([.. Needed.Where(acl => acl != missing)]);
+            var error = await Assert.ThrowsAsync<KafkaException>(async () =>
+            {
+                await using var refused = await Topology.StartAsync(system, OptionsIn("state"));
+                await refused.Completion.WaitAsync(TimeSpan.FromMinutes(1));
+            });
+            Assert.Contains(missing.ResourceName, error.Message);
+        }
+        await admin.CreateAclsAsync(Needed);
+        await using var instance = await Topology.StartAsync(system, OptionsIn("state"));
+        await UntilAsync(async () => await instance.AskAsync(counts, "/") == 1);
+    }
+
+    private static Acl Allow(AclResourceType type, string name, AclOperation operation) => new(
+        type, name, name.EndsWith('-') ? AclPatternType.Prefixed : AclPatternType.Literal, "User:*", "*", operation, AclPermission.Allow);
+}
