@@ -64,8 +64,8 @@ public sealed class RunningTopology : IAsyncDisposable
         }
     }
 
-    /// <summary>Commits the finished work and leaves the groups, so that other instances continue at once. It does not throw the failure
-    /// of <see cref="Completion"/>.</summary>
+    /// <summary>Commits the finished work and leaves the groups, so that other instances continue at once. It gives up a commit after ten
+    /// seconds, and does not throw the failure of <see cref="Completion"/>.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
@@ -86,8 +86,15 @@ public sealed class RunningTopology : IAsyncDisposable
         await using var disconnecting = connections.ConfigureAwait(false);
         var runners = new Dictionary<string, StepRunner>();
         foreach (var step in topology.Steps)
-            runners[step.Name] = new(
-                step, options, member, await new TopicSetup(connections).PrepareAsync(step, cancellation).ConfigureAwait(false), log);
+            try
+            {
+                runners[step.Name] = new(
+                    step, options, member, await new TopicSetup(connections).PrepareAsync(step, cancellation).ConfigureAwait(false), log);
+            }
+            catch (KafkaException e) when (StepRights.Explain(step, e) is { } refused)
+            {
+                throw refused;
+            }
         return new(topology, system, options, name, runners, log);
     }
 

@@ -11,10 +11,8 @@ namespace ActorBroker.Streams.Running;
 /// <remarks>The loop, the group's callbacks and queries take turns. Nothing is committed after a failure.</remarks>
 internal sealed class StepRun : IAsyncDisposable
 {
-    private const long MaxUncommittedBytes = 8 << 20;
-
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(100), WarnInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1), StopTimeout = TimeSpan.FromSeconds(10);
 
     private readonly StepContext _context;
     private readonly RecordConsumer _consumer;
@@ -25,7 +23,7 @@ internal sealed class StepRun : IAsyncDisposable
     private readonly Queue<OwnedTask> _tasks = new();
     private volatile Exception? _failure;
     private long _committedAt, _warnedAt;
-    private bool _isFull;
+    private bool _isFull, _lacksInput;
 
     public StepRun(StepContext context)
     {
@@ -45,10 +43,13 @@ internal sealed class StepRun : IAsyncDisposable
     /// <summary>Whether the run has committed any work.</summary>
     public bool HasCommitted => _committer.HasCommitted;
 
-    /// <summary>Works until the cancellation, and then commits.</summary>
+    /// <summary>Works until the cancellation, and then commits. A commit that takes too long is left to the next owner.</summary>
     /// <exception cref="Exception">The run has failed.</exception>
     public async Task RunAsync(CancellationToken stop)
     {
+        using var overdue = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _context.Time);
+        using var stopping = stop.Register(() => overdue.CancelAfter(StopTimeout));
+        using var givingUp = overdue.Token.Register(() => _ = _committer.GiveUpAsync());
         _consumer.Subscribe([_context.Step.Inputs[0].Topic]);
         var wait = _context.Options.CommitInterval < MaxWait ? _context.Options.CommitInterval : MaxWait;
         while (!stop.IsCancellationRequested)
@@ -132,6 +133,7 @@ internal sealed class StepRun : IAsyncDisposable
 
     private async Task RevokeAsync(IReadOnlyCollection<TopicPartition> revoked)
     {
+        _ = RefreshInputAsync();
         await CommitAsync().ConfigureAwait(false);
         for (var left = _tasks.Count; left > 0; left--)
             if (_tasks.Dequeue() is var task && revoked.Any(each => each.Partition == task.Partition))
@@ -148,7 +150,7 @@ internal sealed class StepRun : IAsyncDisposable
         for (var isBusy = true; isBusy;)
         {
             if (isBusy = _consumer.TryNext(out var records)) Find(records!.Partition.Partition)!.Receive(records);
-            _consumer.EndReading();
+            _consumer.Partitions.PassTurn(_context.Time);
             var (nowMs, cached, uncommitted) = (_context.NowMs, 0L, 0L);
             foreach (var owned in _tasks)
                 (cached, uncommitted) = (cached + (owned.Task?.CacheBytes ?? 0), uncommitted + (owned.Task?.UncommittedBytes ?? 0));
@@ -163,7 +165,7 @@ internal sealed class StepRun : IAsyncDisposable
                 {
                     isBusy = true;
                     _isFull = cached + task.CacheBytes > _context.Options.CacheBytes
-                        || uncommitted + task.UncommittedBytes > MaxUncommittedBytes;
+                        || uncommitted + task.UncommittedBytes > _committer.MaxBytes;
                     if (_isFull || _context.Time.GetTimestamp() >= until) return true;
                 }
                 (cached, uncommitted) = (cached + task.CacheBytes, uncommitted + task.UncommittedBytes);
@@ -178,7 +180,7 @@ internal sealed class StepRun : IAsyncDisposable
         if (_context.Topics.ChangedIn(_context.Client.Metadata) is { } topic) throw Changed(topic);
         if (_tasks.Where(task => task.NeedsCommit).ToList() is { Count: > 0 } changed)
         {
-            await _committer.CommitAsync(changed).ConfigureAwait(false);
+            await _committer.CommitAsync(changed, _isFull).ConfigureAwait(false);
             _committedAt = _context.Time.GetTimestamp();
         }
         if (_tasks.Sum(owned => owned.Task?.CacheBytes) > _context.Options.CacheBytes)
@@ -192,7 +194,16 @@ internal sealed class StepRun : IAsyncDisposable
         _warnedAt = _context.Time.GetTimestamp();
         _committer.Warn();
         foreach (var task in _tasks) task.Warn(Patience);
+        var deleted = Array.Find(
+            _context.Step.Inputs, input => _context.Client.Metadata.Topic(input.Topic)?.ErrorCode == ErrorCode.UnknownTopicOrPartition);
+        if (deleted is not null && !_lacksInput) Log.InputDeleted(_context.Log, deleted.Topic, _context.Step.Group);
+        _lacksInput = deleted is not null;
     }
+
+    /// <summary>The group also revokes the partitions of a deleted topic, and then the consumer requests no metadata for it.</summary>
+    private async Task RefreshInputAsync() =>
+        await ((Task)_context.Client.RefreshAsync([_context.Step.Inputs[0].Topic], CancellationToken.None))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     private OwnedTask? Find(int partition) => _tasks.FirstOrDefault(task => task.Partition == partition);
 

@@ -57,8 +57,8 @@ internal sealed class StreamTask
 
     public long CacheBytes => _cache.SizeBytes;
 
-    /// <summary>An estimate of the memory that the next commit frees.</summary>
-    public long UncommittedBytes => Results.SizeBytes + (64L * _cache.Timers.InMemory);
+    /// <summary>An estimate of the bytes that the next commit writes or frees.</summary>
+    public long UncommittedBytes => Results.SizeBytes + _cache.ChangedBytes + (64L * _cache.Timers.InMemory);
 
     /// <summary>Whether a timer would have fired if the partition had not become silent.</summary>
     public bool HoldsTimers(long nowMs) =>
@@ -79,7 +79,8 @@ internal sealed class StreamTask
             else if (input.Read is null && !TryRead(input, nowMs)) return true;
             else if (next is null || Precedes(input, next)) next = input;
         if (next is null) _clock.Tick(nowMs);
-        else if (!next.Input.IsTable) _clock.Observe(next.OriginOfFirst, next.Read!.Value.EventTimeMs, nowMs);
+        else if (!next.Input.IsTable)
+            _clock.Observe(next.OriginOfFirst, next.Read!.Value.EventTimeMs, nowMs, TaskResults.TimeOfWriter(next.First));
         if (TryFire()) return true;
         if (next is null) return false;
         Handle(next);
@@ -92,7 +93,7 @@ internal sealed class StreamTask
     public StateChanges TakeChanges(Dictionary<string, long> offsets)
     {
         var changes = _cache.TakeChanges();
-        changes.Records.Add(StateLayout.ChangeOf(new Progress(_clock.TimeMs, [.. _clock.NewestMs], offsets)));
+        changes.Records.Add(StateLayout.ChangeOf(new Progress(_clock.TimeMs, [.. _clock.NewestMs], offsets, _clock.LatestMs)));
         return changes;
     }
 
