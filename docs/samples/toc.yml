@@ -2,6 +2,7 @@
   href: index.md
 - href: Actors/README.md
 - href: Services/README.md
+- href: Pipelines/README.md
 - href: Saga/README.md
 - href: IdempotentConsumer/README.md
 - href: EncryptedRecords/README.md
