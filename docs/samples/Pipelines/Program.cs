@@ -1,5 +1,6 @@
 using ActorBroker;
 using ActorBroker.Client;
+using Akka.Actor;
 using Pipelines;
 
 var files = Directory.CreateTempSubdirectory("actorbroker-");
@@ -10,6 +11,8 @@ try
     await RunAsync("Calls in a chain, and through the broker", Chain.RunAsync);
     await RunAsync("A burst of ten times the capacity", Burst.RunAsync);
     await RunAsync("An outbox", client => Outbox.RunAsync(client, files.FullName));
+    await RunStreamsAsync("A word count", system => WordCount.RunAsync(system, files.FullName));
+    await RunStreamsAsync("Page views", system => PageViews.RunAsync(system, files.FullName));
 }
 finally
 {
@@ -23,4 +26,15 @@ static async Task RunAsync(string title, Func<ActorBrokerClient, Task> run)
     await using var broker = await EmbeddedBroker.StartAsync();
     await using var client = await ActorBrokerClient.ConnectAsync(broker.Gateway);
     await run(client);
+}
+
+// A topology runs in an actor system, and uses the client of that system.
+static async Task RunStreamsAsync(string title, Func<ActorSystem, Task> run)
+{
+    Console.WriteLine(title);
+    await using var broker = await EmbeddedBroker.StartAsync();
+    var config = $"akka.loglevel = ERROR, actorbroker.client.bootstrap.servers = \"{broker.BootstrapServers}\"";
+    var system = ActorSystem.Create("sample", config);
+    await run(system);
+    await system.Terminate();
 }
