@@ -30,7 +30,7 @@ internal static class PageViews
 
         var topology = new Topology("activity");
         var views = topology.Stream<View>("views");
-        views.Windowed(Windows.Sessions(gap: TimeSpan.FromMinutes(10), grace: TimeSpan.FromMinutes(5))).Count("sessions", finalOnly: true);
+        views.Sessions(gap: TimeSpan.FromMinutes(10), grace: TimeSpan.FromMinutes(5)).Count("sessions", finalOnly: true);
         views.Repartition("by-page", view => view.Page).Process<int, string>("alarms", OnView, OnQuiet);
         await using var running = await topology.StartAsync(system, new(folder));
 
