@@ -41,11 +41,12 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
         _ => null,
     };
 
-    /// <summary>To change a batch's codec, or to delay or index it, the broker holds all its records in memory, as an exchange does. Such
-    /// topics get the lower limit of exchanges, unless they accept larger batches anyway.</summary>
+    /// <summary>To change a batch's codec, to delay or index it, or to send it to a sink, the broker holds its records in memory, as an
+    /// exchange does. Such topics get the lower limit of exchanges, unless they accept larger batches anyway.</summary>
     private int MaxDecompressedBytes =>
         TopicConfigs.ExchangeType.Of(image, topic) is not null ? Exchange.MaxDecompressedBytes
-        : Compression is null && DeliveryDelayMs < 0 && !HasKeyIndex ? TopicRecordRules.Default.MaxDecompressedBytes
+        : Compression is null && DeliveryDelayMs < 0 && !HasKeyIndex && TopicConfigs.Sinks.Of(image, topic).Length == 0
+            ? TopicRecordRules.Default.MaxDecompressedBytes
         : Math.Clamp(MaxMessageBytes, Exchange.MaxDecompressedBytes, TopicRecordRules.Default.MaxDecompressedBytes);
 
     /// <summary>The defaults of topics when the broker starts, before it has dynamic configs.</summary>

@@ -7,11 +7,15 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Sinks;
 
-/// <summary>Writes records as JSON. Each record has a representation: bytes that are not UTF-8 become Base64.</summary>
+/// <summary>Writes records as JSON. Each record has a representation: bytes that are not text become Base64.</summary>
 internal static class SinkJson
 {
     /// <summary>Common parsers accept 64 levels, and the record and its array need two of them.</summary>
     private static readonly JsonDocumentOptions Embeddable = new() { MaxDepth = 56, AllowDuplicateProperties = false };
+
+    /// <summary>Control characters other than tabs and line breaks mark binary data, and JSON would need six bytes for each.</summary>
+    private static readonly SearchValues<byte> Binary =
+        SearchValues.Create([.. Enumerable.Range(0, ' ').Append(0x7F).Except(['\t', '\n', '\r']).Select(code => (byte)code)]);
 
     private static readonly JsonWriterOptions Style = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -71,15 +75,17 @@ internal static class SinkJson
     private static void WriteBytes(Utf8JsonWriter json, string name, string base64Name, bool isPresent, ReadOnlySpan<byte> bytes)
     {
         if (!isPresent) json.WriteNull(name);
-        else if (Utf8.IsValid(bytes)) json.WriteString(name, bytes);
+        else if (IsText(bytes)) json.WriteString(name, bytes);
         else json.WriteBase64String(base64Name, bytes);
     }
+
+    private static bool IsText(ReadOnlySpan<byte> bytes) => !bytes.ContainsAny(Binary) && Utf8.IsValid(bytes);
 
     /// <summary>Copies a JSON object or array without its line breaks.</summary>
     /// <returns>False if the value is something else, or could make a reader refuse the whole file. The value is then a string.</returns>
     private static bool TryCompact(ReadOnlySpan<byte> value, ArrayBufferWriter<byte> compact)
     {
-        if (value is not [(byte)'{' or (byte)'[', ..] || !Utf8.IsValid(value)) return false;
+        if (value is not [(byte)'{' or (byte)'[', ..] || !IsText(value)) return false;
         compact.ResetWrittenCount();
         try
         {

@@ -11,26 +11,35 @@ internal sealed record SinkNote(Offset End, string? Problem = null)
 {
     public static readonly SinkNote None = new(Offset.None);
 
-    private const string Marker = "sink", EndPrefix = "end=";
+    private const string Marker = "sink", EndKey = "end", TopicKey = "topic";
 
     /// <summary>The note must fit into <c>offset.metadata.max.bytes</c>.</summary>
     private const int MaxProblemLength = 400;
+
+    /// <summary>The topic to which the offset belongs. A leader that has not seen the deletion of its topic can commit after the group has
+    /// deleted that topic's offsets, and a later topic with the same name must not start there.</summary>
+    public TopicId Topic { get; init; }
 
     /// <returns>Null if another client has committed the offset.</returns>
     public static SinkNote? Read(string? metadata)
     {
         var parts = (metadata ?? "").Split(": ", 2);
-        var problem = parts.ElementAtOrDefault(1);
-        return parts[0].Split(' ') switch
-        {
-            [Marker] => new(Offset.None, problem),
-            [Marker, var end] when end.StartsWith(EndPrefix, StringComparison.Ordinal)
-                && long.TryParse(end.AsSpan(EndPrefix.Length), NumberStyles.None, CultureInfo.InvariantCulture, out var offset) =>
-                new(new Offset(offset), problem),
-            _ => null,
-        };
+        if (parts[0].Split(' ') is not [Marker, .. var fields]) return null;
+        var note = new SinkNote(Offset.None, parts.ElementAtOrDefault(1));
+        foreach (var field in fields)
+            switch (field.Split('='))
+            {
+                case [EndKey, var text] when long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var end):
+                    note = note with { End = new(end) };
+                    break;
+                case [TopicKey, var text] when TopicId.TryParse(text, out var topic):
+                    note = note with { Topic = topic };
+                    break;
+                default: return null;
+            }
+        return note;
     }
 
-    public override string ToString() => Marker + (End.IsNone ? "" : $" {EndPrefix}{End.Value}")
+    public override string ToString() => Marker + (Topic.IsNone ? "" : $" {TopicKey}={Topic}") + (End.IsNone ? "" : $" {EndKey}={End}")
         + (Problem is null ? "" : $": {Problem[..Math.Min(Problem.Length, MaxProblemLength)]}");
 }

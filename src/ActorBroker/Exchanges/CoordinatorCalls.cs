@@ -33,9 +33,12 @@ internal sealed class CoordinatorCalls : ReceiveActor
     {
         InitProducer init => await InitAsync(init.TransactionalId).ConfigureAwait(false),
         ReadPosition read => await ReadAsync(
-            read.Group, read.Partition, static (offset, _) => new Answer(ErrorCode.None, ProducerIdentity.None, offset))
+            read.Group, read.Partition, static (_, offset, _) => new Answer(ErrorCode.None, ProducerIdentity.None, offset))
             .ConfigureAwait(false),
-        ReadNotedPosition read => await ReadAsync(read.Group, read.Partition, static (offset, note) => new NotedPosition(offset, note))
+        // A sink and consumers in one group would each skip the records of the other.
+        ReadNotedPosition read => await ReadAsync(
+            read.Group, read.Partition,
+            static (group, offset, note) => group?.MemberCount > 0 ? AnswerOf(ErrorCode.NonEmptyGroup) : new NotedPosition(offset, note))
             .ConfigureAwait(false),
         AddPosition add => await AddAsync(add, note: null).ConfigureAwait(false),
         AddNotedPosition add => await AddAsync(add.Position, add.Note).ConfigureAwait(false),
@@ -53,14 +56,15 @@ internal sealed class CoordinatorCalls : ReceiveActor
         return new(reply.Error, reply.Producer, Offset.None);
     }
 
-    private async Task<IPositionMessage> ReadAsync(string id, TopicPartition partition, Func<Offset, string, IPositionMessage> answerOf)
+    private async Task<IPositionMessage> ReadAsync(
+        string id, TopicPartition partition, Func<Group?, Offset, string, IPositionMessage> answerOf)
     {
         await _to.InternalTopics.EnsureAsync(TopicImage.ConsumerOffsets).ConfigureAwait(false);
         var (error, answer) = await _to.Groups.ReadAsync(
             id,
             group => group?.IsStable(partition) is false ? AnswerOf(ErrorCode.UnstableOffsetCommit)
-                : group?.Committed.GetValueOrDefault(partition) is { } committed ? answerOf(committed.Offset, committed.Metadata)
-                : answerOf(Offset.None, ""),
+                : group?.Committed.GetValueOrDefault(partition) is { } committed ? answerOf(group, committed.Offset, committed.Metadata)
+                : answerOf(group, Offset.None, ""),
             default).ConfigureAwait(false);
         return answer ?? AnswerOf(error);
     }

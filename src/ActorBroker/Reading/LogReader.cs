@@ -40,8 +40,8 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
     /// <summary>The offset after all that the reader has returned or skipped.</summary>
     public Offset Position { get; private set; }
 
-    /// <summary>True if the reader has skipped damaged records since the owner last set this property to false.</summary>
-    public bool HasLostRecords { get; set; }
+    /// <summary>The number of damaged offsets that the reader has skipped, or null if it has seen no damage. The owner resets it.</summary>
+    public long? LostOffsets { get; set; }
 
     /// <summary>The replica's answer, with the error and the offsets of the log. It is valid after <see cref="IsReady"/>.</summary>
     public ReadRequest Answer => _request!;
@@ -111,7 +111,7 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
     private void Lose(Offset end)
     {
         Log.RecordsLost(log, partition.Log.Partition, Position, end);
-        (Position, HasLostRecords) = (end, true);
+        (Position, LostOffsets) = (end, (LostOffsets ?? 0) + (end - Position));
     }
 
     /// <summary>The CRC does not cover a batch's offset, so the offset is checked against the offsets around it.</summary>

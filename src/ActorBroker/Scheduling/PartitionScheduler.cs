@@ -136,8 +136,8 @@ internal sealed class PartitionScheduler : ReceiveActor, IWithTimers
 
     private void ReportLostRecords()
     {
-        if (_tail.HasLostRecords) _machine.RecordsLost();
-        _tail.HasLostRecords = false;
+        if (_tail.LostOffsets is not null) _machine.RecordsLost();
+        _tail.LostOffsets = null;
     }
 
     private void CopiesRead()

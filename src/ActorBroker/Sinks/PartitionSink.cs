@@ -26,6 +26,7 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
     private static readonly TimeSpan SlowWrite = TimeSpan.FromSeconds(30);
 
     private readonly Sink _sink;
+    private readonly TopicId _topic;
     private readonly TopicPartition _source;
     private readonly ISinkTarget _target;
     private readonly Counts _counts;
@@ -62,16 +63,17 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
 
     private sealed record Delivered(SinkFailure? Failure);
 
-    public static Props Props(Sink sink, Leadership partition, ISinkTarget target, Counts counts, SinksEnvironment environment) =>
-        Akka.Actor.Props.Create(() => new PartitionSink(sink, partition, target, counts, environment))
+    public static Props Props(
+        Sink sink, TopicId topic, Leadership partition, ISinkTarget target, Counts counts, SinksEnvironment environment) =>
+        Akka.Actor.Props.Create(() => new PartitionSink(sink, topic, partition, target, counts, environment))
             .WithDispatcher(ReplicaDispatchers.Log);
 
-    public PartitionSink(Sink sink, Leadership partition, ISinkTarget target, Counts counts, SinksEnvironment environment)
+    public PartitionSink(Sink sink, TopicId topic, Leadership partition, ISinkTarget target, Counts counts, SinksEnvironment environment)
     {
         (_sink, _source, _target, _counts, _environment) = (sink, partition.Log.Partition, target, counts, environment);
-        _retries = new(sink);
+        (_topic, _retries) = (topic, new(sink));
         _reader = new(partition, Self, environment.Log) { MaxBytes = ReadBytes, OnlyCommitted = true };
-        _store = Context.Watch(Context.ActorOf(SinkPosition.Props(sink, _source, counts, environment)));
+        _store = Context.Watch(Context.ActorOf(SinkPosition.Props(sink, topic, _source, counts, environment)));
         Receive<Terminated>(_ => Context.Stop(Self));
         Receive<SinkPosition.Loaded>(Begin);
         Receive<SinkPosition.Stored>(_ => Committed());
@@ -131,6 +133,7 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
     private void Read(bool copies)
     {
         _pass = new(new(_sink, _retries.MaxRecords), _position, _end, copies);
+        _reader.LostOffsets = null;
         // The first read does not wait, so that the sink notices at once if the log no longer has its position.
         _reader.Read(_position);
     }
@@ -241,6 +244,7 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
     private void Advance(bool isAccepted)
     {
         if (_pass?.Unreadable is var (first, last, why)) Skip(first, last, $"their batch can't be read: {why}");
+        if (_pass is { Copies: true }) _counts.Add(Count.Skipped, _reader.LostOffsets ?? 0); // The reader has logged them.
         if (_problem is not null) Log.Recovered(_environment.Log, _sink.Name, _source);
         SetProblem(null);
         Release();
@@ -287,7 +291,7 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
 
     private void Commit(Action then)
     {
-        _commits.Enqueue((new(_position, new SinkNote(_end, _problem).ToString()), then));
+        _commits.Enqueue((new(_position, new SinkNote(_end, _problem) { Topic = _topic }.ToString()), then));
         if (_commits.Count == 1) _store.Tell(_commits.Peek().Request);
     }
 

@@ -26,6 +26,7 @@ internal sealed class SinkPosition : ReceiveActor, IWithTimers
     private const int ChecksPerRenewal = 720;
 
     private readonly Sink _sink;
+    private readonly TopicId _topic;
     private readonly TopicPartition _source;
     private readonly SinkMetrics.Counts _counts;
     private readonly SinksEnvironment _environment;
@@ -60,12 +61,12 @@ internal sealed class SinkPosition : ReceiveActor, IWithTimers
         Check,
     }
 
-    public static Props Props(Sink sink, TopicPartition source, SinkMetrics.Counts counts, SinksEnvironment environment) =>
-        Akka.Actor.Props.Create(() => new SinkPosition(sink, source, counts, environment));
+    public static Props Props(Sink sink, TopicId topic, TopicPartition source, SinkMetrics.Counts counts, SinksEnvironment environment) =>
+        Akka.Actor.Props.Create(() => new SinkPosition(sink, topic, source, counts, environment));
 
-    public SinkPosition(Sink sink, TopicPartition source, SinkMetrics.Counts counts, SinksEnvironment environment)
+    public SinkPosition(Sink sink, TopicId topic, TopicPartition source, SinkMetrics.Counts counts, SinksEnvironment environment)
     {
-        (_sink, _source, _counts, _environment) = (sink, source, counts, environment);
+        (_sink, _topic, _source, _counts, _environment) = (sink, topic, source, counts, environment);
         _transactionalId = $"__{sink.Group}-{source.Partition}";
         _route = new(environment.Self, environment.Replicas, environment.CallsAt, sink.Group, _transactionalId);
         Receive<Store>(store =>
@@ -130,7 +131,8 @@ internal sealed class SinkPosition : ReceiveActor, IWithTimers
         if (answer.Error is not ErrorCode.None)
         {
             var problem = $"its coordinator answers {request.GetType().Name} with {answer.Error}";
-            if (PositionRoute.IsTemporary(answer.Error)) RetryLater(problem);
+            if (answer.Error is ErrorCode.NonEmptyGroup) RetryLater($"consumers are members of its group {_sink.Group}");
+            else if (PositionRoute.IsTemporary(answer.Error)) RetryLater(problem);
             else GiveUp(problem);
             return;
         }
@@ -150,6 +152,7 @@ internal sealed class SinkPosition : ReceiveActor, IWithTimers
 
     private void Found(NotedPosition found)
     {
+        if (SinkNote.Read(found.Note) is { Topic: { IsNone: false } topic } && topic != _topic) found = new(Offset.None, "");
         var stored = new Store(found.Position, found.Note);
         if (_committed is null)
         {

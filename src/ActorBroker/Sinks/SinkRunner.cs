@@ -62,7 +62,7 @@ internal sealed class SinkRunner : PartitionRunner
             ? new FileTarget(sink, key.Topic, partition, _environment, Context.System.Dispatchers.Lookup(FileTarget.Dispatcher))
             : new HttpTarget(sink, partition, _http ??= new(), _environment);
         var actor = Context.ActorOf(
-            PartitionSink.Props(sink, leadership, target, _environment.Counts.Of(sink.Name, partition.Topic), _environment));
+            PartitionSink.Props(sink, key.Topic, leadership, target, _environment.Counts.Of(sink.Name, partition.Topic), _environment));
         _running.Add(actor);
         return actor;
     }

@@ -1,8 +1,11 @@
 using System.Diagnostics.Metrics;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
+using ActorBroker.Client.Consuming;
+using ActorBroker.Core.Sinks;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Server.Web;
 using ActorBroker.Server.Web.Metrics;
@@ -204,6 +207,69 @@ public sealed class HttpSinkTests : SinkTest
         await UntilAtAsync(3);
         Assert.Equal(["1", "3"], Server.Values);
         Assert.True(Log.Has("Error Sink s skips the offsets 1 to 1 of t-0: their batch can't be read"));
+    }
+
+    [Fact]
+    public async Task A_batch_with_a_wrong_CRC_is_counted_as_skipped()
+    {
+        foreach (var value in (string[])["1", "2", "3"]) await Client.ProduceAsync("t", 0, value);
+        await RestartAsync(disk =>
+        {
+            using var segment = disk.Open("data/t-0/00000000000000000000.log", LogFileMode.OpenExisting);
+            segment.Write("?"u8, (segment.LengthBytes / 3 * 2) - 2);
+        });
+        await CreateAsync();
+        await UntilAtAsync(3);
+        Assert.Equal(["1", "3"], Server.Values);
+        Assert.Equal(1, Metric("skipped_total"));
+    }
+
+    [Fact]
+    public async Task A_sink_waits_while_consumers_use_its_group()
+    {
+        await using var client = await ActorBrokerClient.ConnectAsync(Broker.BootstrapServers);
+        await Client.ProduceAsync("t", 0, "1");
+        await using (var consumer = client.CreateConsumer<string>("sink-s"))
+        {
+            consumer.Subscribe("t");
+            await consumer.JoinedAsync();
+            await CreateAsync();
+            await UntilAsync(() => Log.Has("consumers are members of its group sink-s"));
+            Assert.Empty(Server.Batches);
+        }
+        await UntilAtAsync(1);
+        Assert.Equal(["1"], Server.Values);
+    }
+
+    [Fact]
+    public async Task A_sink_ignores_an_offset_that_was_committed_for_an_earlier_topic_of_this_name()
+    {
+        await Client.ProduceAsync("t", 0, "1", "2");
+        await using var client = new KafkaClient(new(ClientSettings.For(Broker.BootstrapServers, null)));
+        var note = (SinkNote.None with { Topic = new(7) }).ToString();
+        await new GroupCoordinator(client, "sink-s").SendAsync(
+            new OffsetCommitRequest
+            {
+                GroupId = "sink-s",
+                GenerationIdOrMemberEpoch = -1,
+                Topics = [new("t", [new(0, new(1), Epoch.None, note)])],
+            },
+            response => response.Topics[0].Partitions[0].ErrorCode, CancellationToken.None, 9);
+        await CreateAsync();
+        await UntilAtAsync(2);
+        Assert.Equal(["1", "2"], Server.Values);
+    }
+
+    [Fact]
+    public async Task A_topic_with_a_sink_refuses_a_small_batch_that_expands_to_very_many_bytes()
+    {
+        await CreateAsync();
+        await using var client = await ActorBrokerClient.ConnectAsync(
+            Broker.BootstrapServers,
+            new() { ["compression.type"] = "zstd", ["max.request.size"] = "50000000", ["buffer.memory"] = "100000000" });
+        var error = await Assert.ThrowsAsync<KafkaException>(
+            () => client.CreateProducer<byte[]>().SendAsync(new("t", null, new byte[33 << 20])));
+        Assert.Equal(ErrorCode.MessageTooLarge, error.Code);
     }
 
     [Fact]

@@ -43,7 +43,8 @@ public sealed class SinkTests
     [Fact]
     public void A_note_is_read_as_it_was_written_and_other_metadata_is_no_note()
     {
-        foreach (var note in (SinkNote[])[SinkNote.None, new(new(7)), new(Offset.None, "a: b"), new(new(7), "end=1")])
+        SinkNote[] notes = [SinkNote.None, new(new(7)), new(Offset.None, "a: b"), new(new(7), "end=1") { Topic = new(ulong.MaxValue) }];
+        foreach (var note in notes)
             Assert.Equal(note, SinkNote.Read(note.ToString()));
         foreach (var other in (string?[])[null, "", "sinks", "sink end=-5", "sink end=x"]) Assert.Null(SinkNote.Read(other));
         Assert.InRange(new SinkNote(Offset.None, new('x', 9999)).ToString().Length, 0, 500);
@@ -144,6 +145,7 @@ public sealed class SinkTests
         var deep = Encoding.UTF8.GetBytes(new string('[', 64) + new string(']', 64));
         Assert.Equal(JsonValueKind.String, LineOf(deep).GetProperty("value").ValueKind);
         Assert.Equal([(byte)'{', 0xff], LineOf([(byte)'{', 0xff]).GetProperty("valueBase64").GetBytesFromBase64());
+        Assert.Equal([0, 0, 7], LineOf([0, 0, 7]).GetProperty("valueBase64").GetBytesFromBase64());
     }
 
     private static RecordCopy RecordOf(byte[] value, long timestampMs = 0) =>
