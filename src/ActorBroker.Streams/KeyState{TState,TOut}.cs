@@ -13,8 +13,8 @@ public delegate void TimerHandler<TState, TOut>(KeyState<TState, TOut> key, long
 
 /// <summary>The state of one key while a handler runs. A key has values in numbered slots, each with an optional timer. Most handlers need
 /// only slot 0, and windows have a slot each.</summary>
-/// <remarks>A value is stored as bytes, so a change of an object counts only after <see cref="Set"/>. All slots of a key must fit in
-/// memory together.</remarks>
+/// <remarks>A value is stored as bytes, so a change of an object counts only after <see cref="Set"/>. A step has all slots of up to
+/// four large keys in memory.</remarks>
 /// <typeparam name="TState">The type of the state.</typeparam>
 /// <typeparam name="TOut">The type of the results.</typeparam>
 public readonly ref struct KeyState<TState, TOut>

@@ -81,7 +81,7 @@ public sealed class RunningTopology : IAsyncDisposable
         var log = client.Logging.CreateLogger<RunningTopology>();
         var name = $"streams-{topology.ApplicationId}-{Guid.NewGuid().ToString("N")[..8]}";
         var queries = new RootActorPath(((ExtendedActorSystem)system).Provider.DefaultAddress) / "user" / name;
-        var member = client with { ClientId = QueryRouter.ClientIdOf(client.ClientId, queries) };
+        var member = client with { MemberClientId = QueryRouter.ClientIdOf(client.ClientId, queries) };
         var connections = new KafkaClient(client);
         await using var disconnecting = connections.ConfigureAwait(false);
         var runners = new Dictionary<string, StepRunner>();

@@ -15,6 +15,10 @@ internal sealed record ClientOptions(ClientSettings Settings)
     public IReadOnlyList<HostAndPort> BootstrapServers { get; init; } = ServersOf(Settings);
     public string ClientId { get; init; } = Settings.Text("client.id");
 
+    /// <summary>The client id for coordinators, which the description of a group shows, or null for <see cref="ClientId"/>. Records are
+    /// always sent and fetched as <see cref="ClientId"/>, so its quotas apply.</summary>
+    public string? MemberClientId { get; init; }
+
     /// <summary>Returns the user for a login. The property is null if the brokers need no login.</summary>
     public Func<CancellationToken, Task<SaslUser>>? Login { get; init; } = ClientLogin.From(Settings);
 

@@ -153,7 +153,8 @@ internal sealed partial class KafkaClient(ClientOptions options) : IAsyncDisposa
 
     private async Task<BrokerConnection> ConnectAsync(HostAndPort address, Purpose purpose)
     {
-        var connection = await BrokerConnection.ConnectAsync(address, Options, _closing.Token);
+        var used = purpose == Purpose.Coordinator && Options.MemberClientId is { } id ? Options with { ClientId = id } : Options;
+        var connection = await BrokerConnection.ConnectAsync(address, used, _closing.Token);
         if (purpose == Purpose.General) connection.MetadataChanged = () => MetadataChanged?.Invoke(); // One connection is enough.
         return connection;
     }

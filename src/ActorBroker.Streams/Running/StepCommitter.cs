@@ -23,6 +23,11 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
     /// slow network a large transaction would time out at each attempt.</summary>
     public long MaxBytes { get; private set; } = SmallestBytes;
 
+    /// <summary>Takes over the transactional id. This aborts the open transaction of the previous run, for which a restore would
+    /// wait.</summary>
+    public async Task FenceAsync(CancellationToken cancellation) =>
+        await (await _producer.BeginAsync(cancellation).ConfigureAwait(false)).DisposeAsync().ConfigureAwait(false);
+
     /// <param name="isFull">Whether the size of the changes has caused this commit.</param>
     /// <exception cref="Exception">The transaction may be committed or not. The tasks must not be used again.</exception>
     public async Task CommitAsync(List<OwnedTask> tasks, bool isFull)

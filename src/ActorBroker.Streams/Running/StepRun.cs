@@ -50,6 +50,7 @@ internal sealed class StepRun : IAsyncDisposable
         using var overdue = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _context.Time);
         using var stopping = stop.Register(() => overdue.CancelAfter(StopTimeout));
         using var givingUp = overdue.Token.Register(() => _ = _committer.GiveUpAsync());
+        await _committer.FenceAsync(stop).ConfigureAwait(false);
         _consumer.Subscribe([_context.Step.Inputs[0].Topic]);
         var wait = _context.Options.CommitInterval < MaxWait ? _context.Options.CommitInterval : MaxWait;
         while (!stop.IsCancellationRequested)

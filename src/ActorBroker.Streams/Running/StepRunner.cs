@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace ActorBroker.Streams.Running;
 
 /// <summary>Runs a step on this instance, and starts a new run after each failure that time can mend.</summary>
-/// <param name="client">The options of the step's connections, whose client id names the instance.</param>
+/// <param name="client">The options of the step's connections, whose client id for coordinators names the instance.</param>
 /// <param name="topics">The topics that the start of the topology has prepared.</param>
 internal sealed class StepRunner(Step step, StreamsOptions options, ClientOptions client, StepTopics topics, ILogger log)
 {

@@ -4,7 +4,9 @@ using ActorBroker.Streams.Stores;
 namespace ActorBroker.Streams.Tasks;
 
 /// <summary>The slots of recent keys, with the changes since the last commit. The store has only committed state.</summary>
-internal sealed class StateCache(StateTable state)
+/// <param name="maxKeyBytes">A key counts with at most this many bytes. Otherwise a key that is larger than the cache would be read from
+/// the store again for each of its records.</param>
+internal sealed class StateCache(StateTable state, long maxKeyBytes)
 {
     /// <summary>The estimated memory of a key or a slot, without its bytes.</summary>
     private const int KeyBytes = 256, SlotBytes = 64;
@@ -31,8 +33,8 @@ internal sealed class StateCache(StateTable state)
         isNew = !_keys.TryGetValue(key, out var found);
         if (found is not null) return found;
         found = _keys[key] = new(key, state.Load(key));
-        SizeBytes += KeyBytes + key.Bytes.Length;
-        for (var i = 0; i < found.Cells.Count; i++) SizeBytes += SizeOf(found.Cells.GetValueAtIndex(i));
+        Count(found, KeyBytes + key.Bytes.Length);
+        for (var i = 0; i < found.Cells.Count; i++) Count(found, SizeOf(found.Cells.GetValueAtIndex(i)));
         return found;
     }
 
@@ -41,7 +43,7 @@ internal sealed class StateCache(StateTable state)
     public void Changed(KeySlots key, long slot, Cell? before, Cell? after)
     {
         var growth = Math.Max(0, SizeOf(after) - SizeOf(before));
-        SizeBytes += growth;
+        Count(key, growth);
         ChangedBytes += _changed.TryAdd((key, slot), before?.TimerMs ?? Cell.NoTimer) ? key.Key.Bytes.Length + SizeOf(after) : growth;
         if (after is { TimerMs: not Cell.NoTimer and var atMs } && atMs != before?.TimerMs) Timers.Add(new(atMs, key.Key, slot));
     }
@@ -73,6 +75,12 @@ internal sealed class StateCache(StateTable state)
         SizeBytes = 0;
     }
 
+    private void Count(KeySlots key, long bytes)
+    {
+        var counted = Math.Min(bytes, maxKeyBytes - key.CountedBytes);
+        (key.CountedBytes, SizeBytes) = (key.CountedBytes + counted, SizeBytes + counted);
+    }
+
     private static long SizeOf(Cell? cell) => cell is { } some ? SlotBytes + some.Value.Length : 0;
 }
 
@@ -82,4 +90,7 @@ internal sealed class KeySlots(RecordKey key, SortedList<long, Cell> cells)
     public RecordKey Key => key;
 
     public SortedList<long, Cell> Cells => cells;
+
+    /// <summary>The part of <see cref="StateCache.SizeBytes"/> that belongs to this key.</summary>
+    public long CountedBytes { get; set; }
 }

@@ -26,7 +26,7 @@ internal sealed class StreamTask
     public StreamTask(Step step, int partition, TaskSettings settings, StateTable state, long nowMs)
     {
         (_step, Partition, _settings, State, _maxAheadMs) = (step, partition, settings, state, settings.Options.MaxTimestampAhead.Ms());
-        (_cache, Results) = (new(state), new(step, partition, settings.MaxRequestBytes));
+        (_cache, Results) = (new(state, Math.Max(1, settings.Options.CacheBytes / 4)), new(step, partition, settings.MaxRequestBytes));
         _changes = new(step, _cache, Results);
         // The streams that are not repartitioned share origin 0, because the task itself merges them by time.
         var origins = step.Inputs.Where((input, i) => !input.IsTable && settings.Sources[i] == 0).Any() ? 1 : 0;

@@ -3,6 +3,7 @@ using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
 using ActorBroker.Streams;
+using ActorBroker.Streams.Running;
 
 namespace ActorBroker.Tests.Broker.Streams;
 
@@ -51,11 +52,44 @@ public sealed class StreamFaultTests : StreamsKit
         });
         await SendAsync(Views(1000, keys: 1));
         await using var client = new KafkaClient(Broker.Client.Options);
-        await new QuotaAdmin(client).AlterAsync([new("client-id", null)], [new("producer_byte_rate", 200_000, Remove: false)], default);
+        await new QuotaAdmin(client).AlterAsync([new("client-id", "shop")], [new("producer_byte_rate", 200_000, Remove: false)], default);
         await using var instance = await Topology.StartAsync(
-            NewSystem(settings: "transaction.timeout.ms = 5000"), OptionsIn("state") with { CommitInterval = TimeSpan.FromSeconds(1) });
+            NewSystem(settings: "client.id = shop, transaction.timeout.ms = 5000"),
+            OptionsIn("state") with { CommitInterval = TimeSpan.FromSeconds(1) });
         await UntilAsync(async () => await instance.AskAsync(counts, "0") >= 150 || Restarts >= 3);
         Assert.InRange(Restarts, 0, 2);
+        Assert.InRange(await instance.AskAsync(counts, "0"), 150, 300); // Without the quota the step would have finished.
+    }
+
+    [Fact]
+    public async Task A_key_that_is_larger_than_the_cache_does_not_need_a_commit_for_each_record()
+    {
+        (await CreateAsync<string>("views", 1)).Process<long, long>("slots", (key, record) => key.Set(1, slot: record.Offset));
+        await SendAsync(Views(2000, keys: 1));
+        await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { CacheBytes = 1000 });
+        await UntilAsync(async () => (await Admin.ListGroupOffsetsAsync("shop-slots")).Values.Sum() == 2000);
+        await using var client = new KafkaClient(Broker.Client.Options);
+        // Each commit adds its progress and its marker to the changelog.
+        var end = await CommittedReader.EndsAsync(client, [new("shop-slots-changelog", 0)], default);
+        Assert.InRange(end.Values.Single().Value, 2000, 3000);
+    }
+
+    [SkippableFact]
+    [Trait("Category", "Process")]
+    public async Task With_a_full_disk_a_step_warns_and_counts_exactly_when_there_is_room_again()
+    {
+        var counts = (await CreateAsync<string>("views", 1)).Count("counts");
+        using var disk = SmallDisk.TryMount(OptionsIn("disk").StateDirectory, megabytes: 4);
+        Skip.If(disk is null, "Only root can mount a tmpfs");
+        await using var instance = await StartAsync("disk");
+        await SendAsync(Views(1000));
+        await UntilAsync(async () => await instance.AskAsync(counts, "999") == 1);
+        disk.Fill();
+        await SendAsync(Views(5000));
+        await LoggedAsync("No space left on device");
+        disk.Empty();
+        await UntilAsync(async () => await instance.AskAsync(counts, "4999") == 1);
+        for (var key = 0; key < 5000; key++) Assert.Equal(key < 1000 ? 2 : 1, await instance.AskAsync(counts, $"{key}"));
     }
 
     [Fact]

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ActorBroker.Tests.Interop.Processes;
+namespace ActorBroker.Tests.Support;
 
 /// <summary>A mounted tmpfs. Only root can mount one.</summary>
 internal sealed class SmallDisk : IDisposable
