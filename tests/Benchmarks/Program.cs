@@ -8,6 +8,7 @@ using ActorBroker.Tests.Benchmarks.Local;
 using ActorBroker.Tests.Benchmarks.Persistence;
 using ActorBroker.Tests.Benchmarks.Scaling;
 using ActorBroker.Tests.Benchmarks.Sockets;
+using ActorBroker.Tests.Benchmarks.Streams;
 using ActorBroker.Tests.Benchmarks.Web;
 
 // dotnet run -c Release --project tests/Benchmarks -- followed by one of these lines:
@@ -17,6 +18,7 @@ using ActorBroker.Tests.Benchmarks.Web;
 //   rebalances [MEMBERS PARTITIONS]
 //   delayed [RECORDS]
 //   persistence [EVENTS]
+//   streams [RECORDS KEYS]       0 skips the count or the takeover
 //   neighbours
 //   scaling [--up-to N] [SWEEP...]
 // ACTORBROKER_SERVER names another executable of the broker.
@@ -48,6 +50,13 @@ if (args is ["rebalances", .. var sizes])
 if (args is ["persistence", .. var stored])
 {
     await Journals.RunAsync(Console.Out, stored is [var events] ? int.Parse(events) : 10_000_000);
+    return 0;
+}
+
+if (args is ["streams", .. var amounts])
+{
+    var (records, keys) = amounts is [var first, var second] ? (int.Parse(first), int.Parse(second)) : (2_000_000, 1_000_000);
+    await AgainstStreamiz.RunAsync(Console.Out, records, keys);
     return 0;
 }
 

@@ -87,12 +87,17 @@ internal sealed class EngineProcess : IAsyncDisposable
         ReadAsync(output).Select(record => $"{record.Key} {Encoding.UTF8.GetString(record.Value!)}").ToListAsync();
 
     /// <summary>Lets the engine leave its group, so that a successor does not wait for the end of a session.</summary>
-    public async ValueTask DisposeAsync()
+    public async Task StopAsync()
     {
         _process.StandardInput.Close();
         var exit = _process.WaitForExitAsync();
         if (await Task.WhenAny(exit, Task.Delay(Patience)) != exit) _process.Kill();
         await exit;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopAsync();
         _process.Dispose();
         _state.Delete(recursive: true);
     }

@@ -25,6 +25,8 @@ internal static class StreamizEngine
             CommitIntervalMs = (long)job.CommitInterval.TotalMilliseconds,
             // The default of 10 s ends the program on a busy machine.
             TransactionTimeout = TimeSpan.FromMinutes(1),
+            // Streamiz waits for PollMs after each so many restored records. With the default of 1,000, a million keys take two minutes.
+            MaxPollRestoringRecords = 100_000,
             Logger = logging,
         };
         // By default librdkafka pauses for a second when its queue is full, and the engine would wait for records.
