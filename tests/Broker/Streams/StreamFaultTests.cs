@@ -206,6 +206,7 @@ public sealed class StreamFaultTests : StreamsKit
     {
         var counts = (await CreateAsync<string>("views", 2)).Count("counts");
         await using var first = await StartStaticAsync("first");
+        Assert.Equal(0, await first.AskAsync(counts, "0")); // The query waits until the group exists.
         for (var round = 1; round <= 2; round++)
         {
             await using var second = await StartStaticAsync("second");
