@@ -6,7 +6,8 @@ namespace ActorBroker.Streams.Stores;
 
 /// <summary>The records that a commit or a restore applies to the store.</summary>
 /// <param name="EndedTimers">The timers whose index entries are deleted. A restore does not know them, and leaves them.</param>
-internal sealed record StateChanges(List<Change> Records, List<SlotTimer> EndedTimers);
+/// <param name="NewTimers">The timers that the index lacks, or null if it may lack the timer of each record.</param>
+internal sealed record StateChanges(List<Change> Records, List<SlotTimer> EndedTimers, List<SlotTimer>? NewTimers = null);
 
 /// <summary>The store has all committed records of the changelog before an offset.</summary>
 /// <param name="TopicId">The id of the changelog, which differs if the topic was deleted and created again.</param>
@@ -51,6 +52,7 @@ internal sealed class StateTable(IStateStore store)
     private static IEnumerable<(byte[], byte[]?)> EntriesOf(StateChanges changes, Checkpoint checkpoint)
     {
         foreach (var timer in changes.EndedTimers) yield return (StateLayout.IndexKeyOf(timer), null);
+        foreach (var timer in changes.NewTimers ?? []) yield return (StateLayout.IndexKeyOf(timer), []);
         foreach (var (key, value) in changes.Records)
             if (key.AsSpan().SequenceEqual(StateLayout.ProgressKey)) yield return (StateLayout.StoredProgressKey, value);
             else if (key.Length < StateLayout.Number || value is { Length: < StateLayout.Number })
@@ -58,7 +60,7 @@ internal sealed class StateTable(IStateStore store)
             else
             {
                 yield return (StateLayout.SlotKeyOf(key), value);
-                if (value is not null && StateLayout.NumberAt(value) is not Cell.NoTimer and var timerMs)
+                if (changes.NewTimers is null && value is not null && StateLayout.NumberAt(value) is not Cell.NoTimer and var timerMs)
                     yield return (StateLayout.IndexKeyOf(timerMs, key), []);
             }
         yield return (StateLayout.CheckpointKey, JsonSerializer.SerializeToUtf8Bytes(checkpoint));

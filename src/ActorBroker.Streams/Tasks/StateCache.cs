@@ -54,12 +54,16 @@ internal sealed class StateCache(StateTable state, long maxKeyBytes)
     /// <summary>Returns the last content of each changed slot. The caller must write them to the store before the next use.</summary>
     public StateChanges TakeChanges()
     {
-        var changes = new StateChanges(new(_changed.Count + 1), [.. _outdated]);
+        // A slot may have got an outdated timer again, whose entry the store deletes. Then the store writes all entries.
+        var changes = new StateChanges(new(_changed.Count + 1), [.. _outdated], _outdated.Count == 0 ? [] : null);
         foreach (var ((key, slot), storedTimerMs) in _changed)
         {
             Cell? cell = key.Cells.TryGetValue(slot, out var found) ? found : null;
             changes.Records.Add(StateLayout.ChangeOf(key.Key, slot, cell));
-            if (storedTimerMs != Cell.NoTimer && storedTimerMs != cell?.TimerMs) changes.EndedTimers.Add(new(storedTimerMs, key.Key, slot));
+            var timerMs = cell?.TimerMs ?? Cell.NoTimer;
+            if (timerMs == storedTimerMs) continue;
+            if (storedTimerMs != Cell.NoTimer) changes.EndedTimers.Add(new(storedTimerMs, key.Key, slot));
+            if (timerMs != Cell.NoTimer) changes.NewTimers?.Add(new(timerMs, key.Key, slot));
         }
         _changed.Clear();
         ChangedBytes = 0;
