@@ -1,5 +1,4 @@
 using ActorBroker.Client;
-using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
 using ActorBroker.Protocol;
 using ActorBroker.Streams;
@@ -19,17 +18,6 @@ public sealed class StreamFaultTests : StreamsKit
     private AdminClient Admin => Broker.Client.Admin;
 
     [Fact]
-    public async Task A_step_stays_in_its_group_during_a_backlog_that_outlasts_max_poll_interval()
-    {
-        var handled = 0;
-        (await CreateAsync<string>("views", 1)).Process<long, long>("slow", (_, _) => Slowly(() => handled++));
-        await SendAsync(Views(5000));
-        await using var instance = await Topology.StartAsync(NewSystem(settings: "max.poll.interval.ms = 5000"), OptionsIn("state"));
-        await UntilAsync(() => Volatile.Read(ref handled) >= 1500);
-        Assert.DoesNotContain(Log, line => line.Contains("max.poll.interval.ms", StringComparison.Ordinal));
-    }
-
-    [Fact]
     public async Task A_slow_handler_gets_the_records_of_all_partitions_in_turn()
     {
         var handled = new int[2];
@@ -39,26 +27,6 @@ public sealed class StreamFaultTests : StreamsKit
         await using var instance = await StartAsync("state");
         await UntilAsync(() => handled.Min() >= 100 || handled.Max() >= 2000);
         Assert.InRange(handled.Min(), 100, int.MaxValue);
-    }
-
-    [Fact]
-    public async Task A_backlog_is_committed_in_parts_that_a_quota_allows_within_the_transaction_timeout()
-    {
-        var result = new string('x', 20_000);
-        var counts = (await CreateAsync<string>("views", 1)).Process<long, string>("large", (key, _) =>
-        {
-            key.Set(key.Get() + 1);
-            key.Emit(result);
-        });
-        await SendAsync(Views(1000, keys: 1));
-        await using var client = new KafkaClient(Broker.Client.Options);
-        await new QuotaAdmin(client).AlterAsync([new("client-id", "shop")], [new("producer_byte_rate", 200_000, Remove: false)], default);
-        await using var instance = await Topology.StartAsync(
-            NewSystem(settings: "client.id = shop, transaction.timeout.ms = 5000"),
-            OptionsIn("state") with { CommitInterval = TimeSpan.FromSeconds(1) });
-        await UntilAsync(async () => await instance.AskAsync(counts, "0") >= 150 || Restarts >= 3);
-        Assert.InRange(Restarts, 0, 2);
-        Assert.InRange(await instance.AskAsync(counts, "0"), 150, 300); // Without the quota the step would have finished.
     }
 
     [Fact]
@@ -152,24 +120,6 @@ public sealed class StreamFaultTests : StreamsKit
     }
 
     [Fact]
-    public async Task A_backlog_has_no_late_records_in_windows_that_follow_a_repartition_and_another_step()
-    {
-        var copies = (await CreateAsync<string>("views", 2)).Repartition("all", _ => "all", partitions: 1)
-            .Process<long, string>("copies", (key, record) => key.Emit(record.Value));
-        copies.Tumbling(TimeSpan.FromSeconds(1), grace: TimeSpan.Zero).Count("windows", finalOnly: true);
-        var start = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.AddHours(-1).ToUnixTimeSeconds());
-        await SendAsync(Enumerable.Range(0, 1000).Select(i => new Record<string>("views", null, "/")
-        {
-            Partition = i % 2,
-            Timestamp = start.AddMilliseconds(10 * i),
-        }));
-        await using var instance = await Topology.StartAsync(
-            NewSystem(), OptionsIn("state") with { IdleTimeout = TimeSpan.FromSeconds(10) });
-        var probe = Broker.CreateProbe<Windowed<long>>("windows");
-        for (var second = 0; second < 9; second++) Assert.Equal(100, (await probe.ExpectRecordAsync(Patience)).Value!.Value);
-    }
-
-    [Fact]
     public async Task A_repartition_reads_the_new_partitions_of_its_input()
     {
         var counts = (await CreateAsync<string>("views", 1)).Repartition("all", _ => "all").Count("counts");
@@ -253,13 +203,11 @@ public sealed class StreamFaultTests : StreamsKit
         Assert.Equal("", await returned.AskAsync(sums, "0"));
     }
 
-    private int Restarts => Log.Count(line => line.Contains("continues after its last commit", StringComparison.Ordinal));
-
-    private static IEnumerable<Record<string>> Views(int count, int keys = int.MaxValue) =>
+    internal static IEnumerable<Record<string>> Views(int count, int keys = int.MaxValue) =>
         Enumerable.Range(0, count).Select(i => new Record<string>("views", $"{i % keys}", "/"));
 
     /// <summary>Blocks for five milliseconds, as a handler that calls a database does.</summary>
-    private static void Slowly(Action work)
+    internal static void Slowly(Action work)
     {
         Task.Delay(5).Wait();
         work();

@@ -21,6 +21,8 @@ public abstract class StreamsKit : IAsyncLifetime
 
     protected Dictionary<string, string> BrokerConfigs { get; } = [];
 
+    protected int Restarts => Log.Count(line => line.Contains("continues after its last commit", StringComparison.Ordinal));
+
     public async Task InitializeAsync() => Broker = await TestBroker.StartAsync(options =>
     {
         (options.Configs["group.consumer.min.heartbeat.interval.ms"], options.Configs["group.consumer.heartbeat.interval.ms"]) =
