@@ -69,7 +69,7 @@ public sealed class RunningTopology : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
-        await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Completion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // RunAsync has logged the failure.
     }
 
     internal static async Task<RunningTopology> StartAsync(
@@ -104,7 +104,7 @@ public sealed class RunningTopology : IAsyncDisposable
         {
             await runner.RunAsync(_stop.Token).ConfigureAwait(false);
         }
-        catch (Exception e)
+        catch (Exception e) // Completion fails only when all steps have ended, and a program may never await it.
         {
             Log.Stopped(log, e, topology.ApplicationId, e.Message);
             await _stop.CancelAsync().ConfigureAwait(false);

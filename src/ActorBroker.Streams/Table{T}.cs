@@ -18,7 +18,7 @@ public static class Tables
     {
         serializer ??= Serializers.Default<T>();
         var reader = await TableReader<T>.OpenAsync(client.Options, topic, serializer, cancellation).ConfigureAwait(false);
-        return new(topic, reader, client.CreateProducer<byte[]>(), serializer);
+        return new(topic, reader, client.CreateProducer(serializer), client.CreateProducer<byte[]>());
     }
 }
 
@@ -30,11 +30,13 @@ public static class Tables
 public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposable
 {
     private readonly TableReader<T> _reader;
-    private readonly Producer<byte[]> _producer;
-    private readonly ISerializer<T> _serializer;
+    private readonly Producer<T> _values;
 
-    internal Table(string topic, TableReader<T> reader, Producer<byte[]> producer, ISerializer<T> serializer) =>
-        (Topic, _reader, _producer, _serializer) = (topic, reader, producer, serializer);
+    /// <summary>A value type has no null for a tombstone.</summary>
+    private readonly Producer<byte[]> _tombstones;
+
+    internal Table(string topic, TableReader<T> reader, Producer<T> values, Producer<byte[]> tombstones) =>
+        (Topic, _reader, _values, _tombstones) = (topic, reader, values, tombstones);
 
     public string Topic { get; }
 
@@ -58,11 +60,11 @@ public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposab
     /// <summary>Stores a value, and returns when this table has it or a later value.</summary>
     /// <inheritdoc cref="WaitForAsync"/>
     public Task SetAsync(RecordKey key, T value, CancellationToken cancellation = default) =>
-        WriteAsync(key, RecordKey.Of(value ?? throw new ArgumentNullException(nameof(value)), _serializer).Bytes.ToArray(), cancellation);
+        WriteAsync(_values, key, value ?? throw new ArgumentNullException(nameof(value)), cancellation);
 
     /// <summary>Stores a tombstone, and returns when this table has read it.</summary>
     /// <inheritdoc cref="WaitForAsync"/>
-    public Task RemoveAsync(RecordKey key, CancellationToken cancellation = default) => WriteAsync(key, null, cancellation);
+    public Task RemoveAsync(RecordKey key, CancellationToken cancellation = default) => WriteAsync(_tombstones, key, null, cancellation);
 
     /// <summary>Returns when this table has read a record that any producer has stored in its topic.</summary>
     /// <exception cref="TimeoutException">The table has made no progress for <c>default.api.timeout.ms</c>.</exception>
@@ -83,10 +85,10 @@ public sealed class Table<T> : IReadOnlyDictionary<RecordKey, T>, IAsyncDisposab
     /// <summary>Stops following the topic. Afterwards the table can't be read.</summary>
     public ValueTask DisposeAsync() => _reader.DisposeAsync();
 
-    private async Task WriteAsync(RecordKey key, byte[]? value, CancellationToken cancellation)
+    private async Task WriteAsync<TValue>(Producer<TValue> producer, RecordKey key, TValue? value, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(key);
-        await WaitForAsync(await _producer.SendAsync(new(Topic, key, value), cancellation).ConfigureAwait(false), cancellation)
+        await WaitForAsync(await producer.SendAsync(new(Topic, key, value), cancellation).ConfigureAwait(false), cancellation)
             .ConfigureAwait(false);
     }
 }

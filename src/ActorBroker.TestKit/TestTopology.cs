@@ -72,7 +72,7 @@ public sealed class TestTopology
     {
         if (!_tasks.Exists(each => Array.Exists(each.Step.Inputs, input => input.Topic == topic)))
             throw new ArgumentException($"No step reads {topic}. Add all steps before you create the TestTopology.", nameof(topic));
-        Append(new(topic, key?.Bytes, TaskResults.Optional(value), TimestampMs: timestamp?.ToUnixTimeMilliseconds()));
+        Append(new(topic, key?.Bytes, ConsumedRecord.Optional(value), TimestampMs: timestamp?.ToUnixTimeMilliseconds()));
         Run();
     }
 

@@ -46,5 +46,5 @@ internal sealed record ConsumedRecord(
     }
 
     /// <summary>C# would convert a null array to empty bytes.</summary>
-    private static ReadOnlyMemory<byte>? Optional(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes;
+    public static ReadOnlyMemory<byte>? Optional(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes;
 }

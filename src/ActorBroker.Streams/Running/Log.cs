@@ -52,4 +52,7 @@ internal static partial class Log
 
     [LoggerMessage(18013, LogLevel.Warning, "{Topic} was deleted, so the step {Group} waits until it is created again")]
     public static partial void InputDeleted(ILogger logger, string topic, string group);
+
+    [LoggerMessage(18014, LogLevel.Warning, "The step {Group} can't find out whether {Topic} still exists: {Why}")]
+    public static partial void InputUnknown(ILogger logger, string group, string topic, string why);
 }

@@ -43,7 +43,7 @@ internal sealed class StepCommitter(StepContext context, RecordConsumer consumer
                 var (task, changes, last) = (owned.Task!, owned.TakeChanges(offsets), default(Delivery));
                 foreach (var result in task.Results.Records) await transaction.SendAsync(result).ConfigureAwait(false);
                 foreach (var (key, value) in changes.Records)
-                    last = await transaction.SendAsync(new(context.Step.Changelog, key, TaskResults.Optional(value), task.Partition))
+                    last = await transaction.SendAsync(new(context.Step.Changelog, key, ConsumedRecord.Optional(value), task.Partition))
                         .ConfigureAwait(false);
                 written.Add((task, changes, last));
             }

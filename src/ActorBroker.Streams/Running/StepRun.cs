@@ -1,5 +1,6 @@
 using System.Runtime.ExceptionServices;
 using ActorBroker.Client;
+using ActorBroker.Client.Admin;
 using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using ActorBroker.Streams.Tasks;
@@ -114,7 +115,7 @@ internal sealed class StepRun : IAsyncDisposable
             if (_failure is { } earlier) ExceptionDispatchInfo.Throw(earlier);
             await work().ConfigureAwait(false);
         }
-        catch (Exception e)
+        catch (Exception e) // The tasks may be ahead of their last commit, so no later turn may commit or read them.
         {
             _failure ??= e;
             throw;
@@ -202,9 +203,18 @@ internal sealed class StepRun : IAsyncDisposable
     }
 
     /// <summary>The group also revokes the partitions of a deleted topic, and then the consumer requests no metadata for it.</summary>
-    private async Task RefreshInputAsync() =>
-        await ((Task)_context.Client.RefreshAsync([_context.Step.Inputs[0].Topic], CancellationToken.None))
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private async Task RefreshInputAsync()
+    {
+        var topic = _context.Step.Inputs[0].Topic;
+        try
+        {
+            await new TopicAdmin(_context.Client).ListAsync([topic], CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception e) // Only a warning depends on the answer. A run that has ended has closed its connections, and needs none.
+        {
+            if (_failure is null) Log.InputUnknown(_context.Log, _context.Step.Group, topic, e.Message);
+        }
+    }
 
     private OwnedTask? Find(int partition) => _tasks.FirstOrDefault(task => task.Partition == partition);
 

@@ -48,7 +48,7 @@ internal sealed class TableReader<T> : IAsyncDisposable
             await reader.CatchUpAsync(cancellation).ConfigureAwait(false);
             return reader;
         }
-        catch
+        catch // The caller gets no table that it could dispose.
         {
             await reader.DisposeAsync().ConfigureAwait(false);
             throw;
@@ -77,6 +77,7 @@ internal sealed class TableReader<T> : IAsyncDisposable
             if (reached != last) (since, last) = (time.GetTimestamp(), reached);
             else if (time.GetElapsedTime(since) >= _client.Options.RetryTimeout)
                 throw new TimeoutException($"The table {_topic} makes no progress. A transaction may be open there.", _failure);
+            // A timeout only repeats the checks above.
             await progress.WaitAsync(CheckInterval, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellation.ThrowIfCancellationRequested();
         }

@@ -46,7 +46,7 @@ internal sealed class TaskRestore(StepContext context, RecordConsumer member, in
                 else input.Next = starts[input.Partition];
             return (task, store);
         }
-        catch (Exception e)
+        catch (Exception e) // The caller gets no store to dispose. Foreign records would fail each restore, so they stop the instance.
         {
             store?.Dispose();
             if (e is not (InvalidDataException or JsonException)) throw;

@@ -57,7 +57,7 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     {
         CheckSize(key, value);
         var headers = _hasNextStep && timestampMs > timeMs ? [.. _headers ?? [], new(TimeHeader, Int64(timeMs))] : _headers;
-        Add(new(step.Output, key.Bytes, Optional(value), Headers: headers, TimestampMs: timestampMs));
+        Add(new(step.Output, key.Bytes, ConsumedRecord.Optional(value), Headers: headers, TimestampMs: timestampMs));
     }
 
     public void AddLate(ConsumedRecord record, long eventTimeMs, long timeMs)
@@ -98,7 +98,7 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
             .. reason,
         ];
         var own = record.Headers.Where(header => !header.Key.StartsWith(DeadLetterNames.Prefix, StringComparison.Ordinal));
-        var letter = new ProducerRecord(topic, Optional(record.Key), Optional(record.Value), Headers: [.. own, .. source]);
+        var letter = record.To(topic) with { Headers = [.. own, .. source], Codec = null };
         Add(letter.MaxBytes <= maxRequestBytes - MarginBytes ? letter : new(topic, null, null, Headers: source));
         SizeBytes += MaxReasonLength;
     }
@@ -108,9 +108,6 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
         Records.Add(record);
         SizeBytes += RecordBytes + (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
     }
-
-    /// <summary>C# would convert a null array to empty bytes.</summary>
-    public static ReadOnlyMemory<byte>? Optional(byte[]? bytes) => bytes is null ? default(ReadOnlyMemory<byte>?) : bytes;
 
     private static byte[] Int32(int value)
     {

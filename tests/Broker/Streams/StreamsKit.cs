@@ -13,7 +13,7 @@ public abstract class StreamsKit : IAsyncLifetime
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("streams-");
     private readonly List<ActorSystem> _systems = [];
 
-    protected TestBroker Broker { get; private set; } = null!;
+    protected TestBroker Broker { get; private set; } = null!; // xUnit calls InitializeAsync before each test.
 
     protected ConcurrentQueue<string> Log { get; } = [];
 

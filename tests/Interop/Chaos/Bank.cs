@@ -84,31 +84,9 @@ internal sealed class Bank
     private static void Produce(IProducer<Null, string> producer, int account, int number, int amount) => producer.Produce(
         new TopicPartition(Topic, account), new() { Value = string.Create(CultureInfo.InvariantCulture, $"{number} {amount}") });
 
-    private List<(int Number, int Amount)> Read()
-    {
-        var transfers = new List<(int, int)>();
-        using var consumer = new ConsumerBuilder<Null, string>(new ConsumerConfig
-        {
-            BootstrapServers = _bootstrap,
-            GroupId = "auditor",
-            IsolationLevel = IsolationLevel.ReadCommitted,
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-        }).SetLogHandler(static (_, _) => { }).Build();
-        consumer.Assign(Enumerable.Range(0, Accounts).Select(account => new TopicPartitionOffset(Topic, account, Offset.Beginning)));
-        var ends = Enumerable.Range(0, Accounts).ToDictionary(a => a, a => consumer.QueryWatermarkOffsets(new(Topic, a), _timeout).High);
-        while (ends.Count > 0)
-        {
-            var read = consumer.Consume(_timeout)
-                ?? throw new KafkaException(new Error(ErrorCode.Local_TimedOut, "The accounts can't be read."));
-            if (read.IsPartitionEOF)
-            {
-                if (ends.TryGetValue(read.Partition, out var end) && read.Offset >= end) ends.Remove(read.Partition);
-                continue;
-            }
-            var parts = read.Message.Value.Split(' ');
-            transfers.Add((int.Parse(parts[0], CultureInfo.InvariantCulture), int.Parse(parts[1], CultureInfo.InvariantCulture)));
-        }
-        return transfers;
-    }
+    private List<(int Number, int Amount)> Read() =>
+    [
+        .. Auditor.Read(_bootstrap, Topic, Accounts, _timeout).Select(transfer => transfer.Value.Split(' '))
+            .Select(parts => (int.Parse(parts[0], CultureInfo.InvariantCulture), int.Parse(parts[1], CultureInfo.InvariantCulture))),
+    ];
 }

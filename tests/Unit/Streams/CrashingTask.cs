@@ -28,7 +28,7 @@ internal sealed class CrashingTask
     private readonly List<ProducerRecord> _committed = [];
     private MemoryStore _store = new();
     private int _stored;
-    private StreamTask _task = null!;
+    private StreamTask _task = null!; // Run begins with a restart, which sets it.
     private long[] _fetched = [];
 
     private CrashingTask(Topology topology, IReadOnlyList<Event> events, int seed)

@@ -66,27 +66,8 @@ internal sealed class Views : IAsyncDisposable
     }
 
     /// <summary>Returns the committed records of a topic, in the order of each partition. It waits for open transactions.</summary>
-    public Task<List<Message<string, string>>> ReadAsync(string topic, int partitions = Partitions) => Task.Run(() =>
-    {
-        using var consumer = new ConsumerBuilder<string, string>(new ConsumerConfig
-        {
-            BootstrapServers = _bootstrap,
-            GroupId = "auditor",
-            IsolationLevel = IsolationLevel.ReadCommitted,
-            EnableAutoCommit = false,
-            EnablePartitionEof = true,
-        }).SetLogHandler(static (_, _) => { }).Build();
-        var ends = Enumerable.Range(0, partitions).ToDictionary(p => p, p => consumer.QueryWatermarkOffsets(new(topic, p), _timeout).High);
-        consumer.Assign(ends.Keys.Select(partition => new TopicPartitionOffset(topic, partition, Offset.Beginning)));
-        var records = new List<Message<string, string>>();
-        while (ends.Count > 0)
-        {
-            var read = consumer.Consume(_timeout) ?? throw new TimeoutException($"{topic} can't be read to its end.");
-            if (!read.IsPartitionEOF) records.Add(read.Message);
-            else if (ends.TryGetValue(read.Partition, out var end) && read.Offset >= end) ends.Remove(read.Partition);
-        }
-        return records;
-    });
+    public Task<List<Message<string, string>>> ReadAsync(string topic, int partitions = Partitions) =>
+        Task.Run(() => Auditor.Read(_bootstrap, topic, partitions, _timeout));
 
     public async ValueTask DisposeAsync()
     {

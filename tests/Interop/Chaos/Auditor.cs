@@ -1,0 +1,32 @@
+using Confluent.Kafka;
+
+namespace ActorBroker.Tests.Interop.Chaos;
+
+/// <summary>Reads what transactions have committed, with another project's client.</summary>
+internal static class Auditor
+{
+    /// <summary>Returns the committed records of a topic, in the order of each partition. It waits for open transactions.</summary>
+    /// <exception cref="KafkaException">No record has arrived within the timeout.</exception>
+    public static List<Message<string, string>> Read(string bootstrap, string topic, int partitions, TimeSpan timeout)
+    {
+        using var consumer = new ConsumerBuilder<string, string>(new ConsumerConfig
+        {
+            BootstrapServers = bootstrap,
+            GroupId = "auditor",
+            IsolationLevel = IsolationLevel.ReadCommitted,
+            EnableAutoCommit = false,
+            EnablePartitionEof = true,
+        }).SetLogHandler(static (_, _) => { }).Build();
+        var ends = Enumerable.Range(0, partitions).ToDictionary(p => p, p => consumer.QueryWatermarkOffsets(new(topic, p), timeout).High);
+        consumer.Assign(ends.Keys.Select(partition => new TopicPartitionOffset(topic, partition, Offset.Beginning)));
+        var records = new List<Message<string, string>>();
+        while (ends.Count > 0)
+        {
+            var read = consumer.Consume(timeout)
+                ?? throw new KafkaException(new Error(ErrorCode.Local_TimedOut, $"{topic} can't be read to its end."));
+            if (!read.IsPartitionEOF) records.Add(read.Message);
+            else if (ends.TryGetValue(read.Partition, out var end) && read.Offset >= end) ends.Remove(read.Partition);
+        }
+        return records;
+    }
+}
