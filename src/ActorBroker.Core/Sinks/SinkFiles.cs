@@ -13,9 +13,6 @@ internal sealed class SinkFiles(TopicId topic, int partition, string format)
 
     private readonly string _prefix = string.Create(CultureInfo.InvariantCulture, $"part-{partition}-{(uint)topic.Value:x8}-");
 
-    /// <summary>Matches the names of the partition's files and temporary files.</summary>
-    public string Pattern => $"*{_prefix}*";
-
     /// <summary>The limits do not depend on the clock, because a repetition must choose the same folder.</summary>
     public static bool IsPlausible(long timestampMs) => timestampMs is >= 0 and < LatestMs;
 

@@ -28,6 +28,9 @@ internal interface ILogFileSystem
     /// may be missing.</summary>
     IReadOnlyList<LogFileInfo> List(string directory);
 
+    /// <summary>The names of the files in a folder. On a network's disk this is much cheaper than <see cref="List"/>.</summary>
+    IEnumerable<string> FileNames(string directory) => List(directory).Where(entry => !entry.IsDirectory).Select(entry => entry.Name);
+
     /// <summary>Renames a file, and atomically replaces a file that has the new name. Open files stay open.</summary>
     void Rename(string from, string to);
 

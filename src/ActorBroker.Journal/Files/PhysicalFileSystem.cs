@@ -76,6 +76,8 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
         return found;
     }
 
+    public IEnumerable<string> FileNames(string directory) => Directory.EnumerateFiles(directory).Select(path => Path.GetFileName(path));
+
     /// <returns>Null if another thread has renamed or removed the file since the folder was read.</returns>
     private static LogFileInfo? InfoOf(FileSystemInfo entry)
     {

@@ -105,10 +105,9 @@ internal sealed class FileTarget(Sink sink, TopicId topic, TopicPartition source
         if (_earlier.TryGetValue(folder, out var known)) return known;
         if (_earlier.Count >= MaxKnownFolders) _earlier.Clear();
         List<Offset> found = [];
-        // ILogFileSystem.List would read the size of each file of all partitions.
-        foreach (var path in Directory.EnumerateFiles(folder, _names.Pattern))
-            if (_names.IsTemporary(Path.GetFileName(path))) _files.DeleteFile(path);
-            else if (_names.FirstOffsetOf(Path.GetFileName(path)) is { } first && first >= from) found.Add(first);
+        foreach (var name in _files.FileNames(folder))
+            if (_names.IsTemporary(name)) _files.DeleteFile(Path.Combine(folder, name));
+            else if (_names.FirstOffsetOf(name) is { } first && first >= from) found.Add(first);
         return _earlier[folder] = found;
     }
 

@@ -40,6 +40,11 @@ internal sealed partial class ClusterRun
                 await CreateTopicAsync(client, DelayedTopic, 1, ("delivery.delay.ms", "2000"));
                 StartProducer(client, number, new(DelayedTopic, 0));
             }
+            if (_features.Sinks)
+            {
+                await CreateTopicAsync(client, ArchivedTopic, 1);
+                StartProducer(client, number, new(ArchivedTopic, 0));
+            }
             if (_features.Compaction) await StartTableAsync(client, number);
             if (_features.Exchanges) await StartExchangeAsync(client, number);
             if (_features.Conditions) await StartEventWritersAsync(client, number);
@@ -142,6 +147,7 @@ internal sealed partial class ClusterRun
         if (_features.Conditions) others.Add(EventWriter.Topic);
         if (_features.Transactions) others.Add(Teller.Topic);
         if (_features.Exchanges) others.AddRange([ExchangeTopic, BoundTopics[0]]);
+        if (_features.Sinks) others.Add(ArchivedTopic);
         var view = new AdministratorView(ConsumedByAll, MadePartition, _features.Flushes, others)
         {
             IsBalanced = _features.Balancing,
@@ -188,6 +194,7 @@ internal sealed partial class ClusterRun
             ("retention.ms", "-1"), ("message.timestamp.after.max.ms", "9223372036854775807"),
             .. configs, .. _features.ConfigsOf(name, Seed),
         ];
+        if (_features.Sinks && TopicsWithSinks.Contains(name)) configs = [.. configs, SinkDisk.ConfigOf(name)];
         var topic = new CreateTopicsRequest.Topic
         {
             Name = name,

@@ -10,6 +10,7 @@ namespace ActorBroker.Tests.Simulation.Simulator;
 internal sealed partial class ClusterRun
 {
     private static readonly string[] BoundTopics = ["bound-a", "bound-b"];
+    private static readonly string[] TopicsWithSinks = [ArchivedTopic, Teller.Topic, DelayedTopic];
     private static readonly string[] CheckedInOtherWays =
         [Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, EventWriter.Topic, ProbeTopic, .. BoundTopics];
 
@@ -56,6 +57,21 @@ internal sealed partial class ClusterRun
         foreach (var replica in BoundTopics.SelectMany(name => ReplicasOf(Brokers[0].Metadata.Topic(name)!)))
             if (Difference(expected, [.. replica.Committed().Values.Select(value => value ?? "null")]) is { } difference)
                 return $"{replica.Partition} on {replica.Broker.Host} differs from the exchange: {difference}";
+        return null;
+    }
+
+    /// <summary>Describes a sink whose files do not have each committed record exactly once. Returns null if there is none.</summary>
+    private string? NotArchived()
+    {
+        if (!_features.Sinks) return null;
+        foreach (var topic in TopicsWithSinks.Select(name => Brokers[0].Metadata.Topic(name)).OfType<TopicImage>())
+        {
+            var expected = topic.Name == Teller.Topic
+                ? ReplicasOf(topic).DistinctBy(replica => replica.Partition).SelectMany(replica => replica.Committed().Values)
+                : _recorder.AcknowledgedValues(topic.Name);
+            if (Difference([.. expected.OfType<string>()], _sinkDisk.ValuesOf(topic.Name)) is { } difference)
+                return $"the files of the sink of {topic.Name} differ from the topic: {difference}";
+        }
         return null;
     }
 

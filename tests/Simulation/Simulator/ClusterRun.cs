@@ -23,6 +23,7 @@ internal sealed partial class ClusterRun : IDisposable
     private const string Topic = "t";
     private const string DelayedTopic = "delayed";
     private const string ExchangeTopic = "exchange";
+    private const string ArchivedTopic = "archived";
     private const string Group = "g";
     private const string MembersGroup = "m";
     private const string RackGroup = "r";
@@ -45,6 +46,7 @@ internal sealed partial class ClusterRun : IDisposable
     private readonly KeyValueTable _table = new();
     private readonly List<EventWriter> _eventWriters = [];
     private readonly EventHistory _events = new();
+    private readonly SinkDisk _sinkDisk;
     private Auditor? _auditor;
     private Administrator? _administrator;
     private VoterChanger? _voterChanger;
@@ -63,7 +65,12 @@ internal sealed partial class ClusterRun : IDisposable
         World = new SimulatedWorld(seed, trace);
         _recorder = new Recorder(World);
         _features = features ?? Features.Of(seed);
-        Brokers = [.. Enumerable.Range(1, BrokerCount).Select(id => new SimulatedBroker(World, id, BrokerCount, _features, _leaders))];
+        _sinkDisk = new(World);
+        Brokers =
+        [
+            .. Enumerable.Range(1, BrokerCount)
+                .Select(id => new SimulatedBroker(World, id, BrokerCount, _features, _leaders) { SinkDisk = _sinkDisk }),
+        ];
         Plan = plan ?? FaultPlan.Of(World.Random, Hosts, ClientHosts, _features.Disks > 1);
     }
 
@@ -126,10 +133,12 @@ internal sealed partial class ClusterRun : IDisposable
         if (!isHealthy) return Failed($"not recovered {SettleLimit} after the last fault: {Unhealthy() ?? Undone()}");
         // Clocks have jumped, and a record may be due by the clock of another broker.
         if (_features.Delays) foreach (var broker in Brokers) broker.Node!.Time.ShiftTimeOfDay(FaultPlan.LongestClockJump * 3);
+        _sinkDisk.Files.Fault = null;
+        if (_features.Sinks) RunUntil(() => IsHealthy() && NotArchived() is null, SettleLimit);
         Run(Quiet);
         // Leaders may be moving back to their preferred replicas now, and followers may be copying the newest offsets of a group.
         RunUntil(() => IsHealthy() && (Diverged() ?? NotForwarded()) is null, Look * 20);
-        if ((Violation() ?? Unhealthy() ?? Undeleted() ?? Diverged() ?? NotForwarded()) is { } late) return Failed(late);
+        if ((Violation() ?? Unhealthy() ?? Undeleted() ?? Diverged() ?? NotForwarded() ?? NotArchived()) is { } late) return Failed(late);
         if (_leaders.Count == 0) return Failed("the brokers' logs had no entry about a leader, so leaders were not checked");
         var anomalies = HistoryChecker.Check(History());
         return anomalies.IsEmpty ? null : Failed(string.Join("\n  ", anomalies.Take(5)) + Count(anomalies.Length));

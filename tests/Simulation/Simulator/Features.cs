@@ -32,6 +32,9 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>Producers also send to an exchange, which has two bound topics.</summary>
     public bool Exchanges { get; init; }
 
+    /// <summary>Sinks write files from a topic of their own, and from the topics with transactions and with delays.</summary>
+    public bool Sinks { get; init; }
+
     /// <summary>Writers compete for the sequence numbers of keys, in a topic with a key index.</summary>
     public bool Conditions { get; init; }
 
@@ -63,6 +66,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Delays = Has(nameof(Delays), percent: 30),
             Compaction = Has(nameof(Compaction), percent: 40),
             Exchanges = Has(nameof(Exchanges), percent: 40),
+            Sinks = Has(nameof(Sinks), percent: 35),
             Conditions = Has(nameof(Conditions), percent: 40),
             Balancing = Has(nameof(Balancing), percent: 35),
             VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
@@ -103,6 +107,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Delays) all.Add("delays");
         if (Compaction) all.Add("compaction");
         if (Exchanges) all.Add("an exchange");
+        if (Sinks) all.Add("sinks");
         if (Conditions) all.Add("conditional appends");
         if (TopicConfigs) all.Add("topic configs");
         if (Balancing) all.Add("balancing");

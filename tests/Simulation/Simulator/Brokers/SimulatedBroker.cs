@@ -42,6 +42,9 @@ internal sealed class SimulatedBroker : IDisposable
     /// <summary>All disks of the broker: each has a folder of <see cref="Folders"/>.</summary>
     public FaultyFileSystem Disk { get; }
 
+    /// <summary>The disk that the broker's sinks share with those of other brokers, or null if they use <see cref="Disk"/>.</summary>
+    public SinkDisk? SinkDisk { get; init; }
+
     public ImmutableArray<string> Folders => FoldersOf(_features.Disks);
 
     /// <summary>A disk has failed. Its unflushed bytes are lost when the machine restarts with a repaired disk.</summary>
@@ -160,6 +163,7 @@ internal sealed class SimulatedBroker : IDisposable
                 IsRefused = (host, port) => IsRefusedAsync(node, host, port),
                 Pool = new SimulatedPool(node),
                 NewMeter = NewMeter,
+                SinkFiles = SinkDisk?.Files ?? Disk,
             };
             var options = SimulatedOptions.Of(Id.Value, _brokers, _features);
             var config = (_world.Seed % 2 == 0 ? Config.Empty : SimulatedOptions.OfPlainDispatchers)

@@ -57,6 +57,7 @@ internal static class SimulatedOptions
             ["group.errors.deadletterqueue.topic.name"] = DeadLetterTopic,
             ["share.coordinator.state.topic.num.partitions"] = "2",
             ["share.coordinator.state.topic.segment.bytes"] = "4096",
+            ["sinks.files.dir"] = SinkDisk.Root,
             ["leader.imbalance.check.interval.seconds"] = "20",
             ["log.flush.offset.checkpoint.interval.ms"] = "10000",
             ["log.retention.check.interval.ms"] = "7000",
