@@ -20,6 +20,9 @@ internal sealed record SinkNote(Offset End, string? Problem = null)
     /// deleted that topic's offsets, and a later topic with the same name must not start there.</summary>
     public TopicId Topic { get; init; }
 
+    /// <summary>The problem of a sink whose group has members. The sink can't commit this problem, so readers look at the group.</summary>
+    public static string SharedGroup(string group) => $"consumers are members of its group {group}";
+
     /// <returns>Null if another client has committed the offset.</returns>
     public static SinkNote? Read(string? metadata)
     {

@@ -1,5 +1,3 @@
-using ActorBroker.Controller.Quorum;
-using ActorBroker.Coordinators;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Replicas;
 using Akka;
@@ -104,10 +102,7 @@ internal sealed class SharedSystem : BrokerSystem
     /// <summary>Selects the broker's dispatchers, journal plugin and serializers. Its other Akka settings would change the program's
     /// actors.</summary>
     private static Config PartFor(Config config) =>
-        ProgramsJson.WithFallback(config.GetValue(ReplicaDispatchers.Partition).AtKey(ReplicaDispatchers.Partition))
-            .WithFallback(config.GetValue(ReplicaDispatchers.Log).AtKey(ReplicaDispatchers.Log))
-            .WithFallback(config.GetValue(QuorumVoterActor.Dispatcher).AtKey(QuorumVoterActor.Dispatcher))
-            .WithFallback(config.GetValue(CoordinatorJournal.Id).AtKey(CoordinatorJournal.Id))
+        ConfigDocument.ActorRoots.Aggregate(ProgramsJson, (part, root) => part.WithFallback(config.GetValue(root).AtKey(root)))
             .WithFallback(OfActors(config, "serializers"))
             .WithFallback(OfActors(config, "serialization-bindings"));
 

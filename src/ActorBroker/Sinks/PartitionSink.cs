@@ -3,7 +3,6 @@ using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Reading;
-using ActorBroker.Replicas;
 using Akka.Actor;
 using static ActorBroker.Sinks.SinkMetrics;
 
@@ -20,6 +19,9 @@ namespace ActorBroker.Sinks;
 /// </remarks>
 internal sealed class PartitionSink : ReceiveActor, IWithTimers
 {
+    /// <summary>All partitions may have a backlog to decompress at once, and the logs and the metadata must not wait behind them.</summary>
+    public const string Dispatcher = "sink-read-dispatcher";
+
     private const int ReadBytes = 1 << 20;
 
     /// <summary>A write of files can't be cancelled, so the sink only reports a write that takes this long.</summary>
@@ -66,7 +68,7 @@ internal sealed class PartitionSink : ReceiveActor, IWithTimers
     public static Props Props(
         Sink sink, TopicId topic, Leadership partition, ISinkTarget target, Counts counts, SinksEnvironment environment) =>
         Akka.Actor.Props.Create(() => new PartitionSink(sink, topic, partition, target, counts, environment))
-            .WithDispatcher(ReplicaDispatchers.Log);
+            .WithDispatcher(Dispatcher);
 
     public PartitionSink(Sink sink, TopicId topic, Leadership partition, ISinkTarget target, Counts counts, SinksEnvironment environment)
     {

@@ -3,7 +3,6 @@ using ActorBroker.Core.Shares;
 using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
-using ActorBroker.Replicas;
 using Akka.Actor;
 
 namespace ActorBroker.Sinks;
@@ -21,7 +20,7 @@ internal sealed class SinkDeadLetter : ReceiveActor
     public static Props Props(
         Sink sink, TopicPartition source, RecordCopy record, int attempts, string cause, SinksEnvironment environment) =>
         Akka.Actor.Props.Create(() => new SinkDeadLetter(sink, source, record, attempts, cause, environment))
-            .WithDispatcher(ReplicaDispatchers.Log);
+            .WithDispatcher(PartitionSink.Dispatcher);
 
     public SinkDeadLetter(Sink sink, TopicPartition source, RecordCopy record, int attempts, string cause, SinksEnvironment environment)
     {

@@ -131,7 +131,7 @@ internal sealed class SinkPosition : ReceiveActor, IWithTimers
         if (answer.Error is not ErrorCode.None)
         {
             var problem = $"its coordinator answers {request.GetType().Name} with {answer.Error}";
-            if (answer.Error is ErrorCode.NonEmptyGroup) RetryLater($"consumers are members of its group {_sink.Group}");
+            if (answer.Error is ErrorCode.NonEmptyGroup) RetryLater(SinkNote.SharedGroup(_sink.Group));
             else if (PositionRoute.IsTemporary(answer.Error)) RetryLater(problem);
             else GiveUp(problem);
             return;

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text.Json;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Sinks;
 using ActorBroker.Tests.Broker.Acceptance;
 
 namespace ActorBroker.Tests.Broker.Sinks;
@@ -98,6 +100,31 @@ public sealed class FileSinkTests : SinkTest
         await Client.ProduceAsync("t", 0, TestBatch.At(0, "a"));
         await UntilProblemAsync("is a link");
         Assert.Empty(outside.GetFileSystemInfos());
+    }
+
+    [Fact]
+    public async Task A_broker_in_the_actor_system_of_a_program_writes_files()
+    {
+        SharedSystem = Akka.Actor.ActorSystem.Create("program");
+        await RestartAsync();
+        await Client.ProduceAsync("t", 0, "1");
+        await RunAsync("sinks create s --topic t --format jsonl --linger-ms 0");
+        await UntilAtAsync(1);
+        Assert.Single(Directory.GetFiles(Root, "*.jsonl", SearchOption.AllDirectories));
+    }
+
+    [Fact]
+    public async Task A_sink_does_not_read_on_the_threads_of_the_logs()
+    {
+        await Client.ProduceAsync("t", 0, "1");
+        ConcurrentBag<string?> threads = [];
+        LogDisk.WatchReads(_ =>
+        {
+            if (Environment.StackTrace.Contains(nameof(PartitionSink), StringComparison.Ordinal)) threads.Add(Thread.CurrentThread.Name);
+        });
+        await RunAsync("sinks create s --topic t --format jsonl --linger-ms 0");
+        await UntilAtAsync(1);
+        Assert.Equal(["sink-read-dispatcher"], threads.Distinct());
     }
 
     [Fact]

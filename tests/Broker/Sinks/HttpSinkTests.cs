@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using ActorBroker.Client;
 using ActorBroker.Client.Connections;
 using ActorBroker.Client.Consuming;
@@ -148,6 +150,21 @@ public sealed class HttpSinkTests : SinkTest
     }
 
     [Fact]
+    public async Task A_server_whose_certificate_is_not_trusted_gets_no_records()
+    {
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var certificate = new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        await using var stranger = await TestServer.StartAsync(certificate);
+        Configs["sinks.http.allowed.origins"] += $", {stranger.Origin}";
+        await RestartAsync();
+        await Client.ProduceAsync("t", 0, "1");
+        await RunAsync($"sinks create s --topic t --url {stranger.Origin}");
+        await UntilProblemAsync("certificate");
+        Assert.Empty(stranger.Batches);
+    }
+
+    [Fact]
     public async Task An_endless_response_is_not_read()
     {
         Server.Answer = async (context, _) =>
@@ -235,6 +252,8 @@ public sealed class HttpSinkTests : SinkTest
             await consumer.JoinedAsync();
             await CreateAsync();
             await UntilAsync(() => Log.Has("consumers are members of its group sink-s"));
+            Assert.Contains("failing", (await RunAsync("sinks list")).Out, StringComparison.Ordinal);
+            Assert.Contains("consumers are members", (await RunAsync("sinks describe s")).Out, StringComparison.Ordinal);
             Assert.Empty(Server.Batches);
         }
         await UntilAtAsync(1);
@@ -299,6 +318,11 @@ public sealed class HttpSinkTests : SinkTest
         using var http = new HttpClient { BaseAddress = new((await web.UrlAsync())!) };
         await UntilShownAsync("overview", "sink s fails: the request to", "\"name\":\"sink-s\",\"state\":\"Failing sink\"", "\"lag\":3");
         await UntilShownAsync("group?name=sink-s", "actorbroker sinks describe s");
+        await using var client = await ActorBrokerClient.ConnectAsync(Broker.BootstrapServers);
+        await using var consumer = client.CreateConsumer<string>("sink-s");
+        consumer.Subscribe("t");
+        await consumer.JoinedAsync();
+        await UntilShownAsync("overview", "sink s fails: consumers are members");
 
         async Task UntilShownAsync(string page, params string[] texts)
         {

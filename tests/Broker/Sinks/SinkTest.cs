@@ -5,14 +5,13 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Support;
+using Akka.Actor;
 
 namespace ActorBroker.Tests.Broker.Sinks;
 
 /// <summary>A broker with the topic t, which allows sinks to post to one server and to write into one directory.</summary>
 public abstract class SinkTest : IAsyncLifetime
 {
-    private readonly InMemoryFileSystem _logs = new(TimeProvider.System);
-
     // xUnit calls InitializeAsync, which sets these properties, before each test.
     internal EmbeddedBroker Broker { get; private set; } = null!;
 
@@ -23,6 +22,11 @@ public abstract class SinkTest : IAsyncLifetime
     internal LogLines Log { get; } = new(1);
 
     internal FaultyFileSystem Disk { get; } = new(PhysicalFileSystem.Instance);
+
+    internal FaultyFileSystem LogDisk { get; } = new(new InMemoryFileSystem(TimeProvider.System));
+
+    /// <summary>The program's actor system for the next start, or null if the broker has its own.</summary>
+    internal ActorSystem? SharedSystem { get; set; }
 
     internal string Root { get; } = Directory.CreateTempSubdirectory("actorbroker-").FullName;
 
@@ -49,6 +53,7 @@ public abstract class SinkTest : IAsyncLifetime
     {
         Client.Dispose();
         await Broker.DisposeAsync();
+        if (SharedSystem is not null) await SharedSystem.Terminate();
         await Server.DisposeAsync();
         Directory.Delete(Root, recursive: true);
     }
@@ -58,7 +63,7 @@ public abstract class SinkTest : IAsyncLifetime
     {
         Client.Dispose();
         await Broker.DisposeAsync();
-        meanwhile?.Invoke(_logs);
+        meanwhile?.Invoke(LogDisk);
         await StartAsync();
     }
 
@@ -88,7 +93,7 @@ public abstract class SinkTest : IAsyncLifetime
     private async Task StartAsync()
     {
         Broker = await EmbeddedBroker.StartAsync(
-            BrokerOptions.Load(null, Configs), BrokerEnvironment.Real(_logs, Log) with { SinkFiles = Disk });
+            BrokerOptions.Load(null, Configs), BrokerEnvironment.Real(LogDisk, Log) with { SinkFiles = Disk, System = SharedSystem });
         Client = await TestKafkaClient.ConnectAsync(Broker);
     }
 }

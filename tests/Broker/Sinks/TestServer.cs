@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -11,10 +12,13 @@ internal sealed class TestServer : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
-    private TestServer()
+    private TestServer(X509Certificate2? certificate)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(System.Net.IPAddress.Loopback, 0));
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(System.Net.IPAddress.Loopback, 0, listener =>
+        {
+            if (certificate is not null) listener.UseHttps(certificate);
+        }));
         _app = builder.Build();
         _app.Run(HandleAsync);
     }
@@ -29,9 +33,10 @@ internal sealed class TestServer : IAsyncDisposable
 
     public List<string> Values => [.. Batches.SelectMany(batch => batch)];
 
-    public static async Task<TestServer> StartAsync()
+    /// <param name="certificate">The certificate for HTTPS, or null for HTTP.</param>
+    public static async Task<TestServer> StartAsync(X509Certificate2? certificate = null)
     {
-        var server = new TestServer();
+        var server = new TestServer(certificate);
         await server._app.StartAsync();
         return server;
     }

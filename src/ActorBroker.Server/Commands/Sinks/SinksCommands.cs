@@ -155,13 +155,14 @@ internal static class SinksCommands
         var count = (await new TopicAdmin(client).ListAsync([topic], cancellation)).Response.Topics.Sum(t => t.Partitions.Length);
         var groups = await GroupsDescribe.ReadAsync(client, [sink.Group], areListed: true, needLags: true, cancellation);
         var lags = groups.SelectMany(group => group.Partitions).ToDictionary(lag => lag.Partition);
+        var shared = groups.Exists(group => group.Group.Group.Members.Length > 0) ? SinkNote.SharedGroup(sink.Group) : null;
         var committed = await new GroupCoordinator(client, sink.Group).SendAsync(
             new OffsetFetchRequest([new(sink.Group, [new(topic, [.. Enumerable.Range(0, count)])])]),
             response => response.Groups[0].ErrorCode, cancellation, MaxOffsetFetchVersion);
         return
         [
             .. committed.Groups[0].Topics.SelectMany(t => t.Partitions).OrderBy(p => p.Index)
-                .Select(p => (p.Index, lags.GetValueOrDefault(new(topic, p.Index)), SinkNote.Read(p.Metadata)?.Problem)),
+                .Select(p => (p.Index, lags.GetValueOrDefault(new(topic, p.Index)), shared ?? SinkNote.Read(p.Metadata)?.Problem)),
         ];
     }
 

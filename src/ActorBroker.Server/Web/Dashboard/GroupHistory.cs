@@ -1,3 +1,4 @@
+using ActorBroker.Core.Sinks;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -12,7 +13,11 @@ internal sealed class GroupHistory(ListGroupsResponse.Group listed)
     public ListGroupsResponse.Group Listed { get; set; } = listed;
 
     /// <summary>The sink whose positions are the group's offsets, or null for the group of a program.</summary>
-    public SinkState? Sink { get; set; }
+    public SinkState? Sink
+    {
+        get => field is null || Listed.GroupState == "Empty" ? field : field with { Problem = SinkNote.SharedGroup(Listed.GroupId) };
+        set;
+    }
 
     public string State => Sink is null ? Listed.GroupState : Sink.Problem is null ? "Sink" : "Failing sink";
 

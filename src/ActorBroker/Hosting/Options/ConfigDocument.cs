@@ -13,9 +13,12 @@ internal sealed record ConfigDocument(IReadOnlyList<GivenValue> Values, Config A
 {
     public const string Root = "actorbroker";
 
+    /// <summary>The dispatchers and plugins that the broker's actors need, also in a program's own actor system.</summary>
+    public static readonly IReadOnlyList<string> ActorRoots =
+        ["partition-dispatcher", "log-dispatcher", "voter-dispatcher", "sink-dispatcher", "sink-read-dispatcher", "coordinator-journal"];
+
     /// <summary>The roots of the actor system's settings.</summary>
-    private static readonly string[] AkkaRoots =
-        ["akka", "akka-gateway", "partition-dispatcher", "log-dispatcher", "voter-dispatcher", "sink-dispatcher", "coordinator-journal"];
+    private static readonly string[] AkkaRoots = ["akka", "akka-gateway", .. ActorRoots];
 
     /// <summary>Reads HOCON or a server.properties.</summary>
     /// <exception cref="BrokerConfigException">The file can't be read, or its syntax is invalid.</exception>
