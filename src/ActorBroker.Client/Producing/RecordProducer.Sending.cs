@@ -132,8 +132,9 @@ internal sealed partial class RecordProducer
             catch (Exception e)
             {
                 // The producer warns once for each outage. If no broker answers, KafkaClient logs the warning.
-                Log.NotReady(_log, e is KafkaException && _notReady is not KafkaException ? LogLevel.Warning : LogLevel.Debug, e.Message);
+                var level = e is KafkaException && _notReady is not KafkaException ? LogLevel.Warning : LogLevel.Debug;
                 _notReady = e;
+                Log.NotReady(_log, level, e.Message);
                 if (!Retry.IsRetriable(e)) FailAll(e);
             }
             Act(isCaller: false);

@@ -221,10 +221,11 @@ public sealed class ProducerFaultTests : IAsyncLifetime
         using var log = new LogLines();
         var time = new JumpingTime();
         _broker.RefuseProducers();
-        await using var client = Connect(new(), log, time);
+        // The producer must not ask again, because a jump would time that request out, and the timeout would be the last reason.
+        await using var client = Connect(new() { ["retry.backoff.ms"] = $"{int.MaxValue}" }, log, time);
         var producer = client.CreateProducer<string>();
         var sending = producer.SendAsync(new("t", null, "v"));
-        await UntilAsync(() => log.Count(LogLevel.Warning) == 1 && log.Count(LogLevel.Debug) > 0);
+        await UntilAsync(() => log.Count(LogLevel.Warning) == 1);
         await UntilAsync(() =>
         {
             time.JumpWithTimers(TimeSpan.FromMinutes(3)); // Only the producer's timer can find the expired batch.
