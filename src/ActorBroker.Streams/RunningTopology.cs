@@ -21,11 +21,13 @@ public sealed class RunningTopology : IAsyncDisposable
         var client = SystemClient.Get(system);
         (_runners, _router) = (runners, new(system, client.Client, options.QueryTimeout));
         var queries = system.ActorOf(Props.Create(() => new QueryActor(runners)), name);
+        var purger = new RepartitionPurger(topology, client.Client.Options, log);
         Completion = Task.Run(async () =>
         {
             try
             {
-                await Task.WhenAll(runners.Values.Select(runner => Task.Run(() => RunAsync(runner, topology, log)))).ConfigureAwait(false);
+                var steps = runners.Values.Select(runner => Task.Run(() => RunAsync(runner, topology, log)));
+                await Task.WhenAll([.. steps, purger.RunAsync(options.PurgeInterval, _stop.Token)]).ConfigureAwait(false);
             }
             finally
             {

@@ -34,6 +34,10 @@ public sealed record StreamsOptions(string StateDirectory)
 
     /// <summary>The clock that limits event time and measures <see cref="IdleTimeout"/>, such as that of a <c>TestBroker</c>.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>The instance deletes consumed repartitioned records this often, as by Kafka's
+    /// <c>repartition.purge.interval.ms</c>. The default is 30 seconds.</summary>
+    public TimeSpan PurgeInterval { get; init => field = Spans.Checked(value, minMs: 1); } = TimeSpan.FromSeconds(30);
 }
 
 /// <summary>Checks lengths of time, so that no sum of them and a timestamp can overflow.</summary>

@@ -20,6 +20,11 @@ public class TopicStream<T>
 
     internal Func<T, DateTimeOffset>? Timestamp { get; init; }
 
+    /// <summary>A step that only counts accepts a tombstone, even if the type of the values has no null.</summary>
+    internal bool IsCounted { get; private init; }
+
+    internal TopicStream<T> Counted => new(Topology, Topic, Serializer) { Timestamp = Timestamp, IsCounted = true };
+
     /// <summary>Adds a step that calls a handler for each record, with the state of the record's key.</summary>
     /// <remarks>If a handler throws, its changes and results are undone, and the record is a dead letter. So is a record without a key.
     /// After a failure, handlers get the uncommitted records again, so their other effects may be repeated.</remarks>

@@ -9,7 +9,7 @@ public static class Aggregates
     /// <param name="output">The topic for the results, which also names the step. The topology creates it if it is missing.</param>
     /// <param name="serializer">The serializer of the results, or null for JSON.</param>
     public static StatefulStream<long, long> Count<T>(this TopicStream<T> stream, string output, ISerializer<long>? serializer = null) =>
-        stream.Process<long, long>(
+        stream.Counted.Process<long, long>(
             output,
             (key, _) =>
             {

@@ -16,7 +16,7 @@ public sealed class SessionStream<T>
     /// <inheritdoc cref="TimeWindowedStream{T}.Count" path="/param"/>
     public StatefulStream<Windowed<long>, IReadOnlyList<Windowed<long>>> Count(
         string output, bool finalOnly = false, ISerializer<Windowed<long>>? serializer = null) =>
-        Fold(output, () => 0, (count, _) => count + 1, (a, b) => a + b, finalOnly, serializer, Serializers.BigEndianInt64);
+        Fold(_stream.Counted, output, () => 0, (count, _) => count + 1, (a, b) => a + b, finalOnly, serializer, Serializers.BigEndianInt64);
 
     /// <summary>Adds a step that folds the values of each key and session. A record without a value is a dead letter.</summary>
     /// <param name="merge">Returns the aggregate of an earlier and a later session that a record connects.</param>
@@ -25,17 +25,17 @@ public sealed class SessionStream<T>
         string output, Func<TState> initial, Func<TState, T, TState> add, Func<TState, TState, TState> merge, bool finalOnly = false,
         ISerializer<Windowed<TState>>? serializer = null, ISerializer<TState>? stateSerializer = null) =>
         Fold(
-            output, initial, (state, record) => add(state, TopicStream<T>.ValueOf(record)), merge, finalOnly, serializer,
+            _stream, output, initial, (state, record) => add(state, TopicStream<T>.ValueOf(record)), merge, finalOnly, serializer,
             stateSerializer ?? Serializers.Default<TState>());
 
     /// <summary>The slot of a session is its start, the number in its value is its end, and its timer closes it.</summary>
     private StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Fold<TState>(
-        string output, Func<TState> initial, Func<TState, Record<T>, TState> add, Func<TState, TState, TState> merge, bool finalOnly,
-        ISerializer<Windowed<TState>>? serializer, ISerializer<TState> aggregates)
+        TopicStream<T> stream, string output, Func<TState> initial, Func<TState, Record<T>, TState> add, Func<TState, TState, TState> merge,
+        bool finalOnly, ISerializer<Windowed<TState>>? serializer, ISerializer<TState> aggregates)
     {
         var (gap, states) = (_gapMs, new NumberedSerializer<TState>(aggregates));
         var openMs = gap + _graceMs + 1;
-        return _stream.Add<(long End, TState Value), Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
+        return stream.Add<(long End, TState Value), Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
             output,
             (key, record) =>
             {

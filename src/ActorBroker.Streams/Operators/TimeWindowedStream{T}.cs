@@ -18,7 +18,7 @@ public sealed class TimeWindowedStream<T>
     /// <param name="serializer">The serializer of the results, or null for JSON.</param>
     public StatefulStream<Windowed<long>, IReadOnlyList<Windowed<long>>> Count(
         string output, bool finalOnly = false, ISerializer<Windowed<long>>? serializer = null) =>
-        Fold(output, () => 0, (count, _) => count + 1, finalOnly, serializer, Serializers.BigEndianInt64);
+        Fold(_stream.Counted, output, () => 0, (count, _) => count + 1, finalOnly, serializer, Serializers.BigEndianInt64);
 
     /// <summary>Adds a step that folds the values of each key and window. A record without a value is a dead letter.</summary>
     /// <param name="initial">Creates the aggregate of a window without records.</param>
@@ -29,16 +29,16 @@ public sealed class TimeWindowedStream<T>
         string output, Func<TState> initial, Func<TState, T, TState> add, bool finalOnly = false,
         ISerializer<Windowed<TState>>? serializer = null, ISerializer<TState>? stateSerializer = null) =>
         Fold(
-            output, initial, (state, record) => add(state, TopicStream<T>.ValueOf(record)), finalOnly, serializer,
+            _stream, output, initial, (state, record) => add(state, TopicStream<T>.ValueOf(record)), finalOnly, serializer,
             stateSerializer ?? Serializers.Default<TState>());
 
     /// <summary>The slot of a window is its start, and its timer closes it.</summary>
     private StatefulStream<Windowed<TState>, IReadOnlyList<Windowed<TState>>> Fold<TState>(
-        string output, Func<TState> initial, Func<TState, Record<T>, TState> add, bool finalOnly,
+        TopicStream<T> stream, string output, Func<TState> initial, Func<TState, Record<T>, TState> add, bool finalOnly,
         ISerializer<Windowed<TState>>? serializer, ISerializer<TState> states)
     {
         var (size, advance, grace) = _windows;
-        return _stream.Add<TState, Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
+        return stream.Add<TState, Windowed<TState>, IReadOnlyList<Windowed<TState>>>(
             output,
             (key, record) =>
             {

@@ -55,4 +55,7 @@ internal static partial class Log
 
     [LoggerMessage(18014, LogLevel.Warning, "The step {Group} can't find out whether {Topic} still exists: {Why}")]
     public static partial void InputUnknown(ILogger logger, string group, string topic, string why);
+
+    [LoggerMessage(18015, LogLevel.Warning, "The application {Application} can't delete the repartitioned records that it has read: {Why}")]
+    public static partial void NotPurged(ILogger logger, string application, string why);
 }

@@ -16,6 +16,9 @@ internal sealed class OwnedTask : IAsyncDisposable
 
     /// <summary>The assignment of each input. A commit is refused if the consumer no longer has these objects.</summary>
     private readonly AssignedPartition[] _assigned;
+
+    /// <summary>For each input, the pass that will move its barrier, or null.</summary>
+    private readonly Task<JoinBarrier.Pass>?[] _passes = new Task<JoinBarrier.Pass>?[2];
     private Offset[] _committed = [];
     private long _waitsSince;
     private bool _hasWarnedOfKeys, _hasWarnedOfTime;
@@ -54,6 +57,20 @@ internal sealed class OwnedTask : IAsyncDisposable
         }
     }
 
+    /// <summary>Moves the barrier of an input when the task has handled all records that a pass has found in the other input.</summary>
+    /// <exception cref="Exception">The pass has failed.</exception>
+    public void MoveBarriers(JoinBarrier barrier)
+    {
+        for (var i = 0; i < Task?.Inputs.Length; i++)
+        {
+            var (input, partner) = (Task.Inputs[i], Task.PartnerOf(Task.Inputs[i]));
+            if (_passes[i] is { IsCompleted: true } ended && ended.GetAwaiter().GetResult() is var pass
+                && partner.Next >= pass.After[partner.Partition])
+                (input.Barrier, _passes[i]) = (pass.Before[input.Partition], null);
+            if (input.IsAtBarrier) _passes[i] ??= barrier.PassAsync();
+        }
+    }
+
     /// <summary>Takes records until their input is full. A full input is paused, so that the consumer returns other partitions.</summary>
     public void Receive(FetchedRecords records)
     {
@@ -81,7 +98,10 @@ internal sealed class OwnedTask : IAsyncDisposable
     public void Warn(TimeSpan patience)
     {
         var (group, waited) = (_context.Step.Group, _context.Time.GetElapsedTime(_waitsSince));
-        var awaited = Task is null ? "its state" : Array.Find(Task.Inputs, input => input.IsEmpty && !input.IsCaughtUp)?.Partition.Topic;
+        var awaited = Task is null ? "its state"
+            : Array.Find(Task.Inputs, input => input.IsEmpty && !input.IsCaughtUp) is { } behind ? behind.Partition.Topic
+            : Array.Exists(Task.Inputs, input => input.IsAtBarrier) ? "the earlier steps"
+            : null;
         if (awaited is not null && waited > patience) Log.Waits(_context.Log, Partition, group, waited, awaited);
         if (awaited is null || waited > patience) _waitsSince = _context.Time.GetTimestamp();
         if (Task is null) return;
@@ -106,6 +126,8 @@ internal sealed class OwnedTask : IAsyncDisposable
     private void Start(StreamTask task)
     {
         foreach (var input in task.Inputs) _partitions.Change(input.Partition, p => p.Seek(input.Next));
+        foreach (var input in task.Inputs)
+            if (task.Inputs.Length > 1 && task.PartnerOf(input).Input.Writer is not null) input.Barrier = Offset.Zero;
         _partitions.Start(task.Inputs.Select(input => input.Partition));
         // The first commit gives the group its offsets again, if they have expired.
         (Task, _committed) = (task, Array.ConvertAll(task.Inputs, _ => Offset.None));

@@ -18,6 +18,9 @@ internal sealed class StepRun : IAsyncDisposable
     private readonly StepContext _context;
     private readonly RecordConsumer _consumer;
     private readonly StepCommitter _committer;
+
+    /// <summary>The barrier is null unless the step joins the results of another step.</summary>
+    private readonly JoinBarrier? _barrier;
     private readonly SemaphoreSlim _turn = new(1, 1);
 
     /// <summary>The tasks, of which the first is the next to work.</summary>
@@ -32,6 +35,7 @@ internal sealed class StepRun : IAsyncDisposable
         // A resumed partition is fetched only after the broker has answered the request for the other partitions.
         _consumer = new(context.Client, options with { FetchMaxWait = options.FetchMaxWait < MaxWait ? options.FetchMaxWait : MaxWait });
         (_context, _committer) = (context, new(context, _consumer));
+        if (context.Step.Inputs.Length > 1 && context.Step.Earlier().Any()) _barrier = new(context, _consumer.Partitions.IsReadable.Set);
         _consumer.OnAssigned = assigned => InTurnAsync(() => AssignAsync(assigned));
         _consumer.OnRevoked = revoked => _failure is null ? InTurnAsync(() => RevokeAsync(revoked)) : Task.CompletedTask;
         _consumer.OnLost = _ =>
@@ -102,6 +106,7 @@ internal sealed class StepRun : IAsyncDisposable
         finally
         {
             _turn.Release();
+            if (_barrier is not null) await _barrier.DisposeAsync().ConfigureAwait(false);
             await _committer.DisposeAsync().ConfigureAwait(false);
             await _consumer.DisposeAsync().ConfigureAwait(false);
         }
@@ -162,6 +167,7 @@ internal sealed class StepRun : IAsyncDisposable
                 _tasks.Enqueue(owned);
                 owned.Refresh();
                 if (owned.Task is not { } task) continue;
+                if (_barrier is not null) owned.MoveBarriers(_barrier);
                 (cached, uncommitted) = (cached - task.CacheBytes, uncommitted - task.UncommittedBytes);
                 while (task.TryStep(nowMs))
                 {

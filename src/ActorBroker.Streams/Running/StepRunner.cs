@@ -41,6 +41,11 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
             {
                 throw refused;
             }
+            catch (Exception e) when (RefusedRecord(e) is { } refusal)
+            {
+                throw new TopologyException(
+                    $"A topic refuses the records of the step {step.Name}. Change the topic's configs. {refusal.Message}", refusal);
+            }
             catch (Exception e) when (!IsFatal(e)) // The next run, or the next owner, continues after the last commit.
             {
                 if (e is OperationCanceledException && stop.IsCancellationRequested) return;
@@ -66,6 +71,12 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
         _run = run;
         await run.RunAsync(stop).ConfigureAwait(false);
     }
+
+    /// <summary>Finds a refusal that each run would get again, because it would send the same record.</summary>
+    private static Exception? RefusedRecord(Exception? error) => error
+        is null or KafkaException { Code: ErrorCode.InvalidRecord or ErrorCode.MessageTooLarge or ErrorCode.InvalidTimestamp }
+        ? error
+        : RefusedRecord(error.InnerException);
 
     private static bool IsFatal(Exception error) =>
         error is TopologyException or ClientConfigException or DllNotFoundException or TypeInitializationException

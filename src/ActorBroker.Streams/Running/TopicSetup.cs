@@ -34,6 +34,17 @@ internal sealed class TopicSetup(KafkaClient client)
     /// <summary>The default of <c>max.request.size</c>, which topics accept by default.</summary>
     private const int UsualRequestBytes = 1 << 20;
 
+    /// <summary>The timestamp of a result is its event time, which the broker's defaults must neither replace nor refuse.</summary>
+    private static readonly (string, string)[] OfResults =
+    [
+        ("message.timestamp.type", "CreateTime"),
+        ("message.timestamp.before.max.ms", $"{long.MaxValue}"), ("message.timestamp.after.max.ms", $"{long.MaxValue}"),
+    ];
+
+    /// <summary>Only the <see cref="RepartitionPurger"/> knows which of these records the next steps have read.</summary>
+    private static readonly (string, string)[] OfRepartitions =
+        [.. OfResults, ("cleanup.policy", "delete"), ("retention.ms", "-1"), ("retention.bytes", "-1"), ("segment.bytes", SegmentBytes)];
+
     private readonly AdminClient _admin = new(client);
     private readonly TopicAdmin _topics = new(client);
 
@@ -58,9 +69,9 @@ internal sealed class TopicSetup(KafkaClient client)
                 + $"{changelog.Partitions.Length}. To process the topic again, delete the group {step.Group} and {step.Changelog}.");
         var tombstoneMs = await RequireCompactedAsync(step.Changelog, cancellation).ConfigureAwait(false);
         await PrepareOutputsAsync(step, count, cancellation).ConfigureAwait(false);
-        var sources = await Task.WhenAll(step.Repartitioners().Select(async source =>
-            source is null ? 0 : (await InputAsync(source.Inputs[0].Topic, cancellation).ConfigureAwait(false)).Partitions.Length))
-            .ConfigureAwait(false);
+        var sources = await Task.WhenAll(step.Inputs.Select(async input => input.Writer is { Repartitions: true } source
+            ? (await InputAsync(source.Inputs[0].Topic, cancellation).ConfigureAwait(false)).Partitions.Length
+            : input.IsMixed ? 1 : 0)).ConfigureAwait(false);
         return new(count, inputs.Append(changelog).ToDictionary(topic => topic.Name!, topic => topic.TopicId), sources, tombstoneMs);
     }
 
@@ -104,16 +115,18 @@ internal sealed class TopicSetup(KafkaClient client)
     private async Task PrepareOutputsAsync(Step step, int count, CancellationToken cancellation)
     {
         var options = new TopicOptions { Partitions = step.OutputPartitions ?? count };
-        // Repartitioned records keep their event time, so retention by age could delete them before they are read.
-        if (step.Repartitions)
-            (options.Configs["retention.ms"], options.Configs["retention.consumed"], options.Configs["segment.bytes"]) =
-                ("-1", step.Topology.Steps.Count(each => each.Repartitioners().Contains(step)) == 1 ? "true" : "false", SegmentBytes);
+        foreach (var (key, value) in step is { Repartitions: true, HasNextStep: true } ? OfRepartitions : OfResults)
+            options.Configs[key] = value;
         var output = await EnsureAsync(step.Output, options, cancellation).ConfigureAwait(false);
         if (step.OutputPartitions is { } wanted && output.Partitions.Length != wanted)
             throw new TopologyException(
                 $"{step.Output} has {output.Partitions.Length} partitions, not {wanted}. Give this step and the following ones new names.");
+        // The next step would follow the event time of the fastest task that writes to its partition.
+        if (step is { Repartitions: false, HasNextStep: true } && output.Partitions.Length != count)
+            throw new TopologyException(
+                $"{step.Output} has {output.Partitions.Length} partitions. Another step reads it, so it needs the {count} of its input.");
         foreach (var topic in (string[])[step.Topology.LateTopic, step.Topology.DeadLetterTopic])
-            await EnsureAsync(topic, new(), cancellation).ConfigureAwait(false);
+            await EnsureAsync(topic, new() { Configs = { ["cleanup.policy"] = "delete" } }, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Another broker may already know the topic, so this method asks for a second before it gives up.</summary>

@@ -16,7 +16,9 @@ internal readonly record struct Cell(byte[] Value, long TimerMs)
 /// <param name="NewestMs">The newest timestamp of each origin.</param>
 /// <param name="Offsets">The next offset of each input, by the id of its topic. The group's offsets can expire, unlike these.</param>
 /// <param name="LatestMs">The newest timestamp of all records.</param>
-internal sealed record Progress(long TimeMs, long[] NewestMs, Dictionary<string, long> Offsets, long LatestMs = 0);
+/// <param name="SilentSinceMs">The clock's time at the last record, or null before the first record.</param>
+internal sealed record Progress(
+    long TimeMs, long[] NewestMs, Dictionary<string, long> Offsets, long LatestMs = 0, long? SilentSinceMs = null);
 
 /// <summary>A record of a changelog. A null value is a tombstone.</summary>
 internal readonly record struct Change(byte[] Key, byte[]? Value);

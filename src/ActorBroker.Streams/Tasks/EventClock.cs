@@ -17,7 +17,7 @@ internal sealed class EventClock
         (_idleMs, _advancesWhenIdle, _lastRecordAtMs) = (options.IdleTimeout.Ms(), options.AdvancesWhenIdle, nowMs);
         Array.Fill(_seenAtMs, nowMs);
         if (stored is null) return;
-        (TimeMs, LatestMs) = (stored.TimeMs, stored.LatestMs);
+        (TimeMs, LatestMs, SilentSinceMs) = (stored.TimeMs, stored.LatestMs, stored.SilentSinceMs);
         Array.Copy(stored.NewestMs, _newestMs, Math.Min(origins, stored.NewestMs.Length));
     }
 
@@ -29,6 +29,12 @@ internal sealed class EventClock
     /// <summary>The newest timestamp of all records, which event time reaches when all origins are idle.</summary>
     public long LatestMs { get; private set; }
 
+    /// <summary>The clock's time at the last record, also if an earlier owner of the partition has handled that record.</summary>
+    public long? SilentSinceMs { get; private set; }
+
+    /// <inheritdoc cref="Step.LagMs"/>
+    public long LagMs { get; init; }
+
     public bool IsIdle(long nowMs) => nowMs - _lastRecordAtMs >= _idleMs;
 
     /// <param name="writerTimeMs">The event time of the task that has written the record, which may still write records from that time
@@ -37,7 +43,7 @@ internal sealed class EventClock
     {
         // A silence of all origins may be an outage of this task, so it says nothing about any one of them.
         if (IsIdle(nowMs)) Array.Fill(_seenAtMs, nowMs);
-        _seenAtMs[origin] = _lastRecordAtMs = nowMs;
+        SilentSinceMs = _seenAtMs[origin] = _lastRecordAtMs = nowMs;
         (LatestMs, timestampMs) = (Math.Max(LatestMs, timestampMs), Math.Min(timestampMs, writerTimeMs));
         if (timestampMs <= _newestMs[origin]) return;
         _newestMs[origin] = timestampMs;
@@ -53,7 +59,7 @@ internal sealed class EventClock
             if (nowMs - _seenAtMs[origin] < _idleMs) slowest = Math.Min(slowest, _newestMs[origin]);
             newest = Math.Max(newest, _newestMs[origin]);
         }
-        if (slowest == long.MaxValue) slowest = _advancesWhenIdle && newest > 0 ? newest + (nowMs - _lastRecordAtMs) : newest;
-        TimeMs = Math.Max(TimeMs, Math.Min(slowest, nowMs));
+        if (slowest == long.MaxValue) slowest = _advancesWhenIdle && SilentSinceMs is { } since ? newest + (nowMs - since) : newest;
+        TimeMs = Math.Max(TimeMs, Math.Min(slowest, nowMs) - LagMs);
     }
 }

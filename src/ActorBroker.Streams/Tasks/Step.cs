@@ -14,9 +14,18 @@ internal sealed record Step(
     /// <summary>The number of partitions that the output must have, or null if the program has not chosen one.</summary>
     public int? OutputPartitions { get; set; }
 
-    /// <summary>Returns for each input the step that has repartitioned it, or null.</summary>
-    public Step?[] Repartitioners() =>
-        Array.ConvertAll(Inputs, input => Topology.Steps.FirstOrDefault(step => step.Repartitions && step.Output == input.Topic));
+    /// <summary>The step writes some results when its event time has passed theirs by this time, and after newer results.</summary>
+    public long HoldBackMs { get; set; }
+
+    /// <summary>The step's event time stays this far behind its records, so that results that earlier steps hold back are not
+    /// late.</summary>
+    public long LagMs => Inputs.Max(input => input is { IsTable: false, Writer: { } writer } ? writer.LagMs + writer.HoldBackMs : 0);
+
+    public bool HasNextStep => Topology.Steps.Any(next => Array.Exists(next.Inputs, input => input.Topic == Output));
+
+    /// <summary>Returns the steps whose results reach this step, each after those whose results it reads.</summary>
+    public IEnumerable<Step> Earlier() =>
+        Inputs.Select(input => input.Writer).OfType<Step>().SelectMany(writer => writer.Earlier().Append(writer)).Distinct();
 }
 
 /// <summary>A topic that a step reads, with the handler of its records.</summary>
@@ -29,6 +38,12 @@ internal abstract class StepInput(Topology topology, string topic)
     /// <summary>The records of a table do not advance event time, and precede those of a stream that have the same time.</summary>
     public bool IsTable { get; init; }
 
+    /// <summary>The step whose results the topic has, or null if other programs write it.</summary>
+    public Step? Writer => topology.Steps.FirstOrDefault(step => step.Output == topic);
+
+    /// <summary>Whether a repartition has mixed the records of several partitions, so that they are not in the order of time.</summary>
+    public bool IsMixed => Writer is { } writer && (writer.Repartitions || writer.Inputs.Any(input => !input.IsTable && input.IsMixed));
+
     /// <summary>Deserializes a record for <see cref="Handle"/>. The user's code may throw any exception.</summary>
     public abstract object Read(ConsumedRecord record, out long eventTimeMs);
 
@@ -39,7 +54,9 @@ internal sealed class StepInput<T>(TopicStream<T> stream, Action<KeyChanges, Rec
 {
     public override object Read(ConsumedRecord record, out long eventTimeMs)
     {
-        var value = record.Value is { } bytes ? stream.Serializer.Deserialize(bytes) : IsTable ? default : Serializers.Tombstone<T>();
+        var value = record.Value is { } bytes ? stream.Serializer.Deserialize(bytes)
+            : IsTable || stream.IsCounted ? default
+            : Serializers.Tombstone<T>();
         eventTimeMs = record.Value is not null && stream.Timestamp is { } timestamp
             ? timestamp(value!).ToUnixTimeMilliseconds()
             : record.TimestampMs;

@@ -8,7 +8,8 @@ namespace ActorBroker.Streams.Tasks;
 
 /// <summary>What a task must know besides its step.</summary>
 /// <param name="Partitions">The number of partitions of the step's inputs.</param>
-/// <param name="Sources">For each input, the number of partitions from which it was repartitioned, or 0.</param>
+/// <param name="Sources">For each input, the number of partitions from which it was repartitioned; 1 if a step lies between the
+/// repartition and this step; or else 0.</param>
 internal sealed record TaskSettings(StreamsOptions Options, int Partitions, int[] Sources, int MaxRequestBytes);
 
 /// <summary>Runs a step for one partition number. It handles records and timers in the order of event time, and collects their results
@@ -37,7 +38,7 @@ internal sealed class StreamTask
             Inputs[i] = new(step.Inputs[i], partition, firstOrigin: own == 0 ? 0 : origins, Math.Max(1, own));
             origins += own;
         }
-        _clock = new(origins, settings.Options, state.Progress, nowMs);
+        _clock = new(origins, settings.Options, state.Progress, nowMs) { LagMs = step.LagMs };
     }
 
     public int Partition { get; }
@@ -62,7 +63,10 @@ internal sealed class StreamTask
 
     /// <summary>Whether a timer would have fired if the partition had not become silent.</summary>
     public bool HoldsTimers(long nowMs) =>
-        !_settings.Options.AdvancesWhenIdle && _clock.IsIdle(nowMs) && _cache.Timers.FirstMs < nowMs;
+        !_settings.Options.AdvancesWhenIdle && _clock.IsIdle(nowMs) && _cache.Timers.FirstMs < nowMs - _clock.LagMs;
+
+    /// <summary>Returns the other input of a join.</summary>
+    public TaskInput PartnerOf(TaskInput input) => Inputs[input == Inputs[0] ? 1 : 0];
 
     /// <summary>Handles one timer or one record.</summary>
     /// <returns>False if the task waits for records.</returns>
@@ -78,6 +82,11 @@ internal sealed class StreamTask
             }
             else if (input.Read is null && !TryRead(input, nowMs)) return true;
             else if (next is null || Precedes(input, next)) next = input;
+        if (next is { IsAtBarrier: true } && PartnerOf(next) is var partner)
+        {
+            if (partner.IsEmpty) return TryFire();
+            if (partner.IsMixedTable) next = partner; // Older rows may follow its first row.
+        }
         if (next is null) _clock.Tick(nowMs);
         else if (!next.Input.IsTable)
             _clock.Observe(next.OriginOfFirst, next.Read!.Value.EventTimeMs, nowMs, TaskResults.TimeOfWriter(next.First));
@@ -93,7 +102,8 @@ internal sealed class StreamTask
     public StateChanges TakeChanges(Dictionary<string, long> offsets)
     {
         var changes = _cache.TakeChanges();
-        changes.Records.Add(StateLayout.ChangeOf(new Progress(_clock.TimeMs, [.. _clock.NewestMs], offsets, _clock.LatestMs)));
+        changes.Records.Add(
+            StateLayout.ChangeOf(new Progress(_clock.TimeMs, [.. _clock.NewestMs], offsets, _clock.LatestMs, _clock.SilentSinceMs)));
         return changes;
     }
 

@@ -22,6 +22,14 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
     /// <summary>Whether the partition has no records after the waiting ones, as far as the consumer knows (KIP-695).</summary>
     public bool IsCaughtUp { get; set; }
 
+    /// <summary>In a join whose other input a step writes, the partners of the records before this offset have arrived. Those of later
+    /// records may still be in earlier steps. It is null for all other inputs.</summary>
+    public Offset? Barrier { get; set; }
+
+    public bool IsAtBarrier => Barrier is { } barrier && !IsEmpty && First.Offset >= barrier;
+
+    public bool IsMixedTable { get; } = input.IsTable && input.IsMixed;
+
     public bool IsEmpty => _records.Count == 0;
 
     public bool IsFull => _records.Count >= MaxRecords || _bytes >= MaxBytes;

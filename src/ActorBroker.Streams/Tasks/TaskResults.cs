@@ -23,7 +23,8 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     private const int RecordBytes = 128, MarginBytes = 256, MaxReasonLength = 2000;
 
     private readonly RecordHeader[]? _headers = step.Repartitions ? [new(OriginHeader, Int32(partition))] : null;
-    private readonly bool _hasNextStep = step.Topology.Steps.SelectMany(next => next.Inputs).Any(input => input.Topic == step.Output);
+    private readonly bool _hasNextStep = step.HasNextStep;
+    private readonly long _lagMs = step.LagMs;
 
     public List<ProducerRecord> Records { get; } = [];
 
@@ -56,6 +57,7 @@ internal sealed class TaskResults(Step step, int partition, int maxRequestBytes)
     public void Add(RecordKey key, byte[]? value, long timestampMs, long timeMs)
     {
         CheckSize(key, value);
+        timeMs += _lagMs; // The next step subtracts the whole lag itself.
         var headers = _hasNextStep && timestampMs > timeMs ? [.. _headers ?? [], new(TimeHeader, Int64(timeMs))] : _headers;
         Add(new(step.Output, key.Bytes, ConsumedRecord.Optional(value), Headers: headers, TimestampMs: timestampMs));
     }

@@ -119,6 +119,24 @@ public sealed class StreamFaultTests : StreamsKit
         Assert.Equal(0, Restarts);
     }
 
+    [Theory]
+    [InlineData("delivery.delay.ms", "1000")]
+    [InlineData("max.message.bytes", "64")]
+    [InlineData("message.timestamp.before.max.ms", "1000")]
+    public async Task An_output_that_refuses_the_results_stops_the_instance_and_loses_nothing(string config, string value)
+    {
+        var counts = (await CreateAsync<string>("views", 1)).Count("counts");
+        await Admin.CreateTopicAsync("counts", new() { Configs = { [config] = value } });
+        await SendAsync(Views(1).Select(view => view with { Timestamp = DateTimeOffset.UtcNow.AddHours(-1) }));
+        await using (var instance = await StartAsync("state"))
+        {
+            await UntilAsync(() => instance.Completion.IsCompleted || Restarts > 2);
+            Assert.Contains("counts-0", Assert.IsType<TopologyException>(instance.Completion.Exception?.InnerException).Message);
+        }
+        await Admin.DeleteTopicAsync("counts");
+        await CountAsync(counts, records: 1, expected: 2);
+    }
+
     [Fact]
     public async Task A_repartition_reads_the_new_partitions_of_its_input()
     {

@@ -49,8 +49,10 @@ public sealed class StreamRightsTests : StreamsKit
             Assert.Contains(missing.ResourceName, error.Message);
         }
         await admin.CreateAclsAsync(Needed);
-        await using var instance = await Topology.StartAsync(system, OptionsIn("state"));
+        await using var instance = await Topology.StartAsync(system, OptionsIn("state") with { PurgeInterval = TimeSpan.FromSeconds(0.1) });
         await UntilAsync(async () => await instance.AskAsync(counts, "/") == 1);
+        // Only the purge needs the right to delete, so the steps run without it.
+        await LoggedAsync("Delete for shop-by-page-repartition: No ACL");
     }
 
     private static Acl Allow(AclResourceType type, string name, AclOperation operation) => new(

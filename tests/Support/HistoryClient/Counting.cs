@@ -28,8 +28,12 @@ internal static class Counting
             }
             """);
         // No source partition becomes idle, so a fault can't make a record late.
-        var running = await topology.StartAsync(
-            system, new(options["state"]) { IdleTimeout = TimeSpan.FromHours(1), CommitInterval = TimeSpan.FromMilliseconds(200) });
+        var running = await topology.StartAsync(system, new(options["state"])
+        {
+            IdleTimeout = TimeSpan.FromHours(1),
+            CommitInterval = TimeSpan.FromMilliseconds(200),
+            PurgeInterval = TimeSpan.FromSeconds(2),
+        });
         var queries = Task.Run(async () =>
         {
             while (Console.ReadLine() is { } users) await answers.WriteLineAsync(await AnswerAsync(users.Split(' ')));

@@ -49,6 +49,17 @@ public sealed class EventClockTests
         Assert.Equal(900, restored.TimeMs);
     }
 
+    [Fact]
+    public void A_restored_clock_that_advances_when_idle_counts_the_silence_before_the_restart()
+    {
+        var stored = new Progress(300, [300], [], SilentSinceMs: Now);
+        var restored = new EventClock(origins: 1, new("") { AdvancesWhenIdle = true }, stored, Now + (50 * Idle));
+        restored.Tick(Now + (50 * Idle));
+        Assert.Equal(300, restored.TimeMs);
+        restored.Tick(Now + (51 * Idle));
+        Assert.Equal(300 + (51 * Idle), restored.TimeMs);
+    }
+
     [Theory]
     [InlineData("id", 0, 11, 1000, null)]
     [InlineData("id", 0, 50, 500, null)]

@@ -42,6 +42,39 @@ public sealed class TestTopologyTests
         Assert.Equal(advances ? 0 : 1, test.Read(counts).Count);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Windows_after_a_left_join_wait_for_its_results_without_a_partner(bool repartitions)
+    {
+        var (orders, payments) = (_topology.Stream<string>("orders"), _topology.Stream<string>("payments"));
+        var paid = orders.LeftJoin("paid", payments, within: 5 * Minute, grace: TimeSpan.Zero, (order, _) => order);
+        var counts = (repartitions ? paid.Repartition("by-order", order => order) : paid)
+            .Tumbling(Minute, grace: TimeSpan.Zero).Count("counts", finalOnly: true);
+        var test = new TestTopology(_topology, Noon);
+        test.Send(orders, "unpaid", "unpaid");
+        foreach (var order in (string[])["second", "third"])
+        {
+            test.Advance(6 * Minute);
+            test.Send(orders, order, order);
+            test.Send(payments, order, "card");
+        }
+        Assert.Empty(test.LateRecords);
+        Assert.Equal(new(Noon, Noon + Minute, 1), Assert.Single(test.Read(counts)).Value);
+    }
+
+    [Fact]
+    public void Records_without_a_value_count_even_if_their_type_has_no_null()
+    {
+        var readings = _topology.Stream<double>("readings");
+        var (all, windows, sessions) =
+            (readings.Count("all"), readings.Tumbling(Minute, Minute).Count("windows"), readings.Sessions(Minute, Minute).Count("visits"));
+        var test = new TestTopology(_topology);
+        test.SendBytes("readings", "ada", null);
+        Assert.Empty(test.DeadLetters);
+        Assert.Equal((1, 1, 1), (test.Ask(all, "ada"), test.Ask(windows, "ada")[0].Value, test.Ask(sessions, "ada")[0].Value));
+    }
+
     [Fact]
     public void A_session_result_covers_the_sessions_that_it_has_merged()
     {

@@ -1,0 +1,104 @@
+using ActorBroker.Client;
+using ActorBroker.Streams;
+using static ActorBroker.Tests.Broker.Streams.StreamFaultTests;
+
+namespace ActorBroker.Tests.Broker.Streams;
+
+/// <summary>Steps that read the results of other steps, which run at their own speed.</summary>
+public sealed class ChainedStepsTests : StreamsKit
+{
+    private const int Keys = 200;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2), Second = TimeSpan.FromSeconds(1);
+    private static readonly DateTimeOffset Start = DateTimeOffset.UtcNow.AddHours(-1);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_join_finds_each_row_that_earlier_steps_have_yet_to_write(bool hasTwoSteps)
+    {
+        var users = (await CreateAsync<string>("users", 3)).Repartition("by-id", id => Slow(id), partitions: 2);
+        var table = hasTwoSteps ? users.Aggregate("rows", () => "", (_, id) => id) : users;
+        (await CreateAsync<string>("orders", 2)).LeftJoinTable("joined", table, (_, user) => user ?? "no row");
+        await SendAsync(Backlog("users").Select((user, i) => user with { Key = null, Partition = i % 3 }));
+        await SendAsync(Backlog("orders"));
+        await using var instance = await StartAsync("state");
+        var probe = Broker.CreateProbe<string>("joined");
+        for (var i = 0; i < Keys + 10; i++)
+        {
+            if (i >= Keys)
+                foreach (var topic in (string[])["users", "orders"]) await SendAsync([new Record<string>(topic, $"{i}", $"{i}")]);
+            var result = await probe.ExpectRecordAsync(Patience);
+            Assert.Equal($"{result.Key}", result.Value);
+        }
+    }
+
+    [Fact]
+    public async Task A_join_of_streams_waits_for_the_backlog_of_an_earlier_step()
+    {
+        var payments = (await CreateAsync<string>("payments", 1)).Aggregate("checked", () => "", (_, id) => Slow(id));
+        (await CreateAsync<string>("orders", 1)).LeftJoin("paid", payments, Second, TimeSpan.Zero, (_, payment) => payment ?? "unpaid");
+        await SendAsync([.. Backlog("payments"), .. Backlog("orders")]);
+        await using var instance = await StartAsync("state");
+        var probe = Broker.CreateProbe<string>("paid");
+        for (var i = 0; i < Keys; i++) Assert.Equal($"{i}", (await probe.ExpectRecordAsync(Patience)).Value);
+    }
+
+    [Fact]
+    public async Task A_join_of_two_earlier_steps_has_all_pairs_although_a_repartition_has_mixed_one_side()
+    {
+        var payments = (await CreateAsync<string>("payments", 3)).Repartition("by-id", id => Slow(id), partitions: 1)
+            .Aggregate("checked", () => "", (_, id) => id);
+        (await CreateAsync<string>("orders", 1)).Aggregate("priced", () => "", (_, id) => id)
+            .LeftJoin("paid", payments, Second, TimeSpan.Zero, (_, payment) => payment ?? "unpaid");
+        await SendAsync([.. Backlog("payments"), .. Backlog("orders")]);
+        await using var instance = await StartAsync("state");
+        var probe = Broker.CreateProbe<string>("paid");
+        for (var i = 0; i < Keys; i++) Assert.NotEqual("unpaid", (await probe.ExpectRecordAsync(Patience)).Value);
+    }
+
+    [Fact]
+    public async Task A_join_does_not_wait_for_a_delayed_row()
+    {
+        await Broker.Client.Admin.CreateTopicAsync("users", new() { Partitions = 1, Configs = { ["delivery.delay.ms"] = "3600000" } });
+        var users = Topology.Stream<string>("users").Repartition("by-id", id => id);
+        (await CreateAsync<string>("orders", 1)).LeftJoinTable("joined", users, (_, user) => user ?? "no row");
+        await SendAsync([new Record<string>("users", "1", "1"), new Record<string>("orders", "1", "1")]);
+        await using var instance = await StartAsync("state");
+        Assert.Equal("no row", (await Broker.CreateProbe<string>("joined").ExpectRecordAsync(Patience)).Value);
+    }
+
+    [Theory]
+    [InlineData("log.message.timestamp.type", "LogAppendTime")]
+    [InlineData("log.message.timestamp.before.max.ms", "600000")]
+    public async Task Event_time_reaches_the_next_step_whatever_the_defaults_of_the_broker(string config, string value)
+    {
+        await Broker.DisposeAsync();
+        BrokerConfigs[config] = value;
+        await InitializeAsync();
+        await CreateAsync<string>("views", 1);
+        Topology.Stream<string>("views", timestamp: _ => Start).Repartition("all", _ => "all").Tumbling(Second, Second).Count("windows");
+        await SendAsync(Views(1));
+        await using var instance = await StartAsync("state");
+        var window = Broker.CreateProbe<Windowed<long>>("windows").ExpectRecordAsync(Patience);
+        await await Task.WhenAny(window, instance.Completion);
+        Assert.InRange((await window).Value!.Start, Start - Second, Start);
+    }
+
+    [Fact]
+    public async Task A_topic_between_steps_that_would_mix_their_partitions_is_refused()
+    {
+        (await CreateAsync<string>("views", 4)).Count("counts").Tumbling(Second, Second).Count("windows");
+        await CreateAsync<long>("counts", 1);
+        Assert.Contains("counts has 1", (await Assert.ThrowsAsync<TopologyException>(() => StartAsync("state"))).Message);
+    }
+
+    private static IEnumerable<Record<string>> Backlog(string topic) =>
+        Enumerable.Range(0, Keys).Select(i => new Record<string>(topic, $"{i}", $"{i}") { Timestamp = Start + (i * Second) });
+
+    private static string Slow(string id)
+    {
+        Slowly(() => { });
+        return id;
+    }
+}
