@@ -71,15 +71,17 @@ public class TopicStream<T>
 
     /// <summary>Works like <see cref="Process"/>, with any view of the state for queries.</summary>
     /// <param name="other">Makes the second input of a join.</param>
+    /// <param name="holdBackMs">See <see cref="Step.HoldBackMs"/>.</param>
     internal StatefulStream<TOut, TView> Add<TState, TOut, TView>(
         string output, RecordHandler<T, TState, TOut> onRecord, TimerHandler<TState, TOut>? onTimer, ISerializer<TOut>? serializer,
-        ISerializer<TState> states, Func<StoredSlot[], TView> view, Func<ISerializer<TOut>, StepInput>? other = null)
+        ISerializer<TState> states, Func<StoredSlot[], TView> view, Func<ISerializer<TOut>, StepInput>? other = null, long holdBackMs = 0)
     {
         var results = serializer ?? Serializers.Default<TOut>();
         var input = ToInput(onRecord, states, results);
         var step = Topology.Add(
             output, other is null ? [input] : [input, other(results)],
             onTimer is null ? null : (changes, slot) => onTimer(new(changes, states, results), slot));
+        step.HoldBackMs = holdBackMs;
         return new(step, results, view);
     }
 

@@ -69,6 +69,7 @@ public sealed class SessionStream<T>
             {
                 var (end, value) = states.Deserialize(slot.Value);
                 return Windowed<TState>.Of(slot.Slot, end, value);
-            }));
+            }),
+            holdBackMs: finalOnly ? openMs : 0);
     }
 }

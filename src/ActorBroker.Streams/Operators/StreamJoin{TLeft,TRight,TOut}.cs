@@ -17,14 +17,9 @@ internal sealed class StreamJoin<TLeft, TRight, TOut>(
 
     private readonly long _withinMs = Spans.Checked(within, minMs: 0).Ms(), _graceMs = Spans.Checked(grace, minMs: 0).Ms();
 
-    public TopicStream<TOut> AddTo(string output, ISerializer<TOut>? serializer)
-    {
-        var joined = left.Add<(long, byte[]), TOut, bool>(
-            output, (key, _) => OnRecord(key, Left), OnTimer, serializer, States, _ => false,
-            results => right.ToInput((key, _) => OnRecord(key, Right), States, results));
-        if (alone is not null) joined.Step.HoldBackMs = ExpiryOf(0);
-        return joined;
-    }
+    public TopicStream<TOut> AddTo(string output, ISerializer<TOut>? serializer) => left.Add<(long, byte[]), TOut, bool>(
+        output, (key, _) => OnRecord(key, Left), OnTimer, serializer, States, _ => false,
+        results => right.ToInput((key, _) => OnRecord(key, Right), States, results), holdBackMs: alone is null ? 0 : ExpiryOf(0));
 
     private void OnRecord(KeyState<(long IsMatched, byte[] Value), TOut> key, int side)
     {

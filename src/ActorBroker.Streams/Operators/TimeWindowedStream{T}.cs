@@ -61,6 +61,7 @@ public sealed class TimeWindowedStream<T>
                 key.Remove(start);
             },
             serializer, states,
-            slots => Array.ConvertAll(slots, slot => Windowed<TState>.Of(slot.Slot, slot.Slot + size, states.Deserialize(slot.Value))));
+            slots => Array.ConvertAll(slots, slot => Windowed<TState>.Of(slot.Slot, slot.Slot + size, states.Deserialize(slot.Value))),
+            holdBackMs: finalOnly ? grace + 1 : 0);
     }
 }

@@ -49,10 +49,16 @@ internal sealed class JoinBarrier(StepContext context, Action onPassed) : IAsync
     private async Task AwaitAsync(Step step, CancellationToken stop)
     {
         var (group, wanted) = (new GroupCoordinator(_client, step.Group), await EndsAsync(step, stop).ConfigureAwait(false));
+        var warnedAt = context.Time.GetTimestamp();
         for (var pause = FirstPause; ; pause = pause * 1.5 < LongestPause ? pause * 1.5 : LongestPause)
         {
             var committed = await GroupOffsets.FetchAsync(group, wanted.Keys, stop).ConfigureAwait(false);
-            if (wanted.All(end => committed.GetValueOrDefault(end.Key, Offset.Zero) >= end.Value)) return;
+            if (wanted.Where(end => committed.GetValueOrDefault(end.Key, Offset.Zero) < end.Value).ToList() is not [var behind, ..]) return;
+            if (context.Time.GetElapsedTime(warnedAt) > context.Options.IdleTimeout)
+            {
+                Log.JoinWaits(context.Log, context.Step.Group, step.Group, behind.Value, behind.Key);
+                warnedAt = context.Time.GetTimestamp();
+            }
             await Task.Delay(pause, context.Time, stop).ConfigureAwait(false);
             if (pause < LongestPause) continue;
             // An input that was created again may never reach its earlier ends.

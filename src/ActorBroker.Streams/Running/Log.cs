@@ -58,4 +58,7 @@ internal static partial class Log
 
     [LoggerMessage(18015, LogLevel.Warning, "The application {Application} can't delete the repartitioned records that it has read: {Why}")]
     public static partial void NotPurged(ILogger logger, string application, string why);
+
+    [LoggerMessage(18016, LogLevel.Warning, "The join {Group} waits until the step {Earlier} has reached offset {Offset} of {Input}")]
+    public static partial void JoinWaits(ILogger logger, string group, string earlier, Offset offset, TopicPartition input);
 }

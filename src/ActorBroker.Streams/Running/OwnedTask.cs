@@ -47,10 +47,12 @@ internal sealed class OwnedTask : IAsyncDisposable
     public void Refresh()
     {
         if (Task is null && _restoring.IsCompleted) Start(_restoring.GetAwaiter().GetResult().Task);
-        foreach (var input in Task?.Inputs ?? [])
+        if (Task is null) return;
+        foreach (var input in Task.Inputs)
         {
             var (position, lag, isPaused) = _partitions.Get(input.Partition, static p => (p.Position, p.Lag, p.IsPaused));
             input.IsCaughtUp = lag == 0;
+            Task.NoteEnd(input, position + lag, _context.NowMs);
             if (!input.IsEmpty) continue;
             if (!position.IsNone) input.Next = position; // The position has also passed markers and aborted records.
             if (isPaused) _partitions.Change(input.Partition, static p => p.Pause(false));
@@ -98,10 +100,7 @@ internal sealed class OwnedTask : IAsyncDisposable
     public void Warn(TimeSpan patience)
     {
         var (group, waited) = (_context.Step.Group, _context.Time.GetElapsedTime(_waitsSince));
-        var awaited = Task is null ? "its state"
-            : Array.Find(Task.Inputs, input => input.IsEmpty && !input.IsCaughtUp) is { } behind ? behind.Partition.Topic
-            : Array.Exists(Task.Inputs, input => input.IsAtBarrier) ? "the earlier steps"
-            : null;
+        var awaited = Task is null ? "its state" : Array.Find(Task.Inputs, input => input.IsEmpty && !input.IsCaughtUp)?.Partition.Topic;
         if (awaited is not null && waited > patience) Log.Waits(_context.Log, Partition, group, waited, awaited);
         if (awaited is null || waited > patience) _waitsSince = _context.Time.GetTimestamp();
         if (Task is null) return;

@@ -44,7 +44,8 @@ internal sealed class StepRunner(Step step, StreamsOptions options, ClientOption
             catch (Exception e) when (RefusedRecord(e) is { } refusal)
             {
                 throw new TopologyException(
-                    $"A topic refuses the records of the step {step.Name}. Change the topic's configs. {refusal.Message}", refusal);
+                    $"A topic refuses the records of the step {step.Name}. Change its configs, or lower max.request.size if a record is "
+                    + $"too large, which then becomes a dead letter. {refusal.Message}", refusal);
             }
             catch (Exception e) when (!IsFatal(e)) // The next run, or the next owner, continues after the last commit.
             {

@@ -6,6 +6,10 @@ namespace ActorBroker.Streams.Tasks;
 internal sealed class EventClock
 {
     private readonly long[] _newestMs, _seenAtMs;
+
+    /// <summary>For each origin, the task has handled all records that were stored at this time of the clock. Only the silence until then
+    /// counts, because newer records may wait behind those of other origins.</summary>
+    private readonly long[] _readUntilMs;
     private readonly long _idleMs;
     private readonly bool _advancesWhenIdle;
     private long _lastRecordAtMs;
@@ -13,7 +17,8 @@ internal sealed class EventClock
     /// <param name="stored">The progress of the last commit, or null for a new task.</param>
     public EventClock(int origins, StreamsOptions options, Stores.Progress? stored, long nowMs)
     {
-        (_newestMs, _seenAtMs) = (new long[origins], new long[origins]);
+        (_newestMs, _seenAtMs, _readUntilMs) = (new long[origins], new long[origins], new long[origins]);
+        Array.Fill(_readUntilMs, long.MaxValue);
         (_idleMs, _advancesWhenIdle, _lastRecordAtMs) = (options.IdleTimeout.Ms(), options.AdvancesWhenIdle, nowMs);
         Array.Fill(_seenAtMs, nowMs);
         if (stored is null) return;
@@ -50,13 +55,16 @@ internal sealed class EventClock
         Tick(nowMs);
     }
 
+    /// <summary>Notes that the task has handled all records of these origins that were stored at a time of the clock.</summary>
+    public void ReadUntil(Range origins, long atMs) => _readUntilMs.AsSpan(origins).Fill(atMs);
+
     /// <summary>Lets the clock take effect. The task must have a record or have read all its inputs to their ends.</summary>
     public void Tick(long nowMs)
     {
         var (slowest, newest) = (long.MaxValue, LatestMs);
         for (var origin = 0; origin < _newestMs.Length; origin++)
         {
-            if (nowMs - _seenAtMs[origin] < _idleMs) slowest = Math.Min(slowest, _newestMs[origin]);
+            if (Math.Min(nowMs, _readUntilMs[origin]) - _seenAtMs[origin] < _idleMs) slowest = Math.Min(slowest, _newestMs[origin]);
             newest = Math.Max(newest, _newestMs[origin]);
         }
         if (slowest == long.MaxValue) slowest = _advancesWhenIdle && SilentSinceMs is { } since ? newest + (nowMs - since) : newest;

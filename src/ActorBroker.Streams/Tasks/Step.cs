@@ -14,18 +14,25 @@ internal sealed record Step(
     /// <summary>The number of partitions that the output must have, or null if the program has not chosen one.</summary>
     public int? OutputPartitions { get; set; }
 
-    /// <summary>The step writes some results when its event time has passed theirs by this time, and after newer results.</summary>
+    /// <summary>The step writes some results when its event time has passed theirs by this time.</summary>
     public long HoldBackMs { get; set; }
 
     /// <summary>The step's event time stays this far behind its records, so that results that earlier steps hold back are not
-    /// late.</summary>
-    public long LagMs => Inputs.Max(input => input is { IsTable: false, Writer: { } writer } ? writer.LagMs + writer.HoldBackMs : 0);
+    /// late. Only a join of streams mixes such results with newer records.</summary>
+    public long LagMs => JoinsStreams ? DelayMs : MaxOfWriters(writer => writer.LagMs + (writer.JoinsStreams ? writer.HoldBackMs : 0));
 
     public bool HasNextStep => Topology.Steps.Any(next => Array.Exists(next.Inputs, input => input.Topic == Output));
+
+    private bool JoinsStreams => Inputs is [_, { IsTable: false }];
+
+    /// <summary>How long all earlier steps together may hold a record back.</summary>
+    private long DelayMs => MaxOfWriters(writer => writer.DelayMs + writer.HoldBackMs);
 
     /// <summary>Returns the steps whose results reach this step, each after those whose results it reads.</summary>
     public IEnumerable<Step> Earlier() =>
         Inputs.Select(input => input.Writer).OfType<Step>().SelectMany(writer => writer.Earlier().Append(writer)).Distinct();
+
+    private long MaxOfWriters(Func<Step, long> time) => Inputs.Max(input => input is { IsTable: false, Writer: { } step } ? time(step) : 0);
 }
 
 /// <summary>A topic that a step reads, with the handler of its records.</summary>

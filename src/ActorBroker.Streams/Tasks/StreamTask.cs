@@ -38,7 +38,10 @@ internal sealed class StreamTask
             Inputs[i] = new(step.Inputs[i], partition, firstOrigin: own == 0 ? 0 : origins, Math.Max(1, own));
             origins += own;
         }
-        _clock = new(origins, settings.Options, state.Progress, nowMs) { LagMs = step.LagMs };
+        var stored = state.Progress;
+        // Earlier steps may have been down too, so their silence before this start says nothing about their inputs.
+        if (stored is { SilentSinceMs: not null } && step.Earlier().Any()) stored = stored with { SilentSinceMs = nowMs };
+        _clock = new(origins, settings.Options, stored, nowMs) { LagMs = step.LagMs };
     }
 
     public int Partition { get; }
@@ -67,6 +70,12 @@ internal sealed class StreamTask
 
     /// <summary>Returns the other input of a join.</summary>
     public TaskInput PartnerOf(TaskInput input) => Inputs[input == Inputs[0] ? 1 : 0];
+
+    /// <summary>Notes where an input's partition ends now, or with null that its end is unknown.</summary>
+    public void NoteEnd(TaskInput input, Offset? end, long nowMs)
+    {
+        if (!input.Input.IsTable) _clock.ReadUntil(input.Origins, input.ReadUntil(end, nowMs));
+    }
 
     /// <summary>Handles one timer or one record.</summary>
     /// <returns>False if the task waits for records.</returns>

@@ -10,7 +10,10 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
     private const int MaxRecords = 1000, MaxBytes = 1 << 20;
 
     private readonly Queue<ConsumedRecord> _records = new();
-    private long _bytes;
+    private long _bytes, _readUntilMs;
+
+    /// <summary>An end of the partition that the task has not reached yet, and the clock's time at which that end was seen.</summary>
+    private (Offset End, long AtMs)? _ahead;
 
     public StepInput Input => input;
 
@@ -40,6 +43,17 @@ internal sealed class TaskInput(StepInput input, int partition, int firstOrigin,
     public (object Record, long EventTimeMs)? Read { get; set; }
 
     public int OriginOfFirst => firstOrigin + (int)(TaskResults.OriginOf(First) % origins);
+
+    public Range Origins => firstOrigin..(firstOrigin + origins);
+
+    /// <param name="end">The present end of the partition, or null if it is unknown.</param>
+    /// <returns>A time of the clock whose records the task has all handled, or 0 before it has reached the first end.</returns>
+    public long ReadUntil(Offset? end, long nowMs)
+    {
+        if (end is { } known) _ahead ??= (known, nowMs);
+        if (_ahead is { } ahead && Next >= ahead.End) (_readUntilMs, _ahead) = (ahead.AtMs, null);
+        return _readUntilMs;
+    }
 
     public void Add(ConsumedRecord record)
     {

@@ -1,5 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Streams;
+using Microsoft.Extensions.Time.Testing;
 using static ActorBroker.Tests.Broker.Streams.StreamFaultTests;
 
 namespace ActorBroker.Tests.Broker.Streams;
@@ -55,6 +56,44 @@ public sealed class ChainedStepsTests : StreamsKit
         await using var instance = await StartAsync("state");
         var probe = Broker.CreateProbe<string>("paid");
         for (var i = 0; i < Keys; i++) Assert.NotEqual("unpaid", (await probe.ExpectRecordAsync(Patience)).Value);
+    }
+
+    [Fact]
+    public async Task A_source_partition_is_not_idle_while_its_records_wait_behind_those_of_another()
+    {
+        var time = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        var all = (await CreateAsync<string>("views", 2)).Repartition("all", _ => "all", partitions: 1);
+        await using (await StartAsync("state"))
+            for (var partition = 0; partition < 2; partition++)
+            {
+                await SendAsync(Backlog("views").Select(view => view with { Partition = partition }));
+                await UntilAsync(async () =>
+                    (await Broker.Client.Admin.ListGroupOffsetsAsync("shop-all")).GetValueOrDefault(new("views", partition)) == Keys);
+            }
+        // By this clock each record takes a second, so the records of the first partition outlast the idle timeout.
+        all.Process<long, bool>("in-time", (key, record) =>
+        {
+            Slowly(() => time.Advance(Second));
+            key.Emit(record.Timestamp >= key.Time);
+        });
+        await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { Time = time });
+        var probe = Broker.CreateProbe<bool>("in-time");
+        for (var i = 0; i < 2 * Keys; i++) Assert.True((await probe.ExpectRecordAsync(Patience)).Value, $"Record {i} is late.");
+    }
+
+    [Fact]
+    public async Task A_join_names_the_step_that_an_open_transaction_holds_up()
+    {
+        var users = (await CreateAsync<string>("users", 1)).Repartition("by-id", id => id);
+        (await CreateAsync<string>("orders", 1)).LeftJoinTable("joined", users, (_, user) => user ?? "no row");
+        await using var producer = Broker.Client.CreateTransactionalProducer("users");
+        await using var transaction = await producer.BeginAsync();
+        await (await transaction.SendAsync(new("users", "1"u8.ToArray(), "1"u8.ToArray()))).StoredAsync();
+        await SendAsync([new Record<string>("orders", "1", "1")]);
+        await using var instance = await Topology.StartAsync(NewSystem(), OptionsIn("state") with { IdleTimeout = Second / 10 });
+        await LoggedAsync("shop-joined waits until the step shop-by-id has reached offset 1 of users-0");
+        await transaction.AbortAsync();
+        Assert.Equal("no row", (await Broker.CreateProbe<string>("joined").ExpectRecordAsync(Patience)).Value);
     }
 
     [Fact]

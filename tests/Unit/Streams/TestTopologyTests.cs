@@ -63,6 +63,26 @@ public sealed class TestTopologyTests
         Assert.Equal(new(Noon, Noon + Minute, 1), Assert.Single(test.Read(counts)).Value);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_join_waits_for_the_final_results_of_windows(bool sessions)
+    {
+        var (views, clicks) = (_topology.Stream<string>("views"), _topology.Stream<string>("clicks"));
+        var visits = sessions
+            ? views.Sessions(5 * Minute, TimeSpan.Zero).Count("visits", finalOnly: true)
+            : views.Tumbling(Minute, grace: 5 * Minute).Count("visits", finalOnly: true);
+        var pairs = visits.Join("pairs", clicks, within: Minute, grace: TimeSpan.Zero, (_, click) => click);
+        var test = new TestTopology(_topology, Noon);
+        for (var minute = 0; minute < 8; minute++, test.Advance(Minute))
+        {
+            test.Send(views, $"{minute}", "/");
+            test.Send(clicks, $"{minute}", $"{minute}");
+        }
+        Assert.Empty(test.LateRecords);
+        Assert.Equal(["0", "1"], test.Read(pairs).Select(pair => pair.Value));
+    }
+
     [Fact]
     public void Records_without_a_value_count_even_if_their_type_has_no_null()
     {
