@@ -17,6 +17,7 @@ internal static class StepRights
         } refused => new(
             refused.Code,
             $"The step {step.Name} lacks a right. It needs Read for {string.Join(" and ", step.Inputs.Select(input => input.Topic))}; "
+            + (step.HasNextStep ? $"DescribeConfigs for {step.Output}; " : "")
             + $"Read, Write and DescribeConfigs for {step.Changelog}; Write for {step.Output}, {step.Topology.LateTopic} and "
             + $"{step.Topology.DeadLetterTopic}; Create for those that are missing; Read for the group {step.Group}; "
             + $"and Write for the transactional ids that begin with {step.Group}-.",

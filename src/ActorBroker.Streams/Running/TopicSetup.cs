@@ -90,22 +90,10 @@ internal sealed class TopicSetup(KafkaClient client)
     /// <exception cref="TopologyException">The topic deletes records by age or size.</exception>
     public async Task<long> RequireCompactedAsync(string topic, CancellationToken cancellation)
     {
-        var configs = await Retry.RunAsync(client.Options, DescribeConfigsAsync, cancellation).ConfigureAwait(false);
+        var configs = await ConfigsAsync(topic, cancellation).ConfigureAwait(false);
         return configs["cleanup.policy"].Value == "compact"
             ? long.Parse(configs["delete.retention.ms"].Value!, CultureInfo.InvariantCulture)
             : throw new TopologyException($"{topic} needs cleanup.policy=compact, or retention deletes the values of its keys.");
-
-        async Task<IReadOnlyDictionary<string, ConfigEntry>> DescribeConfigsAsync(CancellationToken token)
-        {
-            try
-            {
-                return await _admin.DescribeConfigsAsync(ConfigResourceType.Topic, topic, token).ConfigureAwait(false);
-            }
-            catch (TopicNotFoundException e) // This broker may not know a new topic yet.
-            {
-                throw new KafkaException(ErrorCode.UnknownTopicOrPartition, e.Message, e);
-            }
-        }
     }
 
     /// <summary>Waits for a topic that another broker may know earlier.</summary>
@@ -125,9 +113,25 @@ internal sealed class TopicSetup(KafkaClient client)
         if (step is { Repartitions: false, HasNextStep: true } && output.Partitions.Length != count)
             throw new TopologyException(
                 $"{step.Output} has {output.Partitions.Length} partitions. Another step reads it, so it needs the {count} of its input.");
+        if (step.HasNextStep
+            && (await ConfigsAsync(step.Output, cancellation).ConfigureAwait(false))["message.timestamp.type"].Value != "CreateTime")
+            throw new TopologyException($"{step.Output} needs message.timestamp.type=CreateTime, or the next step loses the event time.");
         foreach (var topic in (string[])[step.Topology.LateTopic, step.Topology.DeadLetterTopic])
             await EnsureAsync(topic, new() { Configs = { ["cleanup.policy"] = "delete" } }, cancellation).ConfigureAwait(false);
     }
+
+    private Task<IReadOnlyDictionary<string, ConfigEntry>> ConfigsAsync(string topic, CancellationToken cancellation) =>
+        Retry.RunAsync(client.Options, async token =>
+        {
+            try
+            {
+                return await _admin.DescribeConfigsAsync(ConfigResourceType.Topic, topic, token).ConfigureAwait(false);
+            }
+            catch (TopicNotFoundException e) // This broker may not know a new topic yet.
+            {
+                throw new KafkaException(ErrorCode.UnknownTopicOrPartition, e.Message, e);
+            }
+        }, cancellation);
 
     /// <summary>Another broker may already know the topic, so this method asks for a second before it gives up.</summary>
     private async Task<MetadataResponse.Topic> InputAsync(string topic, CancellationToken cancellation)

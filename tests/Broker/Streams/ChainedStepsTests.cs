@@ -132,6 +132,18 @@ public sealed class ChainedStepsTests : StreamsKit
         Assert.Contains("counts has 1", (await Assert.ThrowsAsync<TopologyException>(() => StartAsync("state"))).Message);
     }
 
+    [Fact]
+    public async Task A_topic_that_would_replace_event_time_is_refused_only_if_a_step_reads_it()
+    {
+        var counts = (await CreateAsync<string>("views", 1)).Count("counts");
+        await Broker.Client.Admin.CreateTopicAsync(
+            "counts", new() { Partitions = 1, Configs = { ["message.timestamp.type"] = "LogAppendTime" } });
+        await (await StartAsync("state")).DisposeAsync();
+        counts.Tumbling(Second, Second).Count("windows");
+        var error = await Assert.ThrowsAsync<TopologyException>(() => StartAsync("state"));
+        Assert.Contains("counts needs message.timestamp.type=CreateTime", error.Message);
+    }
+
     private static IEnumerable<Record<string>> Backlog(string topic) =>
         Enumerable.Range(0, Keys).Select(i => new Record<string>(topic, $"{i}", $"{i}") { Timestamp = Start + (i * Second) });
 
