@@ -242,6 +242,17 @@ public sealed class HttpSinkTests : SinkTest
     }
 
     [Fact]
+    public async Task A_sink_without_an_offset_is_not_listed_as_caught_up()
+    {
+        Configs["offset.metadata.max.bytes"] = "1"; // The coordinator refuses each commit of the sink.
+        await RestartAsync();
+        await Client.ProduceAsync("t", 0, "1");
+        await CreateAsync();
+        await UntilAsync(() => Log.Has("OffsetMetadataTooLarge"));
+        Assert.EndsWith("starting -", (await RunAsync("sinks list")).Lines[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_sink_waits_while_consumers_use_its_group()
     {
         await using var client = await ActorBrokerClient.ConnectAsync(Broker.BootstrapServers);

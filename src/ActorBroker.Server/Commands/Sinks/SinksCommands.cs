@@ -60,7 +60,8 @@ internal static class SinksCommands
                         : partitions.Exists(p => p.Lag is null) ? "starting"
                         : partitions.Exists(p => p.Lag!.LogEnd is null) ? "offline"
                         : "running";
-                    rows.Add([sink.Name, topic, TargetOf(sink), state, partitions.Sum(p => p.Lag?.Records)]);
+                    var lags = partitions.ConvertAll(p => p.Lag?.Records);
+                    rows.Add([sink.Name, topic, TargetOf(sink), state, lags.Contains(null) ? null : lags.Sum()]);
                 }
                 catch (KafkaException e) when (e.Code == ErrorCode.GroupAuthorizationFailed)
                 {
