@@ -53,6 +53,9 @@ public sealed class ShareConsumerTests(ConsumerBroker broker) : IClassFixture<Co
         await broker.ProduceAsync(_name, [0]);
         Assert.Single(await consumer.ReceiveAsync(cancellation: _limit)).Accept();
         Interlocked.Exchange(ref program, new()).Crash();
+        // Until the broker notices the break, it accepts the answer on a new connection. This delivery shows that the session has ended.
+        await using (var other = _client.CreateShareConsumer<int>(_name, [_name]))
+            Assert.Equal(2, Assert.Single(await other.ReceiveAsync(cancellation: _limit)).DeliveryCount);
         await broker.ProduceAsync($"{_name}-later", [1]);
         var values = new HashSet<int>();
         while (values.Count < 2)
