@@ -1,0 +1,39 @@
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Core.Queues;
+
+/// <summary>A queue in the metadata. A durable queue is the topic with the same name and id, and its deliveries are those of the share
+/// group <see cref="Group"/>. A temporary queue is in the memory of one broker.</summary>
+/// <param name="Name">The name in the cluster, from <see cref="QueueNames.Of"/>.</param>
+/// <param name="Id">A random id. A queue that is declared again after its deletion has another id.</param>
+/// <param name="VirtualHost">The name space of <paramref name="Label"/>, and of the dead-letter exchange.</param>
+/// <param name="Label">The name by which the client has declared the queue.</param>
+/// <param name="Home">The broker that has a temporary queue, or none for a durable queue.</param>
+/// <param name="User">The user that has declared the queue. The queue counts for this user's limits.</param>
+/// <param name="Owner">Identifies the only connection that may use an exclusive queue. It is empty for other queues.</param>
+/// <param name="Declaration">What the client's protocol needs to compare a later declaration. The broker does not read it.</param>
+internal sealed record QueueImage(
+    string Name, TopicId Id, string VirtualHost, string Label, BrokerId Home, string User, string Owner, QueueSettings Settings,
+    string Declaration)
+{
+    public const string GroupPrefix = "queue-";
+
+    public bool IsDurable => Home.IsNone;
+
+    public string Group => GroupPrefix + Name;
+}
+
+/// <summary>The rules of a queue. A limit of -1 means that the queue has no such limit.</summary>
+/// <param name="AutoDelete">The broker deletes the queue when its last consumer has left.</param>
+/// <param name="ExpiresMs">The broker deletes the queue when no client has used it for this long.</param>
+/// <param name="MessageTtlMs">A message expires this long after its timestamp.</param>
+/// <param name="MaxLength">The most messages that wait for a consumer.</param>
+/// <param name="RejectsPublish">True if a full queue refuses new messages. Otherwise it gives up its oldest messages.</param>
+/// <param name="DeliveryLimit">How often a message may return to the queue.</param>
+/// <param name="SingleActiveConsumer">True if only the oldest consumer gets messages.</param>
+/// <param name="DeadLetterExchange">The label of the exchange for messages that the queue gives up, or null to drop them. The empty label
+/// is the default exchange.</param>
+/// <param name="DeadLetterKey">The routing key of dead letters, or null if they keep their routing key.</param>
+internal sealed record QueueSettings(
+    bool AutoDelete = false, long ExpiresMs = -1, long MessageTtlMs = -1, long MaxLength = -1, bool RejectsPublish = false,
+    long DeliveryLimit = -1, bool SingleActiveConsumer = false, string? DeadLetterExchange = null, string? DeadLetterKey = null);
