@@ -199,6 +199,16 @@ internal static class BrokerConfigs
     // Delayed records.
     public static readonly BrokerKey<int> ScheduledRecordsMax = new(Int("scheduled.records.max", AtLeast(1)));
 
+    // Queues and exchanges.
+    public static readonly BrokerKey<int> QueueMaxMessageBytes = new(Int("queue.max.message.bytes", Between(1, 512 << 20)));
+    public static readonly BrokerKey<long> QueueMemoryBytes = new(Long("queue.memory.bytes", AtLeast(1)));
+    public static readonly BrokerKey<int> QueueReplicationFactor = new(Int("queue.replication.factor", AtLeast(1)));
+    public static readonly BrokerKey<bool> QueueFlushEnable = new(Flag("queue.flush.enable"));
+    public static readonly BrokerKey<int> MaxQueuesPerUser = new(Int("max.queues.per.user", AtLeast(0)));
+    public static readonly BrokerKey<int> MaxExchangesPerUser = new(Int("max.exchanges.per.user", AtLeast(0)));
+    public static readonly BrokerKey<int> MaxBindingsPerUser = new(Int("max.bindings.per.user", AtLeast(0)));
+    public static readonly BrokerKey<int> MaxDeclarationLength = new(Int("max.declaration.length", Between(256, 8192)));
+
     // Sinks.
     public static readonly BrokerKey<string?> SinksFilesDir = new(OptionalText("sinks.files.dir"));
     public static readonly BrokerKey<string[]> SinksHttpAllowedOrigins =

@@ -41,11 +41,12 @@ internal sealed class TopicSettings(string topic, MetadataImage image, BrokerId 
         _ => null,
     };
 
-    /// <summary>To change a batch's codec, to delay or index it, or to send it to a sink, the broker holds its records in memory, as an
-    /// exchange does. Such topics get the lower limit of exchanges, unless they accept larger batches anyway.</summary>
+    /// <summary>To change a batch's codec, to delay or index it, or to send it to a sink or a queue's consumer, the broker holds its
+    /// records in memory. Such topics get the lower limit of exchanges, unless they accept larger batches anyway.</summary>
     private int MaxDecompressedBytes =>
-        TopicConfigs.ExchangeType.Of(image, topic) is not null ? Exchange.MaxDecompressedBytes
+        image.Exchange(topic) is { HasOwnTopic: true } ? Exchange.MaxDecompressedBytes
         : Compression is null && DeliveryDelayMs < 0 && !HasKeyIndex && TopicConfigs.Sinks.Of(image, topic).Length == 0
+            && image.Queue(topic) is not { IsDurable: true }
             ? TopicRecordRules.Default.MaxDecompressedBytes
         : Math.Clamp(MaxMessageBytes, Exchange.MaxDecompressedBytes, TopicRecordRules.Default.MaxDecompressedBytes);
 

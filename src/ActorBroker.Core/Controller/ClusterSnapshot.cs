@@ -20,12 +20,14 @@ internal sealed record ClusterSnapshot(long Version, ImmutableArray<MetadataEven
         if (image.MetadataVersion > MetadataVersion.V1) events.Add(new MetadataEvent.MetadataVersionRaised(image.MetadataVersion));
         foreach (var broker in image.Brokers.Values) events.Add(new MetadataEvent.BrokerRegistered(broker));
         if (!image.Voters.Voters.IsEmpty) events.Add(new MetadataEvent.VotersRecorded(image.Voters));
+        events.AddRange(image.Routes.Declarations());
         foreach (var topic in image.Topics.Values.OrderBy(t => t.Name, StringComparer.Ordinal))
             events.Add(new MetadataEvent.TopicCreated(topic));
         foreach (var (resource, configs) in image.Configs.OrderBy(c => (c.Key.Type, c.Key.Name)))
             events.Add(
                 new MetadataEvent.ConfigChanged(
                     resource, configs.ToImmutableSortedDictionary(c => c.Key, c => (string?)c.Value)));
+        events.AddRange(image.Routes.BindingsBesideConfigs());
         foreach (var ((user, mechanism), credential) in image.Credentials)
             events.Add(new MetadataEvent.CredentialChanged(user, mechanism, credential));
         foreach (var acl in image.Acls.All) events.Add(new MetadataEvent.AclCreated(acl));

@@ -65,7 +65,7 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
     {
         if (VersionGate.Refusal(Image, command) is { } refusal) return new Decision([], refusal);
         policy = SharedSettings.Apply(policy, Image);
-        var decision = ScheduledTopicRules.After(Image, Decide(command, policy), FirstEpoch);
+        var decision = ScheduledTopicRules.After(Image, RouteRules.After(Image, Decide(command, policy)), FirstEpoch);
         decision = ScheduledTopicRules.WithReplicas(Image, decision, policy);
         decision = ThrottleRules.AfterMoves(Image, InternalTopicRules.After(Image, decision, policy));
         var level = Image.MetadataVersion;
@@ -90,6 +90,7 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
         ControllerCommand.DeleteTopics c => TopicRules.Delete(Image, c, policy),
         ControllerCommand.CreatePartitions c => PartitionRules.Create(Image, c, FirstEpoch),
         ControllerCommand.ChangeConfigs c => ElectionRules.AfterConfigs(Image, ConfigRules.Change(Image, c, policy), policy),
+        ControllerCommand.ChangeRoutes c => new RouteRules(Image, policy, FirstEpoch).Decide(c),
         ControllerCommand.AlterCredentials c => CredentialRules.Alter(Image, c),
         ControllerCommand.CreateAcls c => AclRules.Create(Image, c),
         ControllerCommand.DeleteAcls c => AclRules.Delete(Image, c),

@@ -56,7 +56,8 @@ internal static class ConfigRules
     /// <summary>Checks the configs of a topic that depend on each other, or on other topics.</summary>
     internal static Verdict CheckTopic(
         MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes, BrokerSettings settings) =>
-        ExchangeRules.Check(image, topic, changes) is { IsOk: false } ofExchange ? ofExchange
+        QueueTopics.Check(image, topic, changes) is { IsOk: false } ofQueue ? ofQueue
+        : ExchangeRules.Check(image, topic, changes) is { IsOk: false } ofExchange ? ofExchange
         : SinkRules.Check(image, topic, changes, settings) is { IsOk: false } ofSinks ? ofSinks
         : KeyIndexRules.Check(image, topic, changes);
 
@@ -90,6 +91,7 @@ internal static class ConfigRules
         if (change.Replace)
             foreach (var name in current.Keys)
                 if (!seen.Contains(name)) changes = changes.SetItem(name, null);
+        if (change.Resource.Type == ConfigResourceType.Topic) changes = ExchangeRules.Complete(image, change.Resource.Name, changes);
         return change.Resource.Type switch
         {
             ConfigResourceType.Group => GroupConfigRules.Check(image, change.Resource, changes, policy.Settings),

@@ -45,6 +45,8 @@ internal static class PartitionRules
             return new Verdict(
                 ErrorCode.InvalidTopicException,
                 $"'{topic.Name}' is internal: its number of partitions says where each group or transaction lives.");
+        if (QueueTopics.OwnerOf(image, topic.Name) is { } owner)
+            return new Verdict(ErrorCode.InvalidPartitions, $"'{topic.Name}' belongs to {owner}, so it has one partition.");
         var added = more.Count - topic.Partitions.Length;
         if (added < 0)
             return new Verdict(

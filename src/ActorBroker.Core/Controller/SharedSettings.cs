@@ -14,7 +14,8 @@ internal static class SharedSettings
     [
         NumPartitions, DefaultReplicationFactor, DeleteTopicEnable, TopicPolicy.UncleanKey, OffsetsTopicReplicationFactor,
         TransactionStateLogReplicationFactor, TransactionStateLogMinIsr, ShareCoordinatorStateTopicReplicationFactor,
-        ShareCoordinatorStateTopicMinIsr,
+        ShareCoordinatorStateTopicMinIsr, QueueMaxMessageBytes, QueueReplicationFactor, QueueFlushEnable, MaxQueuesPerUser,
+        MaxExchangesPerUser, MaxBindingsPerUser, MaxDeclarationLength,
     ];
 
     /// <summary>The settings that a broker registers: the keys that its user has set, and always <c>min.insync.replicas</c>.</summary>

@@ -16,6 +16,9 @@ internal static class TopicRules
     public static readonly Verdict TooManyPartitions = new(
         ErrorCode.PolicyViolation, $"One request makes at most {MaxPartitionsPerRequest} partitions. Request fewer at once.");
 
+    public static readonly Verdict DeletionDisabled = new(
+        ErrorCode.TopicDeletionDisabled, "Topics can't be deleted here; set delete.topic.enable=true to allow it.");
+
     /// <param name="firstEpoch">The leader epoch of the new partitions; see <see cref="ClusterState.FirstEpoch"/>.</param>
     public static Decision Create(
         MetadataImage image, ControllerCommand.CreateTopics command, ControllerPolicy policy, Epoch firstEpoch)
@@ -56,34 +59,27 @@ internal static class TopicRules
 
     public static Decision Delete(MetadataImage image, ControllerCommand.DeleteTopics command, ControllerPolicy policy)
     {
-        var events = ImmutableArray.CreateBuilder<MetadataEvent>();
+        var edit = new RouteEdit(image);
         var results = ImmutableArray.CreateBuilder<TopicResult>(command.Topics.Length);
         foreach (var topic in command.Topics)
         {
-            var found = topic.Name is null ? image.Topic(topic.Id) : image.Topic(topic.Name);
-            var verdict = DeleteOne(topic, found, policy);
-            if (verdict.IsOk)
-            {
-                foreach (var change in ExchangeRules.Unbind(image, found!.Name).Append(new MetadataEvent.TopicDeleted(found.Id)))
-                {
-                    image = image.Apply(change);
-                    events.Add(change);
-                }
-            }
+            var found = topic.Name is null ? edit.Image.Topic(topic.Id) : edit.Image.Topic(topic.Name);
+            var verdict = DeleteOne(image, topic, found, policy);
+            if (verdict.IsOk) edit.Delete(found!);
             results.Add(new TopicResult(topic.Name ?? found?.Name, found?.Id ?? topic.Id, verdict, verdict.IsOk ? found : null));
         }
-        return new Decision(events.DrainToImmutable(), new ControllerCommand.DeleteTopics.Answer(results.DrainToImmutable()));
+        return new Decision(edit.Finish(), new ControllerCommand.DeleteTopics.Answer(results.DrainToImmutable()));
     }
 
-    private static Verdict DeleteOne(TopicRef topic, TopicImage? found, ControllerPolicy policy)
+    private static Verdict DeleteOne(MetadataImage image, TopicRef topic, TopicImage? found, ControllerPolicy policy)
     {
-        if (!policy.DeleteTopicEnabled)
-            return new Verdict(
-                ErrorCode.TopicDeletionDisabled, "Topics can't be deleted here; set delete.topic.enable=true to allow it.");
+        if (!policy.DeleteTopicEnabled) return DeletionDisabled;
         if (found is null && topic.Name is null)
             return new Verdict(ErrorCode.UnknownTopicId, $"No topic has the id {topic.Id}.");
         if (found is null)
             return new Verdict(ErrorCode.UnknownTopicOrPartition, $"There is no topic '{topic.Name}'.");
+        if (image.Routes.OfDelayTopic(found.Name) is { } exchange)
+            return new Verdict(ErrorCode.InvalidTopicException, $"'{found.Name}' is deleted only with the exchange {exchange.Name}.");
         return found.IsInternal
             ? new Verdict(ErrorCode.InvalidTopicException, $"'{found.Name}' is internal and can't be deleted.")
             : Verdict.Ok;
@@ -110,6 +106,7 @@ internal static class TopicRules
                 $"The topic name '{topic.Name}' collides with '{other}': '.' and '_' count as the same.");
 
         var verdict = ConfigRules.ForNewTopic(topic.Configs, out var configs);
+        configs = ExchangeRules.Complete(image, topic.Name, configs);
         if (verdict.IsOk) verdict = ConfigRules.CheckTopic(image, topic.Name, configs, policy.Settings);
         if (!verdict.IsOk) return verdict;
         verdict = Assign(image, topic, policy, out var assignment); // The placement comes last, because it costs the most.

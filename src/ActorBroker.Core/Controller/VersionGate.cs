@@ -19,6 +19,7 @@ internal static class VersionGate
             or ProducerIdsAllocated => MetadataVersion.V1,
         MetadataVersionRaised => MetadataVersion.V1, // VersionRules commits it only if all brokers support the new level.
         VotersRecorded => MetadataVersion.V2,
+        RoutesChanged => MetadataVersion.V4,
         _ => throw new ArgumentOutOfRangeException(nameof(change), change, "An event without a metadata.version."),
     };
 
@@ -37,6 +38,8 @@ internal static class VersionGate
         RecordVoters => null, // Only the controller itself issues this command.
         DescribeQuorum =>
             Needs(image, MetadataVersion.V2, "DescribeQuorum") is { IsOk: false } no ? new DescribeQuorum.Answer(no, null) : null,
+        ChangeRoutes =>
+            Needs(image, MetadataVersion.V4, "A change of queues or their exchanges") is { IsOk: false } no ? new RoutesAnswer(no) : null,
         AddVoter => Needs(image, MetadataVersion.V2, "A new voter") is { IsOk: false } no ? new AddVoter.Answer(new(no, false)) : null,
         RemoveVoter =>
             Needs(image, MetadataVersion.V2, "The removal of a voter") is { IsOk: false } no ? new RemoveVoter.Answer(new(no, false))

@@ -1,63 +1,122 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Exchanges;
 
-/// <summary>Finds the topics for the records of an exchange. It is not thread-safe.</summary>
+/// <summary>Finds the targets of a record, through all exchanges that are bound to each other. Each exchange and each target counts once,
+/// so circles are harmless. A result is valid until the next call. Not thread-safe.</summary>
+/// <remarks>No record circulates through inboxes. A record from a delay topic enters no other inbox. A record from an exchange's own topic
+/// enters another such topic only by that exchange's configs, in which the controller refuses circles.</remarks>
 internal sealed class ExchangeRouter
 {
-    private readonly Exchange _exchange;
-    private readonly Dictionary<string, List<int>> _keys = new(StringComparer.Ordinal); // Direct exchanges use these keys.
-    private readonly KeyPatterns _patterns = new(); // Topic and fanout exchanges use these patterns.
-    private readonly HeaderConditions _headers = new();
-    private readonly List<int> _bindings = [];
-    private readonly HashSet<string> _targets = new(StringComparer.Ordinal);
+    private readonly BindingSearch _search = new();
+    private readonly List<ExchangeImage> _exchanges = [];
+    private readonly HashSet<Target> _seen = [];
+    private readonly List<Target> _targets = [];
 
-    public ExchangeRouter(Exchange exchange)
+    private enum Source
     {
-        _exchange = exchange;
-        for (var i = 0; i < exchange.Bindings.Length; i++)
-        {
-            var binding = exchange.Bindings[i];
-            switch (exchange.Type)
-            {
-                case ExchangeType.Direct when _keys.TryGetValue(binding.Key, out var same):
-                    same.Add(i);
-                    break;
-                case ExchangeType.Direct:
-                    _keys[binding.Key] = [i];
-                    break;
-                case ExchangeType.Headers:
-                    _headers.Add(binding, i);
-                    break;
-                default:
-                    _patterns.Add(exchange.Type == ExchangeType.Fanout ? "#" : binding.Key, i);
-                    break;
-            }
-        }
+        Publisher,
+        OwnTopic,
+        DelayTopic,
     }
 
-    /// <summary>The topics of all bindings that match, each once, or else the alternate topic.</summary>
-    /// <param name="key">The routing key.</param>
-    /// <returns>A set that is valid until the next call.</returns>
-    public HashSet<string> Route(ReadOnlySpan<char> key, ReadOnlySpan<RecordHeader> headers)
+    /// <summary>The routing key: the header <see cref="Exchange.RoutingKeyHeader"/>, or else the record's key.</summary>
+    public static ReadOnlySpan<byte> KeyOf(scoped in RecordView record)
     {
-        _bindings.Clear();
+        var key = record.Key;
+        foreach (var header in record.Headers)
+            if (header.Key.SequenceEqual("ab-routing-key"u8)) key = header.Value;
+        return key.Length > Exchange.MaxKeyBytes ? [] : key;
+    }
+
+    /// <summary>Returns the queues and topics for a publisher's record. An exchange that must delay the record, or send it to an actor,
+    /// yields its inbox in place of its bindings.</summary>
+    /// <param name="moreKeys">Further routing keys. An alternate gets the record only if none of the keys matches.</param>
+    public List<Target> Route(
+        MetadataImage image, ExchangeImage exchange, ReadOnlySpan<char> key, in RecordView record,
+        ReadOnlySpan<string> moreKeys = default) => Walk(image, exchange, Source.Publisher, key, moreKeys, record);
+
+    /// <summary>Returns the queues, topics and actors for a record from an inbox of the exchange.</summary>
+    public List<Target> Forward(MetadataImage image, ExchangeImage exchange, string inbox, ReadOnlySpan<char> key, in RecordView record) =>
+        Walk(image, exchange, inbox == exchange.Name ? Source.OwnTopic : Source.DelayTopic, key, [], record);
+
+    private List<Target> Walk(
+        MetadataImage image, ExchangeImage first, Source source, ReadOnlySpan<char> key, ReadOnlySpan<string> moreKeys,
+        in RecordView record)
+    {
         _targets.Clear();
-        switch (_exchange.Type)
+        _seen.Clear();
+        _seen.Add(new(TargetKind.Exchange, first.Name));
+        _exchanges.Add(first);
+        for (var i = 0; i < _exchanges.Count; i++)
         {
-            case ExchangeType.Direct:
-                if (_keys.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(key, out var same)) _bindings.AddRange(same);
-                break;
-            case ExchangeType.Headers:
-                _headers.Find(headers, _bindings);
-                break;
-            default:
-                _patterns.Find(key, _bindings);
-                break;
+            var exchange = _exchanges[i];
+            if (exchange.Delays && source != Source.DelayTopic && HasDelay(record))
+            {
+                Add(image, new(TargetKind.Topic, exchange.DelayTopic!));
+                continue;
+            }
+            var found = Match(exchange, key, moreKeys, record);
+            if (source == Source.Publisher && exchange.HasOwnTopic && NeedsForwarder(image, exchange, found, record))
+            {
+                Add(image, new(TargetKind.Topic, exchange.Name));
+                continue;
+            }
+            var entersInboxes = source == Source.Publisher || (source == Source.OwnTopic && i == 0);
+            foreach (var target in found) Add(image, Resolve(image, target, entersInboxes));
         }
-        foreach (var binding in _bindings) _targets.Add(_exchange.Bindings[binding].Target);
-        if (_targets.Count == 0 && _exchange.Alternate is { } alternate) _targets.Add(alternate);
+        _exchanges.Clear(); // An idle router must not keep old bindings in memory.
         return _targets;
+    }
+
+    private List<Target> Match(ExchangeImage exchange, ReadOnlySpan<char> key, ReadOnlySpan<string> moreKeys, in RecordView record)
+    {
+        var found = _search.Found;
+        found.Clear();
+        exchange.Index.Find(exchange.Type, key, record, _search);
+        if (exchange.Type is ExchangeType.Direct or ExchangeType.Topic && !moreKeys.IsEmpty)
+        {
+            // Each key may match all bindings, so the list would grow with the product of both numbers.
+            var distinct = found.ToHashSet();
+            foreach (var other in moreKeys)
+            {
+                var count = found.Count;
+                exchange.Index.Find(exchange.Type, other, record, _search);
+                for (var i = count; i < found.Count; i++)
+                    if (distinct.Add(found[i])) found[count++] = found[i];
+                found.RemoveRange(count, found.Count - count);
+            }
+        }
+        if (found.Count == 0 && exchange.Alternate is { } alternate) found.Add(alternate);
+        return found;
+    }
+
+    private void Add(MetadataImage image, Target target)
+    {
+        if (!_seen.Add(target)) return;
+        if (target.Kind != TargetKind.Exchange) _targets.Add(target);
+        else if (image.Exchange(target.Name) is { } next) _exchanges.Add(next);
+    }
+
+    /// <summary>A bound topic may belong to a queue or to an exchange.</summary>
+    private static Target Resolve(MetadataImage image, Target target, bool entersInboxes) =>
+        target.Kind != TargetKind.Topic ? target
+        : image.Queue(target.Name) is { IsDurable: true } ? target with { Kind = TargetKind.Queue }
+        : !entersInboxes && image.Exchange(target.Name) is { HasOwnTopic: true } ? target with { Kind = TargetKind.Exchange }
+        : target;
+
+    /// <summary>True if an actor gets the record, or if the exchange's own topic would delay the record.</summary>
+    private static bool NeedsForwarder(MetadataImage image, ExchangeImage exchange, List<Target> found, in RecordView record) =>
+        found.Exists(static target => target.Kind == TargetKind.Actor)
+        || (image.ConfigsOf(ConfigResource.Topic(exchange.Name)).TryGetValue(DeliveryHeaders.DelayConfig, out var delay)
+            && delay != "-1" && (delay != "0" || HasDelay(record)));
+
+    private static bool HasDelay(in RecordView record)
+    {
+        foreach (var header in record.Headers)
+            if (header.Key.SequenceEqual("ab-deliver-after"u8)) return true;
+        return false;
     }
 }

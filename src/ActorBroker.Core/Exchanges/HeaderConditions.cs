@@ -1,90 +1,81 @@
+using System.Buffers;
+using System.Runtime.InteropServices;
 using System.Text;
-using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Core.Exchanges;
 
 /// <summary>Finds the bindings whose headers a record has, for exchanges of the type headers.</summary>
-/// <remarks>The time depends on the headers of the record and on the bindings that have one of them, not on the number of all bindings.
-/// This class is not thread-safe.</remarks>
+/// <remarks>The time depends on the headers of the record and on the bindings that have one of them, not on the number of all
+/// bindings.</remarks>
 internal sealed class HeaderConditions
 {
-    private readonly Dictionary<string, OfName> _names = new(StringComparer.Ordinal);
-    private readonly List<int> _unconditional = [];
-    private char[] _value = [];
-    private long _search;
+    private readonly Dictionary<string, Condition> _names = new(StringComparer.Ordinal);
+    private readonly List<Target> _unconditional = [];
+    private readonly BindingImage[] _bindings;
+    private int _conditions;
+    private int _longestBytes;
 
-    public void Add(Binding binding, int number)
+    public HeaderConditions(IEnumerable<BindingImage> bindings)
     {
-        if (binding.Headers.IsEmpty)
+        _bindings = [.. bindings];
+        foreach (var (number, binding) in _bindings.Index())
         {
-            _unconditional.Add(number);
-            return;
-        }
-        var bound = new Bound(number, binding.MatchesAny ? 1 : binding.Headers.Length);
-        foreach (var (name, value) in binding.Headers)
-        {
-            if (!_names.TryGetValue(name, out var known)) _names[name] = known = new();
-            if (value is null)
+            if (binding is { Headers.IsEmpty: true, MatchesAny: false }) _unconditional.Add(binding.Target);
+            foreach (var (name, value) in binding.Headers)
             {
-                known.AnyValue.Bindings.Add(bound);
-                continue;
+                var named = Add(_names, name);
+                (value is null ? named : Add(named.Values ??= new(StringComparer.Ordinal), value)).Bindings.Add(number);
             }
-            if (!known.Values.TryGetValue(value, out var condition)) known.Values[value] = condition = new();
-            condition.Bindings.Add(bound);
-            if (Encoding.UTF8.GetByteCount(value) > _value.Length) _value = new char[Encoding.UTF8.GetByteCount(value)];
         }
     }
 
-    public void Find(ReadOnlySpan<RecordHeader> headers, List<int> found)
+    public void Find(in RecordView record, BindingSearch search)
     {
-        _search++;
-        found.AddRange(_unconditional);
-        foreach (var header in headers)
+        search.Visited.Clear();
+        search.Matches.Clear();
+        search.Found.AddRange(_unconditional);
+        var text = ArrayPool<char>.Shared.Rent(_longestBytes);
+        foreach (var header in record.Headers)
         {
-            if (!_names.TryGetValue(header.Key, out var known)) continue;
-            Holds(known.AnyValue, found);
-            if (header.Value is not { } value || value.Length > _value.Length) continue; // No binding has such a long value.
-            var text = _value.AsSpan(0, Encoding.UTF8.GetChars(value, _value));
-            if (known.Values.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(text, out var condition)) Holds(condition, found);
+            if (Find(_names, header.Key, text) is not { } named) continue;
+            Holds(named, search);
+            if (header.HasValue && named.Values is { } values && Find(values, header.Value, text) is { } equal) Holds(equal, search);
         }
+        ArrayPool<char>.Shared.Return(text);
     }
 
-    private void Holds(Condition condition, List<int> found)
+    private Condition Add(Dictionary<string, Condition> conditions, string text)
     {
-        if (condition.Search == _search) return; // A record can have a header more than once.
-        condition.Search = _search;
-        foreach (var binding in condition.Bindings)
+        _longestBytes = Math.Max(_longestBytes, Encoding.UTF8.GetByteCount(text));
+        return conditions.TryGetValue(text, out var known) ? known : conditions[text] = new(_conditions++);
+    }
+
+    private Condition? Find(Dictionary<string, Condition> conditions, ReadOnlySpan<byte> bytes, Span<char> text) =>
+        bytes.Length <= _longestBytes
+        && conditions.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(text[..Encoding.UTF8.GetChars(bytes, text)], out var found)
+            ? found
+            : null;
+
+    private void Holds(Condition condition, BindingSearch search)
+    {
+        if (!search.Visited.Add(condition.Number)) return; // A record can have a header more than once.
+        foreach (var number in condition.Bindings)
         {
-            if (binding.Search != _search) (binding.Search, binding.Missing) = (_search, binding.Needed);
-            if (--binding.Missing == 0) found.Add(binding.Number);
+            var binding = _bindings[number];
+            var matches = ++CollectionsMarshal.GetValueRefOrAddDefault(search.Matches, number, out _);
+            if (matches == (binding.MatchesAny ? 1 : binding.Headers.Length)) search.Found.Add(binding.Target);
         }
     }
 
-    private sealed class OfName
+    /// <summary>A record has a header of some name, or that header has some value.</summary>
+    private sealed class Condition(int number)
     {
-        public Condition AnyValue { get; } = new();
+        public int Number => number;
 
-        public Dictionary<string, Condition> Values { get; } = new(StringComparer.Ordinal);
-    }
+        public List<int> Bindings { get; } = [];
 
-    private sealed class Condition
-    {
-        public List<Bound> Bindings { get; } = [];
-
-        /// <summary>The last search in which the condition was true.</summary>
-        public long Search { get; set; }
-    }
-
-    /// <param name="needed">The number of conditions that must be true.</param>
-    private sealed class Bound(int number, int needed)
-    {
-        public int Number { get; } = number;
-
-        public int Needed { get; } = needed;
-
-        public int Missing { get; set; }
-
-        public long Search { get; set; }
+        /// <summary>The conditions for the values of this name.</summary>
+        public Dictionary<string, Condition>? Values { get; set; }
     }
 }

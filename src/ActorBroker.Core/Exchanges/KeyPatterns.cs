@@ -5,48 +5,51 @@ namespace ActorBroker.Core.Exchanges;
 /// <para>The words of a key are separated by dots; the empty key has none. In a pattern, <c>*</c> stands for one word, and <c>#</c> for any
 /// number of words, also none.</para>
 /// <para>The patterns form a tree, by their words. For each word of the key, the search has a set of nodes, so its time is limited by the
-/// number of words and nodes, whatever the patterns are. Not thread-safe.</para>
+/// number of words and nodes, whatever the patterns are.</para>
 /// </remarks>
 internal sealed class KeyPatterns
 {
-    private readonly Node _root = new(isAnyWords: false);
-    private List<Node> _reached = [];
-    private List<Node> _next = [];
-    private long _step;
+    private readonly Node _root = new(0, isAnyWords: false);
 
-    public void Add(string pattern, int binding)
+    public KeyPatterns(IEnumerable<BindingImage> bindings)
     {
-        var node = _root;
-        foreach (var range in Words(pattern)) node = node.After(pattern[range]);
-        node.Bindings.Add(binding);
+        var number = 0;
+        foreach (var binding in bindings)
+        {
+            var node = _root;
+            foreach (var range in Words(binding.Key)) node = node.After(binding.Key[range], ++number);
+            (node.Targets ??= []).Add(binding.Target);
+        }
     }
 
-    public void Find(ReadOnlySpan<char> key, List<int> found)
+    public void Find(ReadOnlySpan<char> key, BindingSearch search)
     {
-        _reached.Clear();
-        _step++;
-        Reach(_root, _reached);
+        var reached = search.Reached;
+        search.Visited.Clear();
+        Reach(_root, search);
         foreach (var range in Words(key))
         {
-            _next.Clear();
-            _step++;
-            foreach (var node in _reached)
+            var count = reached.Count;
+            search.Visited.Clear();
+            for (var i = 0; i < count; i++)
             {
-                if (node.IsAnyWords) Reach(node, _next);
-                if (node.AnyWord is { } any) Reach(any, _next);
-                if (node.Find(key[range]) is { } same) Reach(same, _next);
+                var node = reached[i];
+                if (node.IsAnyWords) Reach(node, search);
+                if (node.AnyWord is { } any) Reach(any, search);
+                if (node.Find(key[range]) is { } same) Reach(same, search);
             }
-            (_reached, _next) = (_next, _reached);
+            reached.RemoveRange(0, count);
         }
-        foreach (var node in _reached) found.AddRange(node.Bindings);
+        foreach (var node in reached)
+            if (node.Targets is { } targets) search.Found.AddRange(targets);
+        reached.Clear();
     }
 
-    private void Reach(Node node, List<Node> nodes)
+    private static void Reach(Node node, BindingSearch search)
     {
-        if (node.Step == _step) return;
-        node.Step = _step;
-        nodes.Add(node);
-        if (node.AnyWords is { } none) Reach(none, nodes); // # also stands for no word.
+        if (node.IsAnyWords && !search.Visited.Add(node.Number)) return; // Only one way leads to each other node.
+        search.Reached.Add(node);
+        if (node.AnyWords is { } none) Reach(none, search); // # also stands for no word.
     }
 
     private static MemoryExtensions.SpanSplitEnumerator<char> Words(ReadOnlySpan<char> key)
@@ -56,9 +59,11 @@ internal sealed class KeyPatterns
         return words;
     }
 
-    private sealed class Node(bool isAnyWords)
+    internal sealed class Node(int number, bool isAnyWords)
     {
-        private readonly Dictionary<string, Node> _words = new(StringComparer.Ordinal);
+        private Dictionary<string, Node>? _words;
+
+        public int Number => number;
 
         /// <summary>True if this is the node of <c>#</c>.</summary>
         public bool IsAnyWords { get; } = isAnyWords;
@@ -67,20 +72,18 @@ internal sealed class KeyPatterns
 
         public Node? AnyWords { get; private set; }
 
-        public List<int> Bindings { get; } = [];
-
-        /// <summary>The last step of a search that has reached the node.</summary>
-        public long Step { get; set; }
+        public List<Target>? Targets { get; set; }
 
         public Node? Find(ReadOnlySpan<char> word) =>
-            _words.Count > 0 && _words.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(word, out var node) ? node : null;
+            _words is not null && _words.GetAlternateLookup<ReadOnlySpan<char>>().TryGetValue(word, out var node) ? node : null;
 
         /// <summary>Returns the node that follows this node for a word of a pattern, and creates it if needed.</summary>
-        public Node After(string word)
+        public Node After(string word, int newNumber)
         {
-            if (word == "#") return IsAnyWords ? this : AnyWords ??= new(isAnyWords: true); // #.# is the same as #.
-            if (word == "*") return AnyWord ??= new(isAnyWords: false);
-            if (!_words.TryGetValue(word, out var node)) _words[word] = node = new(isAnyWords: false);
+            if (word == "#") return IsAnyWords ? this : AnyWords ??= new(newNumber, isAnyWords: true); // #.# is the same as #.
+            if (word == "*") return AnyWord ??= new(newNumber, isAnyWords: false);
+            _words ??= new(StringComparer.Ordinal);
+            if (!_words.TryGetValue(word, out var node)) _words[word] = node = new(newNumber, isAnyWords: false);
             return node;
         }
     }

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -112,6 +114,27 @@ internal abstract partial record MetadataEvent
     /// <summary>Producer ids below <paramref name="NextProducerId"/> are in use.</summary>
     [Message("producer-ids-allocated")]
     public sealed record ProducerIdsAllocated(BrokerId Broker, long NextProducerId) : MetadataEvent;
+
+    /// <summary>A change of the <see cref="RouteTable"/>.</summary>
+    public abstract record RoutesChanged : MetadataEvent;
+
+    /// <summary>If the queue is durable, the next event creates its topic.</summary>
+    [Message("queue-declared")]
+    public sealed record QueueDeclared(QueueImage Queue) : RoutesChanged;
+
+    /// <summary>A temporary queue is deleted. <see cref="TopicDeleted"/> deletes a durable queue.</summary>
+    [Message("queue-deleted")]
+    public sealed record QueueDeleted(string Name) : RoutesChanged;
+
+    [Message("exchange-declared")]
+    public sealed record ExchangeDeclared(ExchangeImage Exchange) : RoutesChanged;
+
+    /// <summary>A declared exchange is deleted with the bindings that start at it.</summary>
+    [Message("exchange-deleted")]
+    public sealed record ExchangeDeleted(string Name) : RoutesChanged;
+
+    [Message("binding-changed")]
+    public sealed record BindingChanged(string Exchange, BindingImage Binding, bool IsBound) : RoutesChanged;
 }
 
 /// <summary>The events after version <paramref name="From"/>.</summary>

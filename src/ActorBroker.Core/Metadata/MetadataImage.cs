@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Queues;
 using ActorBroker.Core.Security.Acls;
 using ActorBroker.Core.Security.Sasl;
 using ActorBroker.Protocol;
@@ -55,6 +57,11 @@ internal sealed record MetadataImage
 
     public ReplicaCounts ReplicaCounts { get; private init; } = ReplicaCounts.None;
 
+    public RouteTable Routes { get; private init; } = RouteTable.Empty;
+
+    /// <summary>The reference stays the same while no queue changes.</summary>
+    public ImmutableDictionary<string, QueueImage> Queues => Routes.Queues;
+
     private TopicTrail Trail { get; init; } = TopicTrail.Begin();
 
     /// <summary>The names with a dot, by their <see cref="TopicNames.CollisionKey"/>. Each other name is its own key.</summary>
@@ -67,6 +74,10 @@ internal sealed record MetadataImage
     public TopicImage? Topic(string name) => Topics.GetValueOrDefault(name);
 
     public TopicImage? Topic(TopicId id) => TopicsById.GetValueOrDefault(id);
+
+    public QueueImage? Queue(string name) => Queues.GetValueOrDefault(name);
+
+    public ExchangeImage? Exchange(string name) => Routes.Exchanges.GetValueOrDefault(name);
 
     public PartitionImage? Partition(TopicPartition partition) =>
         Topics.TryGetValue(partition.Topic, out var topic) && (uint)partition.Partition < (uint)topic.Partitions.Length
@@ -170,6 +181,7 @@ internal sealed record MetadataImage
                 ? Credentials.Remove((e.User, e.Mechanism))
                 : Credentials.SetItem((e.User, e.Mechanism), e.Credential),
         },
+        MetadataEvent.RoutesChanged e => this with { Routes = Routes.Apply(e) },
         MetadataEvent.AclCreated e => this with { Acls = Acls.Add(e.Acl) },
         MetadataEvent.AclDeleted e => this with { Acls = Acls.Remove(e.Acl) },
         MetadataEvent.UncleanElection or MetadataEvent.RecordsLost => this, // These events only record what has happened.
@@ -223,6 +235,7 @@ internal sealed record MetadataImage
         Topics = Topics.Remove(topic.Name),
         TopicsById = TopicsById.Remove(topic.Id),
         Configs = Configs.Remove(ConfigResource.Topic(topic.Name)),
+        Routes = Routes.WithoutTopic(topic.Name),
         DottedNames = DottedNames.Remove(TopicNames.CollisionKey(topic.Name)),
         ReplicaCounts = ReplicaCounts.Replace(topic.Partitions, []),
         Trail = Trail.Add(topic.Id),
@@ -237,7 +250,10 @@ internal sealed record MetadataImage
         var all = configs.Count == 0 ? Configs.Remove(e.Resource) : Configs.SetItem(e.Resource, configs.ToImmutable());
         var added = e.Resource.Type is ConfigResourceType.Group or ConfigResourceType.ClientQuota ? all.Count - Configs.Count : 0;
         var trail = e.Resource.Type == ConfigResourceType.Topic && Topic(e.Resource.Name) is { } topic ? Trail.Add(topic.Id) : Trail;
-        return this with { Configs = all, ConfiguredGroups = ConfiguredGroups + added, Trail = trail };
+        var routes = e.Resource.Type == ConfigResourceType.Topic && e.Changes.Keys.Any(Protocol.Exchanges.Exchange.IsConfig)
+            ? Routes.WithConfigs(e.Resource.Name, configs.ToImmutable())
+            : Routes;
+        return this with { Configs = all, Routes = routes, ConfiguredGroups = ConfiguredGroups + added, Trail = trail };
     }
 }
 

@@ -17,13 +17,16 @@ internal enum MetadataVersion : short
     /// <summary>This level adds topics with a key index. An older leader would ignore conditions, and an older replica would compact events
     /// away. It also adds sinks, which an older leader would not run.</summary>
     V3 = 3,
+
+    /// <summary>This level adds queues, exchanges without a topic, and bindings to both, which AMQP's clients need.</summary>
+    V4 = 4,
 }
 
 /// <summary>The levels at which a broker's program can run.</summary>
 internal readonly record struct MetadataVersions(MetadataVersion Min, MetadataVersion Max)
 {
     /// <summary>The levels that this release supports.</summary>
-    public static readonly MetadataVersions Supported = new(MetadataVersion.V1, MetadataVersion.V3);
+    public static readonly MetadataVersions Supported = new(MetadataVersion.V1, MetadataVersion.V4);
 
     /// <summary>The levels of a broker that reports none.</summary>
     public static readonly MetadataVersions Unreported = new(MetadataVersion.V1, MetadataVersion.V1);

@@ -196,7 +196,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     private void Route()
     {
         var (read, image) = (_reader.Answer, Image);
-        if (!image.ConfigsOf(ConfigResource.Topic(_source.Topic)).ContainsKey(Exchange.TypeKey))
+        if (image.Routes.OfInbox(_source.Topic) is null)
         {
             Context.Stop(Self); // The topic is no longer an exchange. If it becomes an exchange again, the runner starts another forwarder.
             return;

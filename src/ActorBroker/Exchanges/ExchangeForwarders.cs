@@ -3,7 +3,6 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Replicas;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -19,7 +18,7 @@ internal sealed class ExchangeForwarders(ExchangesEnvironment environment)
 
     protected override TimeSpan Pause => TimeSpan.FromSeconds(1);
 
-    protected override bool Selects(TopicImage topic) => Image.ConfigsOf(ConfigResource.Topic(topic.Name)).ContainsKey(Exchange.TypeKey);
+    protected override bool Selects(TopicImage topic) => Image.Routes.OfInbox(topic.Name) is not null;
 
     protected override IActorRef Begin(RunKey key, Leadership leadership) =>
         Context.ActorOf(ExchangeForwarder.Props(leadership, environment));

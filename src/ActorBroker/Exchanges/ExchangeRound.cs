@@ -1,8 +1,8 @@
 using ActorBroker.Appending;
 using ActorBroker.Client;
+using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Reading;
@@ -26,6 +26,7 @@ internal sealed class ExchangeRound(
     /// <summary>A change of the codec needs a new batch, which takes about as long as writing this many bytes.</summary>
     private const int CodecChangeBytes = 64 << 10;
 
+    private readonly ExchangeImage _exchange = image.Routes.OfInbox(source.Topic)!;
     private long _bytes;
     private CompressionCodec _codec;
 
@@ -44,7 +45,6 @@ internal sealed class ExchangeRound(
     public Offset Route(LogReader reader)
     {
         var from = reader.Position;
-        routes.Use(image);
         foreach (var batch in reader.Batches)
         {
             if (batch.Header.Attributes.IsControl) continue;
@@ -70,15 +70,16 @@ internal sealed class ExchangeRound(
     private void Route(in RecordView record, CompressionCodec codec)
     {
         Records++;
-        var targets = routes.Find(record);
+        var targets = routes.Find(image, _exchange, record);
         if (targets.Count == 0) Unrouted++;
         RecordCopy? copy = null;
-        foreach (var target in targets)
+        foreach (var (kind, target) in targets)
         {
             Routed++;
             _bytes += record.Length + RecordBatchHeader.SizeBytes;
-            if (Exchange.IsActor(target)) ForActors.Add((target, MessageOf(record)));
-            else writer.Add(PartitionOf(record, image.Topic(target)!), rules.Of(target), copy ??= record.Copy(), codec);
+            if (kind == TargetKind.Actor) ForActors.Add((target, MessageOf(record)));
+            else if (kind == TargetKind.Topic || image.Queue(target)!.IsDurable)
+                writer.Add(PartitionOf(record, image.Topic(target)!), rules.Of(target), copy ??= record.Copy(), codec);
         }
         if (codec != _codec) (_bytes, _codec) = (_bytes + CodecChangeBytes, codec);
     }

@@ -1,39 +1,20 @@
 using System.Text;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
-using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Exchanges;
 
-/// <summary>Finds the targets of the records of an exchange by the newest configs. Not thread-safe.</summary>
-internal sealed class RecordRoutes(string exchange)
+/// <summary>Finds the targets of the records in an inbox of an exchange. Not thread-safe.</summary>
+internal sealed class RecordRoutes(string inbox)
 {
-    private static readonly byte[] RoutingKeyHeader = Encoding.UTF8.GetBytes(Exchange.RoutingKeyHeader);
-
     private readonly char[] _key = new char[Exchange.MaxKeyBytes];
-    private object? _configs;
-    private ExchangeRouter _router = new(new(default, [], null));
-    private bool _needsHeaders;
+    private readonly ExchangeRouter _router = new();
 
-    public void Use(MetadataImage image)
-    {
-        var configs = image.ConfigsOf(ConfigResource.Topic(exchange));
-        if (ReferenceEquals(configs, _configs)) return;
-        Invariant.Holds(Exchange.Read(configs, out var read) is null && read is not null);
-        (_configs, _router, _needsHeaders) = (configs, new(read!), read!.Type is ExchangeType.Headers);
-    }
-
-    /// <returns>The topics and actors, valid until the next call.</returns>
-    public HashSet<string> Find(in RecordView record)
-    {
-        var key = record.Key;
-        foreach (var header in record.Headers)
-            if (header.Key.SequenceEqual(RoutingKeyHeader)) key = header.Value;
-        var length = key.Length > Exchange.MaxKeyBytes ? 0 : Encoding.UTF8.GetChars(key, _key);
-        return _router.Route(_key.AsSpan(0, length), _needsHeaders ? HeadersOf(record) : []);
-    }
+    /// <returns>The queues, topics and actors, valid until the next call.</returns>
+    public List<Target> Find(MetadataImage image, ExchangeImage exchange, in RecordView record) =>
+        _router.Forward(image, exchange, inbox, _key.AsSpan(0, Encoding.UTF8.GetChars(ExchangeRouter.KeyOf(record), _key)), record);
 
     public static RecordHeader[] HeadersOf(in RecordView record)
     {

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Records;
 using FsCheck;
@@ -37,7 +38,7 @@ public sealed class ExchangeRouterProperties
              select (exchange: new Exchange(type, [.. bindings], alternate), records)).ToArbitrary(),
             c =>
             {
-                var router = new ExchangeRouter(c.exchange);
+                var router = new OneExchange(c.exchange);
                 foreach (var (key, conditions) in c.records)
                 {
                     RecordHeader[] headers =
@@ -79,7 +80,7 @@ public sealed class ExchangeRouterProperties
     public void Ten_thousand_bindings_do_not_slow_down_the_search(ExchangeType type)
     {
         const int Count = 10_000;
-        var router = new ExchangeRouter(new(type, [.. Enumerable.Range(0, Count).Select(i => new Binding(
+        var router = new OneExchange(new(type, [.. Enumerable.Range(0, Count).Select(i => new Binding(
             $"t{i}", type == ExchangeType.Topic ? $"#.{i}.*" : $"{i}", [new("customer", $"{i}")], MatchesAny: false))], null));
         var started = Stopwatch.GetTimestamp();
         for (var i = 0; i < 10 * Count; i++)
@@ -95,7 +96,7 @@ public sealed class ExchangeRouterProperties
     [Fact]
     public void A_pattern_of_many_wildcards_does_not_slow_down_the_search()
     {
-        var router = new ExchangeRouter(new(ExchangeType.Topic, [new("t", string.Join('.', Enumerable.Repeat("#.a", 60)) + ".b")], null));
+        var router = new OneExchange(new(ExchangeType.Topic, [new("t", string.Join('.', Enumerable.Repeat("#.a", 60)) + ".b")], null));
         var started = Stopwatch.GetTimestamp();
         for (var i = 0; i < 1000; i++) Assert.Empty(router.Route(string.Join('.', Enumerable.Repeat("a", 127)), []));
         Assert.True(Stopwatch.GetElapsedTime(started) < TimeSpan.FromSeconds(60), $"{Stopwatch.GetElapsedTime(started)}");
@@ -123,4 +124,17 @@ public sealed class ExchangeRouterProperties
     };
 
     private static string[] Words(string key) => key.Length == 0 ? [] : key.Split('.');
+
+    private sealed class OneExchange(Exchange exchange)
+    {
+        private readonly ExchangeRouter _router = new();
+
+        private readonly ExchangeImage _image = new ExchangeImage(
+                "x", "/", "x", exchange.Type, exchange.Alternate is { } other ? Target.OfConfig(other) : null, true, false, false, false,
+                "", "")
+            .With(BindingIndex.Empty.Bindings.Union(exchange.Bindings.Select(BindingImage.Of)));
+
+        public IEnumerable<string> Route(string key, RecordHeader[] headers) =>
+            _router.Route(MetadataImage.Empty, _image, key, RecordCopy.Of(default, 0, default, default, headers).View).Select(t => t.Name);
+    }
 }

@@ -1,0 +1,42 @@
+using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Queues;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Core.Controller;
+
+internal abstract partial record ControllerCommand
+{
+    /// <summary>Changes queues, exchanges or bindings. Each such command is safe to repeat, and gets a
+    /// <see cref="RoutesAnswer"/>.</summary>
+    public abstract record ChangeRoutes : ControllerCommand;
+
+    /// <summary>Also succeeds if a queue of that name exists. The sender then compares the two queues.</summary>
+    [Message("declare-queue")]
+    public sealed record DeclareQueue(QueueImage Queue) : ChangeRoutes;
+
+    /// <summary>Changes nothing if the queue of that name has another id.</summary>
+    [Message("delete-queue")]
+    public sealed record DeleteQueue(string Name, TopicId Id) : ChangeRoutes;
+
+    /// <summary>Also succeeds if an exchange of that name exists. The sender then compares the two exchanges.</summary>
+    /// <param name="InboxId">A random id for <see cref="ExchangeImage.DelayTopic"/>.</param>
+    [Message("declare-exchange")]
+    public sealed record DeclareExchange(ExchangeImage Exchange, TopicId InboxId) : ChangeRoutes;
+
+    /// <param name="IfUnused">True if the controller must refuse to delete an exchange that has bindings.</param>
+    [Message("delete-exchange")]
+    public sealed record DeleteExchange(string Name, bool IfUnused) : ChangeRoutes;
+
+    [Message("bind")]
+    public sealed record Bind(string Exchange, BindingImage Binding) : ChangeRoutes;
+
+    /// <summary>Also succeeds if the binding, its exchange or its target does not exist.</summary>
+    [Message("unbind")]
+    public sealed record Unbind(string Exchange, BindingImage Binding) : ChangeRoutes;
+}
+
+/// <param name="Verdict">UNKNOWN_TOPIC_OR_PARTITION means that an exchange or a target is missing, and POLICY_VIOLATION means a
+/// limit.</param>
+[Message("change-routes")]
+internal sealed record RoutesAnswer(Verdict Verdict) : ControllerAnswer;

@@ -1,0 +1,65 @@
+using System.Collections.Immutable;
+using ActorBroker.Protocol.Exchanges;
+
+namespace ActorBroker.Core.Exchanges;
+
+/// <summary>An exchange in the metadata. It can have two inboxes, which are topics whose records a forwarder routes: the topic of its own
+/// name for Kafka's producers, and <see cref="DelayTopic"/>.</summary>
+/// <param name="Name">The name in the cluster, from <see cref="Queues.QueueNames.Of"/>.</param>
+/// <param name="Alternate">The target for records that no binding matches. An alternate exchange need not exist.</param>
+/// <param name="AutoDelete">True if the controller deletes the exchange with its last binding, unless the exchange has its own
+/// topic.</param>
+/// <param name="IsInternal">True if only other exchanges may send records to the exchange.</param>
+/// <param name="Delays">True if records with the header <c>ab-deliver-after</c> wait before they are routed.</param>
+/// <param name="User">The user that has declared the exchange. The exchange counts for this user's limits.</param>
+/// <param name="Declaration">What the client's protocol needs to compare a later declaration. The broker does not read it.</param>
+internal sealed record ExchangeImage(
+    string Name, string VirtualHost, string Label, ExchangeType Type, Target? Alternate, bool IsDurable, bool AutoDelete, bool IsInternal,
+    bool Delays, string User, string Declaration)
+{
+    /// <summary>No name of a queue starts with two underscores.</summary>
+    public const string DelayPrefix = "__delay_";
+
+    // Other events than the declaration set these fields. The generated codec would write properties.
+    private BindingIndex _index = BindingIndex.Empty;
+    private ExchangeOrigins _origins = ExchangeOrigins.Declaration;
+
+    public ImmutableSortedSet<BindingImage> Bindings => _index.Bindings;
+
+    public BindingIndex Index => _index;
+
+    public ExchangeOrigins Origins => _origins;
+
+    public bool IsDeclared => _origins.HasFlag(ExchangeOrigins.Declaration);
+
+    public bool HasOwnTopic => _origins.HasFlag(ExchangeOrigins.Topic);
+
+    /// <summary>The inbox in which delayed records wait, or null if the exchange delays none.</summary>
+    public string? DelayTopic => Delays ? DelayPrefix + Name : null;
+
+    /// <summary>An inbox of the exchange, or null if it has none.</summary>
+    public string? Topic => HasOwnTopic ? Name : DelayTopic;
+
+    /// <summary>The exchange as its declaration has created it.</summary>
+    public ExchangeImage AsDeclared() => this with { _index = BindingIndex.Empty, _origins = ExchangeOrigins.Declaration };
+
+    public ExchangeImage With(ImmutableSortedSet<BindingImage> bindings) => this with { _index = new(bindings) };
+
+    public ExchangeImage With(ExchangeOrigins origins) => this with { _origins = origins };
+
+    /// <summary>True if the config <c>exchange.bindings</c> shows the bindings to this target.</summary>
+    public bool ShowsInConfigs(Target target) => HasOwnTopic && target.FitsConfigs;
+}
+
+/// <summary>The reasons why an exchange exists.</summary>
+[Flags]
+internal enum ExchangeOrigins
+{
+    None = 0,
+
+    /// <summary>A client has declared the exchange.</summary>
+    Declaration = 1,
+
+    /// <summary>The topic of the same name has <c>exchange.type</c>.</summary>
+    Topic = 2,
+}
