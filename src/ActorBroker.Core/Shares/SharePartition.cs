@@ -55,7 +55,7 @@ internal sealed class SharePartition
     /// <summary>The time at which the caller must call <see cref="Expire"/>, or null if no call is needed.</summary>
     public TimeSpan? WakeAt { get; private set; }
 
-    /// <summary>The number of ranges, for tests.</summary>
+    /// <summary>The number of ranges, which decides the size of the stored state.</summary>
     public int RangeCount => _ranges.Count;
 
     public static SharePartition Restore(ShareState state, ShareSettings settings, TimeSpan now)
@@ -101,6 +101,17 @@ internal sealed class SharePartition
         foreach (var range in _ranges)
             if (range.State is DeliveryState.Available && range.Until <= now) return range.First;
         return InFlight < Settings.MaxLocks ? End : Offset.None;
+    }
+
+    /// <summary>Counts the offsets from <paramref name="first"/> to before <paramref name="end"/> that are not done.</summary>
+    public long CountUnfinished(Offset first, Offset end)
+    {
+        first = Offset.Max(first, Start);
+        if (end <= first) return 0;
+        var count = end - first;
+        for (var i = Find(first); i < _ranges.Count && _ranges[i].First < end; i++)
+            if (_ranges[i].IsDone) count -= Offset.Min(_ranges[i].End, end) - Offset.Max(_ranges[i].First, first);
+        return count;
     }
 
     /// <summary>Lets the member acquire the available records of a batch.</summary>

@@ -18,6 +18,15 @@ internal sealed class TimeToLive(SharePartition partition)
 
     private static ReadOnlySpan<byte> HeaderBytes => "ab-expires-after"u8;
 
+    /// <summary>Returns the record's time to live in milliseconds, or <see cref="long.MaxValue"/> if it has none.</summary>
+    public static long Of(in RecordView record)
+    {
+        foreach (var header in record.Headers)
+            if (header.Key.SequenceEqual(HeaderBytes))
+                return long.TryParse(header.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) ? ms : long.MaxValue;
+        return long.MaxValue;
+    }
+
     /// <param name="from">The first offset to check.</param>
     public void Check(in RecordBatchSlice batch, Offset from, DateTimeOffset now)
     {
@@ -41,13 +50,5 @@ internal sealed class TimeToLive(SharePartition partition)
             if (record.Offset >= from && HasExpired(record, nowMs)) partition.DiscardExpired(record.Offset, record.Offset + 1);
     }
 
-    private static bool HasExpired(in RecordView record, long nowMs)
-    {
-        if (record.TimestampMs < 0) return false;
-        foreach (var header in record.Headers)
-            if (header.Key.SequenceEqual(HeaderBytes))
-                return long.TryParse(header.Value, NumberStyles.None, CultureInfo.InvariantCulture, out var ms)
-                    && nowMs - record.TimestampMs >= ms;
-        return false;
-    }
+    private static bool HasExpired(in RecordView record, long nowMs) => record.TimestampMs >= 0 && nowMs - record.TimestampMs >= Of(record);
 }

@@ -15,7 +15,7 @@ namespace ActorBroker.Appending;
 /// <param name="timeout">How long a batch may wait for the ISR.</param>
 /// <param name="refused">Gets each record that its topic does not accept, with the reason.</param>
 internal sealed class RecordWriter(
-    LogAppender appender, IActorRef owner, TimeProvider time, TimeSpan timeout, Action<string, RecordCopy, string> refused)
+    LogAppender appender, ICanTell owner, TimeProvider time, TimeSpan timeout, Action<string, RecordCopy, string> refused)
 {
     /// <summary>The largest uncompressed size of a batch with several records.</summary>
     private const int MaxBatchBytes = 512 << 10;
@@ -208,7 +208,7 @@ internal sealed class RecordWriter(
     }
 
     /// <summary>The owner receives this request as a message when it has its answer.</summary>
-    internal sealed class Append(IActorRef owner, Outgoing outgoing, PooledBuffer bytes) : AppendRequest(AppendOrigin.Producer)
+    internal sealed class Append(ICanTell owner, Outgoing outgoing, PooledBuffer bytes) : AppendRequest(AppendOrigin.Producer)
     {
         public Outgoing Outgoing => outgoing;
 

@@ -13,6 +13,7 @@ using ActorBroker.Logs;
 using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Queues;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Replicas.Regions;
@@ -39,6 +40,7 @@ internal sealed class BrokerGuardian : ReceiveActor
     private const string GroupsName = "groups";
     private const string SharesName = "shares";
     private const string AppendsName = "appends";
+    private const string LettersName = "queue-letters";
     private const string CallsName = "coordinator-calls";
 
     private readonly ILogger _log;
@@ -91,6 +93,7 @@ internal sealed class BrokerGuardian : ReceiveActor
             "consumed-records");
         Subscribe(Start(RemoteAppends.Props(parts.Appender, BrokersOf(parts, AppendsName), parts.Environment.Time), AppendsName));
         Subscribe(Start(ScheduledOf(parts), "scheduled"));
+        StartQueues(parts, shares);
         Start(CoordinatorCalls.Props(gateways), CallsName);
         Subscribe(Start(ExchangesOf(parts), "exchanges"));
         Subscribe(Start(SinksOf(parts), "sinks"));
@@ -129,6 +132,17 @@ internal sealed class BrokerGuardian : ReceiveActor
     private void StopWithoutMetadata()
     {
         if (_isStopping && !_hasMetadata) Context.Stop(Self);
+    }
+
+    private void StartQueues(BrokerParts parts, SharesEnvironment shares)
+    {
+        var others = BrokersOf(parts, LettersName);
+        var actors = new QueueActors(
+            Start(DurableQueues.Props(parts.Queues, shares), "durable-queues"),
+            Start(TemporaryQueues.Props(parts.Queues), "temporary-queues"),
+            Start(RemoteQueues.Props(parts.Queues, others), LettersName), others);
+        parts.Queues.Use(actors);
+        Subscribe(actors.Durable, actors.Temporary);
     }
 
     private void Subscribe(params IActorRef[] actors)
@@ -289,6 +303,9 @@ internal sealed record BrokerParts(
 
     /// <summary>The actors of share groups.</summary>
     public LocalShares Shares { get; } = new(Replicas.Lease);
+
+    /// <summary>The way to all queues. The host sets it before it starts the guardian, because it needs the controller.</summary>
+    public LocalQueues Queues { get; set; } = null!;
 
     public ExchangeCounts Exchanges { get; } = new();
 

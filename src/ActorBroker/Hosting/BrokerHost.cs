@@ -57,6 +57,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         _controller = new ControllerClient(
             controller, parts.Incarnation, parts.Metadata, parts.Options.Cluster.ControllerRetry, parts.Environment.Time);
         var gateways = KafkaHandlers.GatewaysOf(parts, Controller);
+        parts.Queues = new(parts, Controller, gateways.InternalTopics);
         _guardian = parts.System.Start(BrokerGuardian.Props(parts, controller, gateways), "broker");
         _guardianEnded = _guardian.WatchAsync();
         _guardian.Tell(new AlterPartitionManager.Use(Controller));

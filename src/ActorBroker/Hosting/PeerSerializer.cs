@@ -5,6 +5,7 @@ using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Exchanges;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Queues;
 using ActorBroker.Retention;
 using ActorBroker.Shares;
 using ActorBroker.Transactions;
@@ -65,3 +66,6 @@ internal sealed class PositionSerializer(ExtendedActorSystem system)
 
 internal sealed class GuardedAppendSerializer(ExtendedActorSystem system)
     : PeerSerializer<IGuardedAppendMessage>(system, 9211, IGuardedAppendMessage.Codec);
+
+internal sealed class QueueSerializer(ExtendedActorSystem system)
+    : PeerSerializer<IRemoteQueueMessage>(system, 9212, IRemoteQueueMessage.Codec);

@@ -29,6 +29,7 @@ internal sealed class BrokerMetrics : IDisposable
         TrafficMetrics.AddTo(Meter, parts.Replicas, listeners, requests);
         DiskMetrics.AddTo(Meter, parts.Directories, parts.Disks, parts.Replicas);
         ExchangeMetrics.AddTo(Meter, parts.Exchanges);
+        parts.Queues.Gauges.AddTo(Meter, parts.Queues.Memory);
         parts.Sinks.AddTo(Meter);
         QueueMetrics.AddTo(Meter, parts.Replicas, parts.Disks, parts.Waiting);
     }

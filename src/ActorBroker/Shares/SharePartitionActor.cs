@@ -16,12 +16,10 @@ namespace ActorBroker.Shares;
 /// partition.</summary>
 internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
-
     private readonly ShareKey _key;
     private readonly Leadership _leadership;
     private readonly SharesEnvironment _environment;
-    private readonly IActorRef _coordinators;
+    private readonly ShareStore _store;
     private readonly ShareLeader _leader;
     private readonly HashSet<string> _members = [];
 
@@ -43,7 +41,8 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 
     public SharePartitionActor(ShareKey key, Leadership leadership, SharesEnvironment environment, IActorRef coordinators)
     {
-        (_key, _leadership, _environment, _coordinators, _leader) = (key, leadership, environment, coordinators, new(leadership.Epoch));
+        (_key, _leadership, _environment, _leader) = (key, leadership, environment, new(leadership.Epoch));
+        _store = new(key, leadership, environment, coordinators, Self, RetryAfter);
         Become(Starting);
     }
 
@@ -158,31 +157,23 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         {
             switch (effect)
             {
-                case ShareEffect.ReadState:
-                    _coordinators.Tell(new ReadState(_key, _leadership.Epoch));
-                    RetryAfter(_environment.WriteTimeout);
-                    break;
-                case ShareEffect.WriteState(var id, var state, var isNew):
-                    _coordinators.Tell(new WriteState(_key, id, state, isNew));
-                    if (!isNew) RetryAfter(2 * _environment.WriteTimeout); // The timer of the read still covers the write of a start.
-                    break;
                 case ShareEffect.FindStart(var asksForOldest): FindStart(asksForOldest); break;
-                case ShareEffect.RetryLater: RetryAfter(RetryDelay); break;
-                case ShareEffect.CancelRetry: Timers.Cancel(new Retry()); break;
                 case ShareEffect.Started(var start): Serve(start); break;
                 case ShareEffect.Answer(AcknowledgeRecords request, var error): request.Complete(error); break;
                 case ShareEffect.WriteDeadLetters(var letters, var isPatient):
                     Context.ActorOf(DeadLetterWriter.Props(_key, _leadership, letters, Configs.Values, _environment, isPatient));
                     break;
-                case ShareEffect.WriteFailed(var error):
-                    Log.WriteFailed(_environment.Log, _leadership.Log.Partition, _key.Group, error);
-                    break;
                 case ShareEffect.Resign: Context.Parent.Tell(new SharePartitions.Outdated(_key)); break;
+                default: _store.Run(effect); break;
             }
         }
     }
 
-    private void RetryAfter(TimeSpan delay) => Timers.StartSingleTimer(new Retry(), new Retry(), delay);
+    private void RetryAfter(TimeSpan? delay)
+    {
+        if (delay is { } after) Timers.StartSingleTimer(new Retry(), new Retry(), after);
+        else Timers.Cancel(new Retry());
+    }
 
     private void WakeAt(TimeSpan? time)
     {

@@ -1,6 +1,8 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Queues;
 using ActorBroker.Core.Shares;
 using ActorBroker.Leading;
+using ActorBroker.Protocol;
 using Akka.Actor;
 
 namespace ActorBroker.Shares;
@@ -54,9 +56,19 @@ internal sealed class SharePartitions : PartitionRunner
 
     private static RunKey RunOf(ShareKey key) => new(key.Topic, key.Partition, key.Group);
 
+    /// <summary>A queue is the only member of its group. A second writer of the state would undo the queue's acknowledgements.</summary>
+    private bool BelongsToQueue(ShareKey key) => key.Group.StartsWith(QueueImage.GroupPrefix, StringComparison.Ordinal)
+        && _environment.Metadata.Current.Queue(key.Group[QueueImage.GroupPrefix.Length..])?.Id == key.Topic;
+
     private void Send(ShareRequest request)
     {
         if (request is LeavePartition && ActorOf(RunOf(request.Key)) is null) return;
+        if (BelongsToQueue(request.Key))
+        {
+            request.Refuse(ErrorCode.TopicAuthorizationFailed);
+            return;
+        }
+
         if (!TryRun(RunOf(request.Key), out var actor))
         {
             request.Refuse(_environment.Replicas.WhyMissing(request.Key.Topic, request.Key.Partition));

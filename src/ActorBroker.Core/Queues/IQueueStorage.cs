@@ -1,0 +1,38 @@
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Core.Queues;
+
+/// <summary>Fills the <see cref="Backlog"/> of a queue, from a log or from memory. Its work is asynchronous, and the queue's actor calls
+/// <see cref="QueueState.Continue"/> after each step.</summary>
+internal interface IQueueStorage : IDisposable
+{
+    /// <summary>False until the storage knows which messages are finished.</summary>
+    bool IsOpen { get; }
+
+    /// <summary>True if an earlier leader has served the queue, so its consumers may be about to return.</summary>
+    bool IsRestored { get; }
+
+    /// <summary>True if the backlog has counted the messages that were stored before the last <see cref="BeginCount"/>.</summary>
+    bool IsCounted { get; }
+
+    /// <summary>An estimate of the messages that the last count has not reached, because the backlog is very long.</summary>
+    long Uncounted { get; }
+
+    /// <summary>True if the storage is about to add messages to an empty backlog.</summary>
+    bool HasMore { get; }
+
+    void BeginCount();
+
+    /// <summary>Adds a message to a temporary queue.</summary>
+    /// <returns>False if there is no room for it.</returns>
+    bool TryAdd(RecordCopy record);
+
+    /// <summary>Finishes the messages up to the end of the last count that the backlog does not have yet.</summary>
+    void Purge();
+
+    /// <summary>Calls the action when the next leader would know all messages that are finished now.</summary>
+    void WhenStored(Action stored);
+
+    /// <summary>Takes the finished messages from the backlog, and starts the next read or write.</summary>
+    void Continue(bool hasConsumers);
+}

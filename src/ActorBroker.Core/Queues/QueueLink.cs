@@ -1,0 +1,101 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Core.Queues;
+
+/// <summary>A message that a client holds until it settles it.</summary>
+/// <param name="Bytes">What the message takes of its link's window.</param>
+/// <inheritdoc cref="Delivered"/>
+internal readonly record struct QueueDelivery(QueueLink Link, long Session, Offset Offset, int Bytes, bool IsRedelivered, int Returns);
+
+/// <summary>A client's side of one consumer, or of its single gets from one queue. It outlives its sessions, so the deliveries of a
+/// broken session count for the prefetch until the client settles them.</summary>
+internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int priority = 0)
+{
+    /// <summary>One consumer without a prefetch must not hold all messages that a queue can have in flight.</summary>
+    public const int MaxPrefetch = 10_000;
+
+    private readonly List<Settled> _settled = [];
+    private long _flows, _messages, _count, _bytes, _unsentBytes;
+
+    public QueueImage Queue => queue;
+
+    /// <summary>The request that begins a session.</summary>
+    public QueueOperation Operation => operation;
+
+    public int Priority => priority;
+
+    /// <summary>Any object of the link's owner.</summary>
+    public object? Tag { get; set; }
+
+    /// <summary>The most unsettled deliveries, or 0 for <see cref="MaxPrefetch"/>.</summary>
+    public int Prefetch { get; set; }
+
+    /// <summary>True while the owner wants deliveries: until a consumer is cancelled, or during a get.</summary>
+    public bool IsWanted { get; set; } = true;
+
+    /// <summary>True if the next flush must send a flow.</summary>
+    public bool IsChanged { get; set; }
+
+    public long Session { get; private set; }
+
+    /// <summary>The broker and leader epoch that have the session, or null until the queue has confirmed it.</summary>
+    public QueuePlace? Place { get; set; }
+
+    /// <summary>The heartbeat intervals since the last message of the queue.</summary>
+    public int Silence { get; set; }
+
+    /// <summary>The requests of this link without an answer.</summary>
+    public int Requests { get; set; }
+
+    public int Unsettled { get; private set; }
+
+    /// <summary>The delivery of a get whose answer has not arrived yet.</summary>
+    public (QueueDelivery Delivery, RecordCopy Record)? Got { get; set; }
+
+    public void Begin(long session)
+    {
+        (Session, Place, Silence, _flows, _messages, _count, _bytes) = (session, null, 0, 0, 0, 0, 0);
+        _settled.Clear();
+        if (Got is not null) (Got, Unsettled) = (null, Unsettled - 1);
+    }
+
+    /// <returns>False if an earlier message was lost.</returns>
+    public bool TryReceive(QueueMessage.Deliveries deliveries)
+    {
+        Silence = 0;
+        return deliveries.Number == _messages++;
+    }
+
+    public QueueDelivery Add(in Delivered item, RecordCopy record)
+    {
+        (_count, _bytes, _unsentBytes, Unsettled) = (_count + 1, _bytes + record.MaxBytes, _unsentBytes + record.MaxBytes, Unsettled + 1);
+        return new(this, Session, item.Offset, record.MaxBytes, item.IsRedelivered, item.Returns);
+    }
+
+    public void Sent(in QueueDelivery delivery) => _unsentBytes -= delivery.Bytes;
+
+    public void Settle(in QueueDelivery delivery, Settlement settlement)
+    {
+        Unsettled--;
+        if (delivery.Session == Session) _settled.Add(new(delivery.Offset, settlement));
+    }
+
+    public QueueMessage.Flow NextFlow(int windowBytes)
+    {
+        var credit = IsWanted ? (Prefetch is > 0 and < MaxPrefetch ? Prefetch : MaxPrefetch) - Unsettled : 0;
+        var flow = new QueueMessage.Flow(Session, _flows++, _count + credit, _bytes + windowBytes - _unsentBytes, [.. _settled]);
+        _settled.Clear();
+        return flow;
+    }
+}
+
+/// <summary>Where a queue runs. The broker is none while a durable queue has no leader.</summary>
+internal readonly record struct QueuePlace(QueueAddress Address, Epoch LeaderEpoch = default)
+{
+    /// <returns>Null if the queue is deleted.</returns>
+    public static QueuePlace? Of(QueueImage queue, MetadataImage image) => image.Queue(queue.Name)?.Id != queue.Id ? null
+        : image.Topic(queue.Id) is { Partitions: [var log, ..] } ? new(new(log.Leader, queue.Id), log.LeaderEpoch)
+        : new(new(queue.Home, queue.Id));
+}

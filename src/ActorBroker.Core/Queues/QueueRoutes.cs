@@ -1,0 +1,32 @@
+using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Core.Queues;
+
+/// <summary>Finds the targets of a message in an exchange or in the default exchange. Not thread-safe.</summary>
+internal sealed class QueueRoutes
+{
+    private readonly ExchangeRouter _router = new();
+    private readonly List<Target> _targets = [];
+    private readonly HashSet<TopicId> _seen = [];
+
+    /// <summary>A name may need a hash, and a publisher mostly repeats its key.</summary>
+    private (string? Host, string? Label, string Name) _last;
+
+    /// <param name="exchange">The exchange, or null for the default exchange, whose routing keys are the labels of queues.</param>
+    /// <returns>Each target once. The list is valid until the next call.</returns>
+    public List<Target> Find(MetadataImage image, string host, ExchangeImage? exchange, ReadOnlySpan<string> keys, in RecordView record)
+    {
+        if (exchange is not null) return _router.Route(image, exchange, keys[0], record, keys[1..]);
+        _targets.Clear();
+        _seen.Clear();
+        foreach (var key in keys)
+            if (image.Queue(NameOf(host, key)) is { } queue && _seen.Add(queue.Id)) _targets.Add(new(TargetKind.Queue, queue.Name));
+        return _targets;
+    }
+
+    private string NameOf(string host, string label) =>
+        (_last.Host == host && _last.Label == label ? _last : _last = (host, label, QueueNames.Of(host, label))).Name;
+}

@@ -1,0 +1,230 @@
+using ActorBroker.Protocol;
+using static ActorBroker.Core.Queues.QueueMessage;
+
+namespace ActorBroker.Core.Queues;
+
+/// <param name="Elapsed">The time of a clock that never jumps.</param>
+/// <param name="UnixMs">The time with which the timestamps of messages are compared.</param>
+internal readonly record struct QueueTime(TimeSpan Elapsed, long UnixMs);
+
+/// <summary>The queue must be deleted from the metadata. If a client has caused that, it gets the answer afterwards.</summary>
+internal sealed record QueueDeletion(QueueAddress Client = default, Answer? Answer = null);
+
+/// <summary>The rules of a queue, durable or temporary: which consumer gets a message, when a message expires or overflows, and when the
+/// queue ends. It has no clock and no log. The caller calls <see cref="Continue"/> after each input.</summary>
+/// <remarks>Invariant: a message is in the backlog, or one session holds it, or it is finished. As in RabbitMQ, only the first message
+/// expires, so an expired message waits behind an older one that lives longer. No expired message is delivered.</remarks>
+/// <param name="send">Sends a message to a client.</param>
+internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueueStorage storage, Action<QueueAddress, QueueMessage> send)
+{
+    /// <summary>Further requests are refused, and their clients repeat them.</summary>
+    private const int MaxWaiting = 10_000;
+
+    private readonly QueueSessions _sessions = new(backlog, settings.SingleActiveConsumer, send);
+
+    /// <summary>These requests need the number of messages. The storage counts for the first <see cref="_counting"/> of them.</summary>
+    private readonly Queue<(QueueAddress Client, Request Request)> _waiting = new();
+    private int _counting;
+
+    /// <summary>The messages after this offset have arrived since the last dispatch.</summary>
+    private Offset _dispatched = Offset.None;
+    private bool _isOpen;
+
+    public QueueLifetime Lifetime { get; } = new(settings);
+
+    /// <summary>While this is set, the queue refuses requests. The caller resets it if the deletion fails.</summary>
+    public QueueDeletion? Deletion { get; set; }
+
+    public int Consumers => _sessions.Consumers;
+
+    private long Messages => backlog.Count + storage.Uncounted;
+
+    public void Receive(QueueAddress client, QueueMessage message, QueueTime now)
+    {
+        var serves = _isOpen && Deletion is null;
+        switch (message)
+        {
+            case Flow flow when _sessions.Find(client, flow.Session) is { } session:
+                if (!_sessions.TryApply(session, flow)) Lose(session, now);
+                break;
+            case SessionLost lost when _sessions.Find(client, lost.Session) is { } session: Lose(session, now); break;
+            case Request request when serves && _waiting.Count < MaxWaiting: Begin(client, request, now); break;
+            case Enqueue { IsReply: false } enqueue when serves: Add(client, enqueue, now); break;
+            case var _ when message.Refusal() is { } refusal: send(client, refusal); break;
+        }
+    }
+
+    /// <summary>Delivers and expires messages, answers the requests that have their count, and ends an unused queue.</summary>
+    /// <returns>The time after which the caller must call again, or null if only an input can change something.</returns>
+    public TimeSpan? Continue(QueueTime now)
+    {
+        if (!_isOpen && !TryOpen(now)) return null;
+        Dispatch(now);
+        while (_waiting.TryPeek(out var next))
+        {
+            if (_counting == 0)
+            {
+                _counting = _waiting.Count;
+                storage.BeginCount();
+            }
+
+            if (!storage.IsCounted || !TryAnswer(next.Client, next.Request, now)) break;
+            _waiting.Dequeue();
+            _counting--;
+        }
+
+        if (IsOver(now)) Deletion = new();
+        var end = Consumers == 0 && Deletion is null && _waiting.Count == 0 ? Lifetime.EndsAt - now.Elapsed : null;
+        if (!backlog.TryPeek(out var first) || first.ExpiresAtMs == long.MaxValue) return end;
+        var expiry = TimeSpan.FromMilliseconds(Math.Min(first.ExpiresAtMs - now.UnixMs, int.MaxValue));
+        return end < expiry ? end : expiry;
+    }
+
+    /// <summary>Sends heartbeats to the sessions of other brokers, and ends those that are silent or whose broker is gone.</summary>
+    /// <returns>False if there are no such sessions.</returns>
+    public bool Beat(BrokerId self, Func<BrokerId, bool> isServing, QueueTime now)
+    {
+        var remote = _sessions.All.Where(session => session.Client.Broker != self).ToList();
+        foreach (var session in remote)
+            if (++session.Silence > QueueSessions.MaxSilence || !isServing(session.Client.Broker)) Lose(session, now);
+            else _sessions.Send(session);
+        return remote.Count > 0;
+    }
+
+    /// <summary>Makes all clients look for the queue again.</summary>
+    public void Stop()
+    {
+        foreach (var session in _sessions.All) send(session.Client, new SessionLost(session.Id));
+        foreach (var (client, request) in _waiting) Reply(client, request, QueueError.Unavailable);
+    }
+
+    private bool TryOpen(QueueTime now)
+    {
+        Lifetime.Used(now.Elapsed);
+        if (storage is { IsOpen: true, IsRestored: true }) Lifetime.Keep(now.Elapsed);
+        return _isOpen = storage.IsOpen;
+    }
+
+    private bool IsOver(QueueTime now) => Deletion is null && Consumers == 0 && _waiting.Count == 0 && Lifetime.EndsAt <= now.Elapsed;
+
+    private void Begin(QueueAddress client, Request request, QueueTime now)
+    {
+        var session = _sessions.Find(client, request.Session);
+        switch (request.Operation)
+        {
+            case QueueOperation.Consume or QueueOperation.ConsumeExclusively:
+                var isExclusive = request.Operation is QueueOperation.ConsumeExclusively;
+                var consumes = _sessions.TryConsume(client, request.Session, isExclusive, request.Priority);
+                Reply(client, request, consumes ? QueueError.None : QueueError.Exclusive);
+                break;
+            case QueueOperation.Cancel:
+                if (session is not null) _sessions.Cancel(session);
+                Lifetime.ConsumerLeft(now.Elapsed);
+                if (IsOver(now)) Deletion = new(client, new(request.Id, default));
+                else Reply(client, request);
+                break;
+            case QueueOperation.Detach:
+                if (session is { IsConsumer: true }) Lifetime.ConsumerLeft(now.Elapsed);
+                if (session is not null) _sessions.End(session);
+                storage.WhenStored(() => Reply(client, request));
+                break;
+            default:
+                if (request.Operation is QueueOperation.Get) _sessions.Open(client, request.Session);
+                _waiting.Enqueue((client, request));
+                break;
+        }
+    }
+
+    /// <returns>False if the request must wait for the storage.</returns>
+    private bool TryAnswer(QueueAddress client, Request request, QueueTime now)
+    {
+        var answer = new Answer(request.Id, new(QueueError.None, Messages, Consumers));
+        if (request.Operation is QueueOperation.Count or QueueOperation.Get) Lifetime.Used(now.Elapsed);
+        switch (request.Operation)
+        {
+            case var _ when Deletion is not null: Reply(client, request, QueueError.Unavailable); break;
+            case QueueOperation.Get: return TryGet(client, request, now);
+            case QueueOperation.Purge:
+                while (backlog.TryPeek(out _)) backlog.Finished.Add(backlog.RemoveFirst());
+                storage.Purge();
+                storage.WhenStored(() => send(client, answer));
+                break;
+            case QueueOperation.DeleteIfEmpty or QueueOperation.DeleteIfUnusedAndEmpty when Messages > 0:
+                Reply(client, request, QueueError.NotEmpty);
+                break;
+            case QueueOperation.DeleteIfUnused or QueueOperation.DeleteIfUnusedAndEmpty when Consumers > 0:
+                Reply(client, request, QueueError.InUse);
+                break;
+            case >= QueueOperation.Delete and <= QueueOperation.DeleteIfUnusedAndEmpty: Deletion = new(client, answer); break;
+            default: send(client, answer); break;
+        }
+
+        return true;
+    }
+
+    private bool TryGet(QueueAddress client, Request request, QueueTime now)
+    {
+        var session = _sessions.Find(client, request.Session);
+        var before = session?.Count;
+        while (session is not null && session.Count == before && (backlog.TryPeek(out _) || storage.HasMore))
+        {
+            if (!backlog.TryPeek(out var first) || !TryDeliver(session, first)) return false;
+            Dispatch(now);
+        }
+
+        Reply(client, request, session is null ? QueueError.Unavailable : QueueError.None);
+        return true;
+    }
+
+    private void Add(QueueAddress client, Enqueue enqueue, QueueTime now)
+    {
+        var added = 0;
+        foreach (var record in enqueue.Records)
+        {
+            if (IsFull()) Dispatch(now);
+            if ((IsFull() && settings.RejectsPublish) || !storage.TryAdd(record)) break;
+            added++;
+        }
+
+        Dispatch(now);
+        send(client, new Answer(enqueue.Id, new(QueueError.None, added)));
+
+        bool IsFull() => settings.MaxLength >= 0 && backlog.Count >= settings.MaxLength;
+    }
+
+    private void Dispatch(QueueTime now)
+    {
+        while (backlog.TryPeek(out var first))
+        {
+            var consumer = _sessions.Next();
+            if (first.ExpiresAtMs <= now.UnixMs && !(first.IsImmediate && consumer is not null && first.Offset > _dispatched))
+                backlog.GiveUp(backlog.RemoveFirst(), DeathReason.Expired);
+            else if (consumer is null && settings is { MaxLength: >= 0, RejectsPublish: false } && backlog.Count > settings.MaxLength)
+                backlog.GiveUp(backlog.RemoveFirst(), DeathReason.MaxLength);
+            else if (consumer is null || !TryDeliver(consumer, first)) break;
+        }
+
+        _dispatched = backlog.Last;
+        _sessions.Flush();
+    }
+
+    /// <returns>False if the record must be read first. True if the message is delivered, or if the log no longer has it.</returns>
+    private bool TryDeliver(QueueSessions.Session session, in QueueEntry first)
+    {
+        if (!backlog.TryLoad(first, out var record)) return false;
+        if (record is null) backlog.Finished.Add(backlog.RemoveFirst());
+        else _sessions.Deliver(session, record);
+        return true;
+    }
+
+    private void Lose(QueueSessions.Session session, QueueTime now)
+    {
+        if (session.IsConsumer) Lifetime.ConsumerLeft(now.Elapsed);
+        Lifetime.Keep(now.Elapsed);
+        _sessions.End(session);
+        send(session.Client, new SessionLost(session.Id));
+    }
+
+    private void Reply(QueueAddress client, Request request, QueueError error = QueueError.None) =>
+        send(client, new Answer(request.Id, new(error, Messages, Consumers)));
+}

@@ -1,0 +1,47 @@
+using Akka.Actor;
+
+namespace ActorBroker.Queues;
+
+/// <summary>A message that an actor passes to the parts of this folder that it owns.</summary>
+internal interface IQueueSignal;
+
+/// <summary>A timer that sends itself to an actor. Unlike the actor's own timers, it can use the clients' clock, which no test
+/// stops.</summary>
+internal sealed class Alarm(TimeProvider time, IActorRef owner) : IQueueSignal, IDisposable
+{
+    private static readonly TimeSpan Longest = TimeSpan.FromDays(1);
+
+    private ITimer? _timer;
+    private TimeSpan? _due;
+
+    /// <summary>Rings after the delay at the latest. An earlier time stays in effect.</summary>
+    public void RingWithin(TimeSpan delay)
+    {
+        // Timers count whole milliseconds, and would otherwise ring again and again during the last one.
+        delay = TimeSpan.FromMilliseconds(Math.Ceiling(Math.Clamp(delay.TotalMilliseconds, 0, Longest.TotalMilliseconds)));
+        var due = time.MonotonicNow() + delay;
+        if (_due <= due) return;
+        Dispose();
+        _due = due;
+        if (delay > TimeSpan.Zero)
+            _timer = time.CreateTimer(static alarm => ((Alarm)alarm!).Ring(), this, delay, Timeout.InfiniteTimeSpan);
+        if (time.MonotonicNow() >= due) Ring(); // A test may have advanced the clock while the timer was being started.
+    }
+
+    /// <summary>True if the signal is this alarm, and the alarm was set. It is then no longer set.</summary>
+    public bool Rings(object signal)
+    {
+        if (signal != this || _due is null) return false;
+        Dispose();
+        return true;
+    }
+
+    /// <summary>Cancels the alarm. It can be set again.</summary>
+    public void Dispose()
+    {
+        _timer?.Dispose();
+        (_timer, _due) = (null, null);
+    }
+
+    private void Ring() => owner.Tell(this, ActorRefs.NoSender);
+}

@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using ActorBroker.Controller;
+using ActorBroker.Core.Configs;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Queues;
+using ActorBroker.Hosting;
+using ActorBroker.Protocol;
+using Akka.Actor;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Queues;
+
+/// <summary>A broker's way to all queues of the cluster, for any protocol: it changes queues and routes, and carries the messages between
+/// queues and their clients (<see cref="QueueClient"/>, <see cref="QueuePublisher"/>). It checks no rights. Thread-safe.</summary>
+internal sealed class LocalQueues(BrokerParts parts, IController controller, InternalTopicCreation internalTopics)
+{
+    private static readonly TimeSpan ControllerTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>A broker that does not apply a change within this time is probably dead, and must not stop all declarations.</summary>
+    private static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly ConcurrentDictionary<TopicId, IActorRef> _receivers = new();
+    private volatile QueueActors? _actors;
+
+    public BrokerParts Parts => parts;
+
+    public BrokerId Self => parts.Options.Id;
+
+    public MetadataImage Image => parts.Metadata.Current;
+
+    public QueueMemory Memory { get; } = new(BrokerConfigs.QueueMemoryBytes.Of(parts.Options.Settings));
+
+    public QueueGauges Gauges { get; } = new();
+
+    public ILogger Log { get; } = parts.LogOf<LocalQueues>();
+
+    /// <summary>Limits the log lines of all publishers about targets that accept no messages.</summary>
+    public RepeatedEvent Stalls { get; } = new(parts.Environment.ClientTime);
+
+    /// <summary>The guardian sets the actors when it starts them.</summary>
+    public void Use(QueueActors actors) => _actors = actors;
+
+    /// <summary>Changes a queue, an exchange or a binding. The task ends when the other brokers have the change too, because a client may
+    /// publish there at once: the answer to a request often goes to a queue that is a moment old.</summary>
+    /// <returns><see cref="ErrorCode.RequestTimedOut"/> if the outcome is unknown.</returns>
+    public async Task<Verdict> ChangeAsync(ControllerCommand.ChangeRoutes command, TimeSpan? timeout = null)
+    {
+        try
+        {
+            if (command is ControllerCommand.DeclareQueue { Queue.IsDurable: true })
+            {
+                await internalTopics.EnsureAsync(TopicImage.ShareGroupState).ConfigureAwait(false);
+                if (Image.Topic(TopicImage.ShareGroupState) is null)
+                    return new(ErrorCode.RequestTimedOut, $"The topic {TopicImage.ShareGroupState} can't be created now.");
+            }
+
+            var answer = await controller.AskAsync<RoutesAnswer>(command, timeout ?? ControllerTimeout).ConfigureAwait(false);
+            if (answer.Verdict.IsOk) await SpreadAsync(Image).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return answer.Verdict;
+        }
+        catch (Exception e) when (e is TimeoutException or OperationCanceledException)
+        {
+            return new(ErrorCode.RequestTimedOut, e.Message);
+        }
+    }
+
+    public QueueAddress Register(TopicId id, IActorRef receiver)
+    {
+        _receivers[id] = receiver;
+        return new(Self, id);
+    }
+
+    /// <summary>Has no effect if the queue's next actor has registered already.</summary>
+    public void Unregister(TopicId id, IActorRef receiver) => _receivers.TryRemove(new(id, receiver));
+
+    /// <summary>False if the address certainly has no receiver.</summary>
+    public bool MayExist(QueueAddress to) => to.Broker == Self ? _receivers.ContainsKey(to.Id) : Image.IsServing(to.Broker);
+
+    /// <summary>Delivers a letter. If its receiver has not started yet, the receiver's parent starts it, or refuses the letter.</summary>
+    public void Send(Letter letter)
+    {
+        var receiver = letter.To.Broker != Self ? _actors?.Remote
+            : _receivers.GetValueOrDefault(letter.To.Id) ?? (Image.Topic(letter.To.Id) is null ? _actors?.Temporary : _actors?.Durable);
+        receiver?.Tell(letter, ActorRefs.NoSender);
+    }
+
+    public void Refuse(Letter letter)
+    {
+        if (letter.Message.Refusal() is { } refusal) Send(new(letter.To, letter.From, refusal));
+    }
+
+    private Task SpreadAsync(MetadataImage image) => Task.WhenAll(
+        image.ServingBrokers.Where(broker => broker.Id != Self).Select(broker => _actors?.RemoteAt(broker.Id)).OfType<ICanTell>()
+            .Select(Task (broker) => broker.Ask<RemoteQueues.ImageReached>(new RemoteQueues.AwaitImage(image.Version), SpreadTimeout)));
+}
+
+/// <param name="RemoteAt">Returns the <see cref="RemoteQueues"/> of another broker, or null if its node is not known.</param>
+internal sealed record QueueActors(IActorRef Durable, IActorRef Temporary, IActorRef Remote, Func<BrokerId, ICanTell?> RemoteAt);

@@ -1,0 +1,26 @@
+using ActorBroker.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Queues;
+
+internal static partial class Log
+{
+    [LoggerMessage(19001, LogLevel.Warning,
+        "The temporary queue {Queue} refuses messages, because it has its part of queue.memory.bytes ({Count} times since the last line)")]
+    public static partial void NoMemory(ILogger log, string queue, int count);
+
+    [LoggerMessage(19002, LogLevel.Warning, "The queue {Queue} has dropped {Count} dead letters: {Why}")]
+    public static partial void LettersDropped(ILogger log, string queue, int count, string? why);
+
+    [LoggerMessage(19003, LogLevel.Warning, "The queue {Queue} can't be deleted now: {Why}")]
+    public static partial void NotDeleted(ILogger log, string queue, string? why);
+
+    [LoggerMessage(19004, LogLevel.Error, "The queue {Queue} skips the malformed batch at offset {Offset}: {Why}")]
+    public static partial void Unreadable(ILogger log, string queue, Offset offset, string why);
+
+    [LoggerMessage(19005, LogLevel.Warning, "A message of broker {Broker} for a queue can't be read: {Why}")]
+    public static partial void UnreadableLetter(ILogger log, BrokerId broker, string why);
+
+    [LoggerMessage(19006, LogLevel.Warning, "Published messages wait, because {Problem}")]
+    public static partial void PublishWaits(ILogger log, string problem);
+}

@@ -1,0 +1,94 @@
+using ActorBroker.Appending;
+using ActorBroker.Core.Queues;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using Akka.Actor;
+
+namespace ActorBroker.Queues;
+
+/// <summary>Appends messages to a partition: that of a durable queue, or of a topic that is bound to an exchange.</summary>
+/// <param name="queue">The queue, or null for a topic.</param>
+internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPartition partition, QueueImage? queue)
+    : Outlet(publisher, (topic, partition.Partition)), ICanTell
+{
+    /// <summary>A failover ends within this many attempts, so it causes no warning.</summary>
+    private const int QuietFailures = 100;
+
+    private static readonly TimeSpan AppendTimeout = TimeSpan.FromSeconds(30);
+
+    private RecordWriter? _writer;
+
+    /// <summary>The writer has this many of the batch's first messages.</summary>
+    private int _writing;
+    private int _failures;
+
+    public sealed record Written(QueuePublisher Publisher, LogOutlet Outlet, RecordWriter.Append Append) : IQueueSignal;
+
+    private LocalQueues Queues => Publisher.Queues;
+
+    private bool IsDeleted => Queues.Image.Topic(topic) is null;
+
+    public override void Send()
+    {
+        if (queue?.Settings is not { RejectsPublish: true, MaxLength: >= 0 and var maxLength })
+        {
+            Write(Batch.Length);
+            return;
+        }
+
+        // Publishers that ask at the same time can exceed the length together, as with RabbitMQ's quorum queues.
+        Publisher.Requests.Ask(
+            () => QueuePlace.Of(queue, Queues.Image), id => new QueueMessage.Request(id, QueueOperation.Inspect), TimeSpan.MaxValue,
+            (answer, _) =>
+            {
+                if (answer.Messages >= maxLength) Refuse(0, Full(queue));
+                else Write((int)Math.Min(Batch.Length, maxLength - answer.Messages));
+            });
+    }
+
+    public void Answered(RecordWriter.Append append)
+    {
+        var writer = _writer!;
+        var outcome = writer.Answered(append);
+        if (outcome is RecordWriter.Outcome.Progress)
+        {
+            _failures = 0;
+            if (writer.IsDone) End(_writing);
+            return;
+        }
+
+        _writer = null;
+        var unfinished = writer.Unfinished.First();
+        var stored = 0;
+        while (Batch[stored].Record != unfinished) stored++;
+        if (++_failures > QuietFailures && Queues.Stalls.Occurred(out _)) Log.PublishWaits(Queues.Log, append.Problem);
+        if (outcome is RecordWriter.Outcome.Retriable || IsDeleted) End(stored, pauses: true);
+        else Refuse(stored, new(append.Error, append.Problem));
+    }
+
+    /// <summary>The writer sends its answers here, from any thread.</summary>
+    void ICanTell.Tell(object message, IActorRef sender) =>
+        Publisher.Owner.Tell(new Written(Publisher, this, (RecordWriter.Append)message), sender);
+
+    private void Write(int count)
+    {
+        if (IsDeleted)
+        {
+            End(Batch.Length);
+            return;
+        }
+
+        var rules = Publisher.Rules.Of(partition.Topic);
+        _writer ??= new(Queues.Parts.Appender, this, Queues.Parts.Environment.Time, AppendTimeout, Refused);
+        _writer.Begin();
+        foreach (var publication in Batch[..(_writing = count)]) _writer.Add(partition, rules, publication.Record, CompressionCodec.None);
+        _writer.Send();
+        if (_writer.IsDone) End(count);
+    }
+
+    private void Refused(string name, RecordCopy record, string why)
+    {
+        foreach (var publication in Batch)
+            if (publication.Record == record) publication.Verdict = new(ErrorCode.InvalidRecord, $"{name} refuses the message: {why}");
+    }
+}

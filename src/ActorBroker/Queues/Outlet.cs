@@ -1,0 +1,111 @@
+using System.Globalization;
+using System.Runtime.InteropServices;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Queues;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Queues;
+
+/// <summary>A message that a <see cref="QueuePublisher"/> is sending.</summary>
+internal sealed class Publication(RecordCopy record, long ticket, long bytes)
+{
+    public RecordCopy Record => record;
+
+    public long Ticket => ticket;
+
+    public long Bytes => bytes;
+
+    /// <summary>The number of targets that have not answered.</summary>
+    public int Targets { get; set; }
+
+    public Verdict Verdict { get; set; } = Verdict.Ok;
+}
+
+/// <summary>The pending messages of a publisher for one target. One batch is in flight at a time, so a retry keeps the order.</summary>
+internal abstract class Outlet(QueuePublisher publisher, (TopicId, int) key)
+{
+    /// <summary>With its header, such a batch is one append of a <see cref="Appending.RecordWriter"/>.</summary>
+    private const int BatchBytes = 500 << 10;
+
+    private readonly List<Publication> _pending = [];
+    private int _count;
+    private long _bytes;
+
+    public (TopicId, int) Key => key;
+
+    public bool IsEmpty => _pending.Count == 0;
+
+    protected QueuePublisher Publisher => publisher;
+
+    protected ReadOnlySpan<Publication> Batch => CollectionsMarshal.AsSpan(_pending)[.._count];
+
+    public void Add(Publication publication) => _pending.Add(publication);
+
+    /// <summary>Makes the oldest messages the <see cref="Batch"/>, and returns its bytes.</summary>
+    public long NextBatch()
+    {
+        (_count, _bytes) = (1, _pending[0].Record.MaxBytes);
+        while (_count < _pending.Count && _bytes + _pending[_count].Record.MaxBytes <= BatchBytes)
+            _bytes += _pending[_count++].Record.MaxBytes;
+        return _bytes;
+    }
+
+    /// <summary>Sends the batch. <see cref="End"/> must follow, at once or later.</summary>
+    public abstract void Send();
+
+    /// <summary>The first messages of the batch have their verdicts. The others are sent again.</summary>
+    protected void End(int count, bool pauses = false)
+    {
+        foreach (var publication in Batch[..count]) publisher.Complete(publication);
+        _pending.RemoveRange(0, count);
+        publisher.Release(this, _bytes, pauses);
+    }
+
+    /// <summary>Ends the batch with an error for the messages from this index on.</summary>
+    protected void Refuse(int from, Verdict verdict)
+    {
+        foreach (var publication in Batch[from..]) publication.Verdict = verdict;
+        End(_count);
+    }
+
+    protected static Verdict Full(QueueImage queue) => new(ErrorCode.PolicyViolation, $"The queue {queue.Name} is full.");
+
+    protected RecordCopy[] Records()
+    {
+        var records = new RecordCopy[_count];
+        for (var i = 0; i < _count; i++) records[i] = _pending[i].Record;
+        return records;
+    }
+}
+
+/// <summary>Sends messages to a temporary queue.</summary>
+internal sealed class MemoryOutlet(QueuePublisher publisher, QueueImage queue) : Outlet(publisher, (queue.Id, 0))
+{
+    public override void Send() => Publisher.Requests.Ask(
+        () => QueuePlace.Of(queue, Publisher.Queues.Image), id => new QueueMessage.Enqueue(id, IsReply: false, Records()),
+        TimeSpan.MaxValue, (answer, _) =>
+        {
+            if (answer.Error is QueueError.None && answer.Messages < Batch.Length) Refuse((int)answer.Messages, Full(queue));
+            else End(Batch.Length);
+        });
+}
+
+/// <summary>Sends replies to a <see cref="QueueClient"/>, at most once, because the client may be gone.</summary>
+internal sealed class ReplyOutlet(QueuePublisher publisher, QueueAddress client) : Outlet(publisher, (client.Id, -1))
+{
+    public const string Prefix = "amq.rabbitmq.reply-to.";
+
+    public static string KeyOf(QueueAddress client) => $"{Prefix}{client.Broker.Value}.{client.Id.Value:x32}";
+
+    /// <returns>Null if the routing key is no address for replies.</returns>
+    public static QueueAddress? AddressOf(string key) =>
+        key.StartsWith(Prefix, StringComparison.Ordinal) && key[Prefix.Length..].Split('.') is [var broker, var id]
+        && int.TryParse(broker, NumberStyles.None, CultureInfo.InvariantCulture, out var brokerId)
+        && UInt128.TryParse(id, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var clientId)
+            ? new(new(brokerId), new(clientId))
+            : null;
+
+    public override void Send() => Publisher.Requests.Ask(
+        () => new(client), id => new QueueMessage.Enqueue(id, IsReply: true, Records()), TimeSpan.Zero, (_, _) => End(Batch.Length));
+}

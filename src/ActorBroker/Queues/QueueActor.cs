@@ -1,0 +1,116 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Queues;
+using Akka.Actor;
+
+namespace ActorBroker.Queues;
+
+/// <summary>Runs the <see cref="QueueState"/> of one queue: for one leader epoch if the queue is durable, and otherwise until it is
+/// deleted.</summary>
+internal sealed class QueueActor : UntypedActor, IDisposable
+{
+    /// <summary>A deletion is not repeated for long, because the next leader may have consumers by then.</summary>
+    private static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly QueueImage _queue;
+    private readonly LocalQueues _queues;
+    private readonly QueueAddress _address;
+    private readonly Backlog _backlog;
+    private readonly IQueueStorage _storage;
+    private readonly QueueState _state;
+    private readonly QueueGauges.OfQueue _gauges;
+    private readonly DeadLetterSender? _deadLetters;
+    private readonly Alarm _wake, _heartbeat;
+    private bool _isDeleting;
+
+    private sealed record NotDeleted;
+
+    /// <param name="storage">Creates the storage for a backlog and the queue's actor.</param>
+    public static Props Props(QueueImage queue, LocalQueues queues, Func<Backlog, IActorRef, IQueueStorage> storage) =>
+        Akka.Actor.Props.Create(() => new QueueActor(queue, queues, storage));
+
+    public QueueActor(QueueImage queue, LocalQueues queues, Func<Backlog, IActorRef, IQueueStorage> storage)
+    {
+        (_queue, _queues, _address, _gauges) = (queue, queues, queues.Register(queue.Id, Self), queues.Gauges.Add(queue.Name));
+        _backlog = new(queue.Settings, queue.IsDurable);
+        _storage = storage(_backlog, Self);
+        _state = new(queue.Settings, _backlog, _storage, Send);
+        (_wake, _heartbeat) = (new(Time, Self), new(queues.Parts.Environment.ClientTime, Self));
+        if (queue.Settings.DeadLetterExchange is not null) _deadLetters = new(queue, _backlog, queues, _gauges, Self);
+        if (_storage is LogStorage log) _gauges.Uncounted = log.OffsetsAfterCount;
+    }
+
+    private TimeProvider Time => _queues.Parts.Environment.Time;
+
+    private QueueTime Now => new(Time.MonotonicNow(), Time.GetUtcNow().ToUnixTimeMilliseconds());
+
+    public void Dispose()
+    {
+        _storage.Dispose();
+        _deadLetters?.Dispose();
+        _wake.Dispose();
+        _heartbeat.Dispose();
+    }
+
+    protected override void PreStart() => Continue(Now);
+
+    protected override void PostStop()
+    {
+        _queues.Unregister(_queue.Id, Self);
+        _queues.Gauges.Remove(_queue.Name, _gauges);
+        _state.Stop();
+        Dispose();
+    }
+
+    protected override void OnReceive(object message)
+    {
+        var now = Now;
+        // Without the lease, another broker may lead the queue, and have its consumers.
+        if (!_queues.Parts.Metadata.Lease.IsHeld) _state.Lifetime.Keep(now.Elapsed);
+        switch (message)
+        {
+            case Letter letter when letter.To == _address:
+                _state.Receive(letter.From, letter.Message, now);
+                if (letter.From.Broker != _queues.Self) _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);
+                break;
+            case NotDeleted:
+                (_state.Deletion, _isDeleting) = (null, false);
+                _state.Lifetime.Keep(now.Elapsed);
+                break;
+            case Alarm when _heartbeat.Rings(message):
+                if (_state.Beat(_queues.Self, _queues.Image.IsServing, now)) _heartbeat.RingWithin(QueueSessions.HeartbeatInterval);
+                break;
+            case Alarm when _wake.Rings(message): break;
+            default:
+                (_storage as LogStorage)?.Receive(message);
+                if (message is IQueueSignal signal) _deadLetters?.Receive(signal);
+                break;
+        }
+
+        Continue(now);
+    }
+
+    private void Continue(QueueTime now)
+    {
+        if (_state.Continue(now) is { } delay) _wake.RingWithin(now.Elapsed + delay - Time.MonotonicNow());
+        _deadLetters?.Continue(now.UnixMs);
+        _storage.Continue(_state.Consumers > 0);
+        (_gauges.Ready, _gauges.Consumers) = (_backlog.Count, _state.Consumers);
+        if (_isDeleting || _state.Deletion is not { } deletion) return;
+        _isDeleting = true;
+        _ = DeleteAsync(deletion, Self);
+    }
+
+    /// <summary>The task sends the answer, because the deletion stops this actor.</summary>
+    private async Task DeleteAsync(QueueDeletion deletion, IActorRef self)
+    {
+        var command = new ControllerCommand.DeleteQueue(_queue.Name, _queue.Id);
+        var verdict = await _queues.ChangeAsync(command, DeleteTimeout).ConfigureAwait(false);
+        if (deletion.Answer is { } answer)
+            Send(deletion.Client, verdict.IsOk ? answer : answer with { Result = new(QueueError.Unavailable) });
+        if (verdict.IsOk) return;
+        Log.NotDeleted(_queues.Log, _queue.Name, verdict.Message);
+        self.Tell(new NotDeleted(), ActorRefs.NoSender);
+    }
+
+    private void Send(QueueAddress client, QueueMessage message) => _queues.Send(new(_address, client, message));
+}

@@ -1,0 +1,151 @@
+using System.Runtime.InteropServices;
+using ActorBroker.Appending;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Queues;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Partitioning;
+using ActorBroker.Protocol.Records;
+using Akka.Actor;
+
+namespace ActorBroker.Queues;
+
+/// <summary>Sends messages to queues and topics on any broker, in order for each target. One actor owns it, like a
+/// <see cref="QueueClient"/>.</summary>
+/// <remarks>It retries through failovers without a limit of time, so the owner must stop publishing when <see cref="PendingBytes"/> is
+/// high. A retry can store a message twice. A target that is deleted meanwhile counts as having the message, as in RabbitMQ.</remarks>
+/// <param name="published">Gets each ticket once, when all targets have answered. <see cref="ErrorCode.PolicyViolation"/> means that a
+/// queue is full.</param>
+internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action<long, Verdict> published) : IDisposable
+{
+    /// <summary>Each target needs its own copy of a message while it is being sent, so further targets wait above this limit.</summary>
+    private const int MaxSendingBytes = 32 << 20;
+
+    /// <summary>The memory of a pending message for each of its targets.</summary>
+    private const int OverheadBytes = 64;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(50);
+
+    private readonly QueueRoutes _routes = new();
+    private readonly Alarm _alarm = new(queues.Parts.Environment.ClientTime, owner);
+
+    /// <summary>The targets with pending messages. Each is ready, paused, or has a batch in flight.</summary>
+    private readonly Dictionary<(TopicId, int Partition), Outlet> _outlets = [];
+    private readonly Queue<Outlet> _ready = new(), _paused = new();
+    private readonly Queue<Publication> _done = new();
+    private long _sendingBytes;
+
+    public long PendingBytes { get; private set; }
+
+    public bool IsIdle => PendingBytes == 0;
+
+    internal LocalQueues Queues => queues;
+
+    internal IActorRef Owner => owner;
+
+    internal QueueRequests Requests { get; } = new(queues, owner);
+
+    internal KnownRules Rules { get; } = new(queues.Self, queues.Parts.Metadata, queues.Parts.Options.Settings);
+
+    /// <param name="exchange">The exchange, or null for the default exchange, which also knows the addresses for replies.</param>
+    /// <returns>False if the message has no target. Its ticket is then not reported.</returns>
+    public bool Publish(string virtualHost, ExchangeImage? exchange, ReadOnlySpan<string> keys, RecordCopy record, long ticket)
+    {
+        if (exchange is null && ReplyOutlet.AddressOf(keys[0]) is { } address)
+        {
+            if (!queues.MayExist(address)) return false;
+            var reply = Begin(record, ticket, targets: 1);
+            (_outlets.GetValueOrDefault((address.Id, -1)) ?? Open(new ReplyOutlet(this, address))).Add(reply);
+            return true;
+        }
+
+        var targets = _routes.Find(queues.Image, virtualHost, exchange, keys, record.View);
+        if (targets.Count > 0) Publish(CollectionsMarshal.AsSpan(targets), record, ticket);
+        return targets.Count > 0;
+    }
+
+    /// <param name="targets">At least one queue or topic.</param>
+    public void Publish(ReadOnlySpan<Target> targets, RecordCopy record, long ticket)
+    {
+        var (publication, image) = (Begin(record, ticket, targets.Length), queues.Image);
+        foreach (var target in targets)
+            if (OutletOf(target, record, image) is { } outlet) outlet.Add(publication);
+            else Complete(publication);
+    }
+
+    public void Receive(IQueueSignal signal)
+    {
+        Requests.Receive(signal);
+        if (signal is LogOutlet.Written written && written.Publisher == this) written.Outlet.Answered(written.Append);
+        if (_alarm.Rings(signal))
+            while (_paused.TryDequeue(out var outlet)) _ready.Enqueue(outlet);
+        while (_done.TryDequeue(out var publication))
+        {
+            PendingBytes -= publication.Bytes;
+            published(publication.Ticket, publication.Verdict);
+        }
+    }
+
+    /// <summary>Sends a batch to each target that has none in flight. So a single message does not wait, and many make large
+    /// batches.</summary>
+    public void Flush()
+    {
+        while (_sendingBytes < MaxSendingBytes && _ready.TryDequeue(out var outlet))
+        {
+            _sendingBytes += outlet.NextBatch();
+            outlet.Send();
+        }
+
+        if (_done.Count > 0) _alarm.RingWithin(TimeSpan.Zero);
+    }
+
+    public void Dispose()
+    {
+        Requests.Dispose();
+        _alarm.Dispose();
+    }
+
+    /// <summary>One target has answered for this message.</summary>
+    internal void Complete(Publication publication)
+    {
+        if (--publication.Targets == 0) _done.Enqueue(publication);
+    }
+
+    /// <summary>The outlet has no batch in flight any more.</summary>
+    internal void Release(Outlet outlet, long bytes, bool pauses)
+    {
+        _sendingBytes -= bytes;
+        if (outlet.IsEmpty) _outlets.Remove(outlet.Key);
+        else (pauses ? _paused : _ready).Enqueue(outlet);
+        if (pauses) _alarm.RingWithin(RetryDelay);
+    }
+
+    private Publication Begin(RecordCopy record, long ticket, int targets)
+    {
+        Invariant.Holds(targets > 0);
+        var publication = new Publication(record, ticket, record.MaxBytes + ((long)targets * OverheadBytes)) { Targets = targets };
+        PendingBytes += publication.Bytes;
+        return publication;
+    }
+
+    private Outlet? OutletOf(Target target, RecordCopy record, MetadataImage image)
+    {
+        if (target.Kind is TargetKind.Queue)
+            return image.Queue(target.Name) is not { } queue ? null : _outlets.GetValueOrDefault((queue.Id, 0))
+                ?? Open(queue.IsDurable ? new LogOutlet(this, queue.Id, new(queue.Name, 0), queue) : new MemoryOutlet(this, queue));
+        if (image.Topic(target.Name) is not { } topic) return null;
+        // Messages without a key keep their order in one partition, which differs between publishers.
+        var view = record.View;
+        var count = topic.Partitions.Length;
+        var index = view.HasKey ? Murmur2.PartitionOf(view.Key, count) : (int)((uint)Requests.Address.Id.Value % count);
+        return _outlets.GetValueOrDefault((topic.Id, index)) ?? Open(new LogOutlet(this, topic.Id, new(topic.Name, index), queue: null));
+    }
+
+    private Outlet Open(Outlet outlet)
+    {
+        _outlets.Add(outlet.Key, outlet);
+        _ready.Enqueue(outlet);
+        return outlet;
+    }
+}
