@@ -3,7 +3,7 @@ using ActorBroker.Core.Shares;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
-using ActorBroker.Reading;
+using ActorBroker.Replicas;
 using ActorBroker.Shares;
 using Akka.Actor;
 using static ActorBroker.Shares.ShareMessages;
@@ -11,7 +11,7 @@ using static ActorBroker.Shares.ShareMessages;
 namespace ActorBroker.Queues;
 
 /// <summary>The storage of a durable queue: its topic has the messages, and its share group's state says which are finished. It opens in
-/// two steps: it reads that state, and then finds the end of the log.</summary>
+/// two steps: it reads that state, and then finds where the records end that the state can describe.</summary>
 internal sealed class LogStorage : IQueueStorage
 {
     /// <summary>No consumer waits for its acknowledgement, so those of this time share one write.</summary>
@@ -22,10 +22,12 @@ internal sealed class LogStorage : IQueueStorage
     private readonly IActorRef _owner;
     private readonly ShareLeader _leader;
     private readonly ShareStore _store;
-    private readonly LogReader _probe;
     private readonly Alarm _retry, _write;
     private readonly Func<QueueCursor, QueueReads> _readsOf;
     private QueueReads? _reads;
+
+    /// <summary>The leader epoch in which the queue ran last, and the end of the records up to that epoch.</summary>
+    private (Epoch Epoch, Offset End) _previous;
     private long _writtenVersion;
     private bool _isWriteDue;
 
@@ -36,7 +38,6 @@ internal sealed class LogStorage : IQueueStorage
         (_backlog, _leadership, _owner, _leader) = (backlog, leadership, owner, new(leadership.Epoch));
         (_retry, _write) = (new(time, owner), new(time, owner));
         _store = new(new(queue.Group, queue.Id, 0), leadership, shares, queues.Parts.Shares.Coordinators, owner, RetryAfter);
-        _probe = new(leadership, owner, queues.Log) { MaxBytes = 0, ToLogEnd = true };
         _readsOf = cursor => new(queue, cursor, backlog, leadership, queues, owner);
         _leader.Requested(startsAtOldest: true);
         _leader.Retry();
@@ -48,7 +49,8 @@ internal sealed class LogStorage : IQueueStorage
 
     public bool IsCounted => _reads!.IsCounted;
 
-    public long Uncounted => _leader.Partition.CountUnfinished(_reads!.Cursor.Counted, _reads.End);
+    /// <remarks>A new leader may not know yet that the previous leader's records are committed, but the queue is not empty.</remarks>
+    public long Uncounted => _leader.Partition.CountUnfinished(_reads!.Cursor.Counted, Offset.Max(_reads.End, _previous.End));
 
     public bool HasMore => _reads!.Cursor.Next < _reads.End && _reads.Cursor.HasRoom;
 
@@ -74,10 +76,12 @@ internal sealed class LogStorage : IQueueStorage
         switch (message)
         {
             case StateRead read when _leader.Phase is ShareLeader.Phases.Starting:
+                _previous.Epoch = read.State?.LeaderEpoch is { IsNone: false } epoch ? epoch : _leadership.Epoch;
                 _leader.StateRead(read.Error, read.State, QueueCursor.Settings, TimeSpan.Zero);
                 break;
             case StateWritten written: _leader.StateWritten(written.Error, written.Id); break;
-            case LogReader.Request request when _probe.IsReady(request): Open(); break;
+            case Replica.EpochEndFound { End.EndOffset.IsNone: false } found: Open(found.End.EndOffset); break;
+            case Replica.EpochEndFound: Restart(); break;
             case Alarm when _retry.Rings(message):
                 _leader.Retry();
                 _isWriteDue = true;
@@ -108,7 +112,6 @@ internal sealed class LogStorage : IQueueStorage
     public void Dispose()
     {
         _reads?.Dispose();
-        _probe.Dispose();
         _retry.Dispose();
         _write.Dispose();
     }
@@ -121,25 +124,21 @@ internal sealed class LogStorage : IQueueStorage
                 IsRestored = false;
                 _leader.StartFound(ErrorCode.None, Offset.Zero);
                 break;
-            case ShareEffect.Started: _probe.Read(_leader.Partition.End); break;
+            case ShareEffect.Started:
+                _leadership.Log.Actor.Tell(new Replica.FindEpochEnd(_previous.Epoch, _leadership.Epoch), _owner);
+                break;
             case ShareEffect.Answer(Action stored, _): stored(); break;
             case ShareEffect.Resign: Restart(); break;
             default: _store.Run(effect); break;
         }
     }
 
-    private void Open()
+    private void Open(Offset previousEnd)
     {
-        var (error, logEnd) = (_probe.Answer.Error, _probe.Answer.SeenUpTo);
-        _probe.Dispose();
-        if (error is ErrorCode.OffsetOutOfRange)
-        {
-            // An unclean election has lost finished records, and new records will get their offsets.
-            _leader.Partition.LogEndsAt(_leadership.Log.HighWatermark);
-            _probe.Read(_leader.Partition.End);
-        }
-        else if (error is ErrorCode.None) _reads = _readsOf(new(_leader.Partition, _backlog, IsRestored ? logEnd : Offset.Zero));
-        else Restart();
+        // An unclean election or a power cut can lose finished records. New records then have their offsets, and are not finished.
+        _leader.Partition.LogEndsAt(previousEnd);
+        (_previous.End, _isWriteDue) = (IsRestored ? previousEnd : Offset.Zero, true);
+        _reads = _readsOf(new(_leader.Partition, _backlog, _previous.End));
     }
 
     /// <summary>The runner starts the next actor after a pause, if this broker still leads.</summary>

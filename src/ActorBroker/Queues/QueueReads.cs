@@ -125,6 +125,7 @@ internal sealed class QueueReads(
         End = _counter.Answer.LastStable;
         // Loading also counts, and lets the new messages expire or reach their consumers before the request is answered.
         if (cursor.Next == cursor.Counted && _counter.Position <= cursor.Next && WantsRecords) Load(_counter);
+        // A read that began after the counted records is useless: a deletion has reset the count meanwhile.
         else if (_counter.Position <= cursor.Counted || _counter.LostOffsets is not null)
         {
             foreach (var batch in _counter.Batches) cursor.Count(batch.Header);

@@ -4,9 +4,11 @@ using ActorBroker.Controller;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Queues;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Queues;
 using Akka.Serialization;
 
 namespace ActorBroker.Tests.Actors.Hosting;
@@ -71,6 +73,7 @@ public class PeerMessageTests() : Akka.TestKit.Xunit2.TestKit(Reference.Document
         ControllerCommand command => new ControllerMessages.Request(1, 2, command),
         ControllerAnswer answer => new ControllerMessages.Response(1, answer, 2),
         MetadataEvent change => new MetadataDelta(1, [change]),
+        QueueMessage message => new Letter(new(new(1), new(2)), new(new(3), new(4)), message),
         _ => part,
     };
 
@@ -79,6 +82,7 @@ public class PeerMessageTests() : Akka.TestKit.Xunit2.TestKit(Reference.Document
         ControllerMessages.Request request => [request, request.Command],
         ControllerMessages.Response response => [response, response.Answer],
         MetadataDelta delta => [delta, .. delta.Events],
+        Letter letter => [letter, letter.Message],
         _ => [message],
     };
 }

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Reflection;
+using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Tests.Actors.Hosting;
 
@@ -25,6 +26,8 @@ internal sealed class Samples(int seed)
             { Name: nameof(UInt128) } => (UInt128)_random.Next(100),
             { Name: nameof(TimeSpan) } => TimeSpan.FromSeconds(_random.Next(100)),
             { Name: nameof(DateTimeOffset) } => DateTimeOffset.UnixEpoch.AddSeconds(_random.Next(100)),
+            { Name: nameof(RecordCopy) } =>
+                RecordCopy.Of(default, _random.Next(100), OptionalBytes.Null, (byte[])List(typeof(byte)), []),
             { IsPrimitive: true } => Convert.ChangeType(_random.Next(1, 100), type, CultureInfo.InvariantCulture),
             { Name: "ReadOnlyMemory`1" } => new ReadOnlyMemory<byte>((byte[])List(typeof(byte))),
             { Name: "ImmutableArray`1" } => Collect(typeof(ImmutableArray), items, items[0]),
@@ -41,6 +44,7 @@ internal sealed class Samples(int seed)
         null => "null",
         IFormattable or string or bool => Convert.ToString(value, CultureInfo.InvariantCulture)!,
         ReadOnlyMemory<byte> bytes => Show(bytes.ToArray()),
+        RecordCopy record => Show(record.View.Value.ToArray()),
         IEnumerable items => $"[{string.Join(",", items.Cast<object>().Select(Show))}]",
         _ when Fields(value.GetType()).ToList() is [{ Name: "Value" } only] => Show(only.GetValue(value)),
         _ => $"{NameOf(value.GetType())}({ShowFields(value)})",

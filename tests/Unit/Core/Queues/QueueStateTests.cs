@@ -1,0 +1,143 @@
+using ActorBroker.Core.Queues;
+using FsCheck;
+using FsCheck.Fluent;
+
+namespace ActorBroker.Tests.Unit.Core.Queues;
+
+public sealed class QueueStateTests
+{
+    [Fact]
+    public void Each_message_is_waiting_or_held_once_or_accepted_or_dead_and_frees_its_memory() =>
+        Prop.ForAll(Gen.Choose(0, int.MaxValue).ToArbitrary(), seed =>
+        {
+            var random = new Random(seed);
+            var settings = new QueueSettings(
+                MessageTtlMs: random.Next(-1, 30), MaxLength: random.Next(-1, 6), RejectsPublish: random.Next(2) == 0,
+                DeliveryLimit: random.Next(-1, 3), SingleActiveConsumer: random.Next(3) == 0, DeadLetterExchange: "x");
+            var (queue, links, accepted, published) = (new TestQueue(settings), new List<QueueLink>(), new List<long>(), 0L);
+            for (var step = 0; step < 100; step++)
+            {
+                var link = links.ElementAtOrDefault(random.Next(links.Count));
+                switch (random.Next(10))
+                {
+                    case < 3: published += queue.Publish(random.Next(1, 5), random.Next(3) == 0 ? random.Next(5) : null); break;
+                    case 3: links.Add(queue.Consume(random.Next(1, 4), random.Next(2))); break;
+                    case 4 when link is not null: queue.Ask(step % 2 == 0 ? QueueOperation.Cancel : QueueOperation.Detach, link); break;
+                    case 5 when link is not null: queue.Send(new QueueMessage.SessionLost(link.Session)); break;
+                    case > 6 when queue.Held.Count > 0:
+                        var (delivery, settlement) = (queue.Held[random.Next(queue.Held.Count)], (Settlement)random.Next(4));
+                        if (settlement is Settlement.Accept) accepted.Add(delivery.Offset.Value);
+                        queue.Settle(delivery, settlement);
+                        break;
+                    default: queue.Advance(random.Next(8)); break;
+                }
+
+                long[] gone = [.. accepted, .. queue.Dead.Select(dead => dead.Offset), .. queue.Held.Select(held => held.Offset.Value)];
+                Assert.Equal(gone.Length, gone.Distinct().Count());
+                Assert.Equal(published, gone.Length + queue.Ask(QueueOperation.Count)!.Value.Messages);
+                Assert.All(links, each => Assert.InRange(queue.HeldBy(each).Length, 0, each.Prefetch));
+            }
+
+            foreach (var link in links) queue.Ask(QueueOperation.Detach, link);
+            queue.Ask(QueueOperation.Purge);
+            Assert.Equal(0, queue.Memory.UsedBytes);
+        }).Check(Runs.Of(300));
+
+    [Fact]
+    public void Consumers_of_the_highest_priority_take_turns_until_their_prefetch_is_full()
+    {
+        var queue = new TestQueue(new());
+        var (low, a, b) = (queue.Consume(), queue.Consume(2, priority: 1), queue.Consume(2, priority: 1));
+        queue.Publish(6);
+        Assert.Equal([[0, 2], [1, 3], [4, 5]], new[] { a, b, low }.Select(queue.HeldBy));
+    }
+
+    [Fact]
+    public void The_next_single_active_consumer_gets_the_returned_messages_first()
+    {
+        var queue = new TestQueue(new(SingleActiveConsumer: true));
+        var (first, second) = (queue.Consume(2), queue.Consume());
+        queue.Publish(3);
+        Assert.Empty(queue.HeldBy(second));
+        queue.Ask(QueueOperation.Detach, first);
+        Assert.Equal([(0, true), (1, true), (2, false)], queue.Held.Select(each => ((int)each.Offset.Value, each.IsRedelivered)));
+    }
+
+    [Fact]
+    public void A_message_expires_without_a_consumer()
+    {
+        var queue = new TestQueue(new(MessageTtlMs: 100, DeadLetterExchange: "x"));
+        queue.Publish(ttlMs: 500);
+        Assert.Equal(TimeSpan.FromMilliseconds(1), queue.Advance(99));
+        Assert.Null(queue.Advance(1));
+        Assert.Equal([(0, DeathReason.Expired)], queue.Dead);
+    }
+
+    [Fact]
+    public void A_message_without_time_to_live_reaches_only_a_ready_consumer()
+    {
+        var queue = new TestQueue(new(MessageTtlMs: 0, DeadLetterExchange: "x"));
+        var consumer = queue.Consume(1);
+        queue.Publish(2);
+        Assert.Equal([0], queue.HeldBy(consumer));
+        Assert.Equal([(1, DeathReason.Expired)], queue.Dead);
+    }
+
+    [Fact]
+    public void A_lost_acknowledgement_ends_the_session_and_an_auto_delete_queue_waits_for_its_consumer()
+    {
+        var queue = new TestQueue(new(AutoDelete: true));
+        var consumer = queue.Consume();
+        queue.Publish();
+        consumer.NextFlow(1);
+        queue.Send(consumer.NextFlow(1));
+        Assert.Equal(new QueueAnswer(QueueError.None, Messages: 1, Consumers: 0), queue.Ask(QueueOperation.Count));
+        queue.Advance(QueueLifetime.Grace.TotalMilliseconds - 1);
+        Assert.Null(queue.State.Deletion);
+        queue.Advance(1);
+        Assert.NotNull(queue.State.Deletion);
+    }
+
+    [Fact]
+    public void A_silent_broker_loses_its_deliveries()
+    {
+        var queue = new TestQueue(new());
+        queue.Consume();
+        queue.Publish();
+        for (var i = 0; i <= QueueSessions.MaxSilence; i++)
+        {
+            Assert.Single(queue.Held);
+            queue.State.Beat(self: new(1), isServing: _ => true, queue.Now);
+        }
+
+        Assert.Equal(1, queue.Backlog.Count);
+    }
+
+    [Fact]
+    public void A_declaration_keeps_a_queue_from_expiring_but_a_publisher_does_not()
+    {
+        var queue = new TestQueue(new(ExpiresMs: 100));
+        queue.Advance(99);
+        queue.Ask(QueueOperation.Count);
+        queue.Advance(99);
+        Assert.Equal(1, queue.Publish());
+        queue.Ask(QueueOperation.Inspect);
+        queue.Advance(1);
+        Assert.NotNull(queue.State.Deletion);
+    }
+
+    [Fact]
+    public void A_full_queue_leaves_memory_for_its_user_and_a_full_user_for_other_users()
+    {
+        var memory = new QueueMemory(3_000_000);
+        long Fill(string user) => new TestQueue(new(), memory, user).Publish(1000, bytes: 10_000);
+        Assert.InRange(Fill("alice"), 90, 100);
+        Assert.InRange(Fill("alice"), 30, 35);
+        while (Fill("alice") > 0) Assert.InRange(memory.UsedBytes, 0, 1_500_000);
+        Assert.InRange(Fill("bob"), 45, 55);
+    }
+
+    [Fact]
+    public void A_forged_address_for_replies_does_not_reach_a_queue() =>
+        Assert.Equal(QueueError.Unavailable, new TestQueue(new()).Send(new QueueMessage.Enqueue(1, IsReply: true, []))!.Value.Error);
+}
