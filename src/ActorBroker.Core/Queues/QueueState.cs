@@ -126,7 +126,8 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
             case QueueOperation.Detach:
                 if (session is { IsConsumer: true }) Lifetime.ConsumerLeft(now.Elapsed);
                 if (session is not null) _sessions.End(session);
-                storage.WhenStored(() => Reply(client, request));
+                if (IsOver(now)) Deletion = new(client, new(request.Id, default));
+                else storage.WhenStored(() => Reply(client, request));
                 break;
             default:
                 if (request.Operation is QueueOperation.Get) _sessions.Open(client, request.Session);

@@ -98,7 +98,9 @@ internal sealed class QueueClient(LocalQueues queues, IActorRef owner, IQueueEve
     {
         _closed = done;
         var links = _links.Values.ToList();
-        var consumers = links.FindAll(link => link.IsWanted && link.Operation is not QueueOperation.Get);
+        // A session ends in one step, so that the next consumer gets the returned messages before newer ones. Without a session, only a
+        // cancellation shows an auto-delete queue that it had a consumer.
+        var consumers = links.FindAll(link => link is { IsWanted: true, Place: null, Operation: not QueueOperation.Get });
         foreach (var link in links) link.IsWanted = false;
         foreach (var link in consumers) Cancel(link, static () => { });
         foreach (var link in links) Changed(link);
@@ -124,9 +126,10 @@ internal sealed class QueueClient(LocalQueues queues, IActorRef owner, IQueueEve
         {
             link.IsChanged = false;
             if (link.Place is { } place) _requests.Send(place.Address, link.NextFlow(WindowBytes));
-            if (!link.IsWanted && link.Requests == 0 && (link.Unsettled == 0 || _closed is not null)) Detach(link);
         }
 
+        foreach (var link in _changed)
+            if (!link.IsWanted && link.Requests == 0 && (link.Unsettled == 0 || _closed is not null)) Detach(link);
         _changed.Clear();
     }
 
@@ -215,7 +218,7 @@ internal sealed class QueueClient(LocalQueues queues, IActorRef owner, IQueueEve
         if (!_links.Remove(link.Session) || QueuePlace.Of(link.Queue, queues.Image) is null) return;
         _requests.Ask(
             () => QueuePlace.Of(link.Queue, queues.Image), id => new Request(id, QueueOperation.Detach, link.Session), LeaveTimeout,
-            static (_, _) => { });
+            static (_, _) => { }, deletes: link.Queue.Settings.AutoDelete);
     }
 
     private void Read(Letter letter)
