@@ -79,7 +79,8 @@ public sealed partial class AdminClient
     public async Task<IReadOnlyDictionary<string, Exchange>> ListExchangesAsync(CancellationToken cancellation = default) =>
         await _exchanges.ListAsync(cancellation).ConfigureAwait(false);
 
-    /// <summary>Creates an exchange unless it exists. An exchange is a topic whose records the broker forwards to bound topics.</summary>
+    /// <summary>Creates an exchange with a topic, whose records the broker forwards. An exchange that an AMQP client has declared gets
+    /// only the topic.</summary>
     /// <param name="alternate">The topic for records that match no binding. With null, such records are not forwarded.</param>
     /// <returns>False if an exchange of this name and type already exists. It then stays unchanged.</returns>
     /// <exception cref="InvalidDataException">The name is that of a plain topic, or of an exchange of another type.</exception>
@@ -89,7 +90,8 @@ public sealed partial class AdminClient
     {
         if (await IsNewAsync(_exchanges.CreateAsync(exchange, type, alternate, options ?? new(), cancellation)).ConfigureAwait(false))
             return true;
-        var found = await _exchanges.DescribeAsync(exchange, cancellation).ConfigureAwait(false);
+        var found = await _exchanges.FindAsync(exchange, cancellation).ConfigureAwait(false);
+        if (!found.HasTopic) throw new InvalidDataException($"The topic {exchange} does not belong to the exchange of that name");
         return found.Type == type ? false : throw new InvalidDataException($"The exchange {exchange} has the type {found.Type}");
     }
 

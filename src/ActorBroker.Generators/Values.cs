@@ -44,7 +44,7 @@ internal sealed class Values(Structures structures, INamedTypeSymbol? reader)
     {
         var generated = type.Attribute("KafkaStructure") is not null ? ", version"
             : type.Attribute("BrokerStructure") is not null ? "" : null;
-        var arguments = generated ?? (type.Method("Read") is { IsStatic: true } read ? Arguments(read) : null);
+        var arguments = generated ?? (type.Method("Read") is { IsStatic: true } read && read.ReturnType.Is(type) ? Arguments(read) : null);
         return arguments is null ? null : new($"{type.FullName()}.Read(ref wire{arguments})", value => $"{value}.Write(wire{arguments});");
     }
 

@@ -5,7 +5,9 @@ using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Client.Admin;
 
-/// <summary>Creates, reads and changes exchanges, which are topics with some configs.</summary>
+/// <summary>Creates, reads and changes exchanges.</summary>
+/// <remarks>Until an upgrade is finalized, a cluster changes exchanges only by the configs of their topics. So the class falls back to
+/// these configs if it gets UNSUPPORTED_VERSION.</remarks>
 internal sealed class ExchangeAdmin(KafkaClient client)
 {
     private const string RetentionConsumed = "retention.consumed";
@@ -21,31 +23,33 @@ internal sealed class ExchangeAdmin(KafkaClient client)
         return new TopicAdmin(client).CreateAsync((options with { Configs = configs }).RequestFor(name), cancellation);
     }
 
-    public async Task<Dictionary<string, Exchange>> ListAsync(CancellationToken cancellation)
-    {
-        var topics = (await new TopicAdmin(client).AllAsync(cancellation)).Select(topic => topic.Name);
-        var exchanges = new Dictionary<string, Exchange>();
-        foreach (var (name, configs) in await new ConfigAdmin(client).OwnAsync(
-            ConfigResourceType.Topic, [.. topics.OfType<string>()], cancellation))
-            if (Read(name, configs) is { } exchange) exchanges[name] = exchange;
-        return exchanges;
-    }
-
-    /// <exception cref="InvalidDataException">There is no such topic, or it is not an exchange.</exception>
-    public async Task<Exchange> DescribeAsync(string name, CancellationToken cancellation)
+    /// <param name="name">The name of one exchange or queue, or null for all.</param>
+    public async Task<DescribeExchangesResponse> RoutesAsync(string? name, CancellationToken cancellation)
     {
         try
         {
-            var configs = await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Topic, name, cancellation);
-            return Read(name, configs.Where(config => config.ConfigSource == ConfigSource.TopicConfig)) ?? throw Missing(null);
+            return await client.SendAsync(client.AnyAsync, new DescribeExchangesRequest(name), _ => { }, cancellation);
         }
-        catch (TopicNotFoundException e)
+        catch (KafkaException e) when (e.Code == ErrorCode.UnsupportedVersion)
         {
-            throw Missing(e);
+            var topics = name is null ? (await new TopicAdmin(client).AllAsync(cancellation)).Select(topic => topic.Name) : [name];
+            var configs = await new ConfigAdmin(client).OwnAsync(ConfigResourceType.Topic, [.. topics.OfType<string>()], cancellation);
+            return new([.. configs.OrderBy(each => each.Key, StringComparer.Ordinal).SelectMany(each => Read(each.Key, each.Value))], []);
         }
-
-        InvalidDataException Missing(Exception? cause) => new($"There is no exchange {name}", cause);
     }
+
+    public async Task<Dictionary<string, Exchange>> ListAsync(CancellationToken cancellation) =>
+        (await RoutesAsync(null, cancellation)).Exchanges.ToDictionary(each => each.Name, ExchangeOf);
+
+    /// <exception cref="InvalidDataException">There is no such exchange, or the user may not describe it.</exception>
+    public async Task<Exchange> DescribeAsync(string name, CancellationToken cancellation) =>
+        ExchangeOf(await FindAsync(name, cancellation));
+
+    /// <inheritdoc cref="DescribeAsync"/>
+    public async Task<DescribeExchangesResponse.Exchange> FindAsync(string name, CancellationToken cancellation) =>
+        (await RoutesAsync(name, cancellation)).Exchanges is [var found]
+            ? found
+            : throw new InvalidDataException($"There is no exchange {name}, or the user lacks the right DescribeConfigs for it");
 
     /// <summary>Adds or removes one binding, so that concurrent changes of other clients are kept.</summary>
     /// <param name="found">The exchange, from <see cref="DescribeAsync"/>.</param>
@@ -61,21 +65,44 @@ internal sealed class ExchangeAdmin(KafkaClient client)
                 ErrorCode.InvalidConfig, $"'{binding.Target}' is neither the name of a topic nor the path of an actor");
         var text = binding.ToText(found.Type);
         if (!isBound && !found.Bindings.Any(each => each.ToText(found.Type) == text)) return false;
-        await new ConfigAdmin(client).AlterAsync(
-            ConfigResourceType.Topic, name, [new(Exchange.BindingsKey, isBound ? ConfigOperation.Append : ConfigOperation.Subtract, text)],
-            cancellation);
+        try
+        {
+            var request = new AlterBindingRequest(name, binding with { Headers = [.. binding.Headers.Distinct()] }, isBound);
+            await client.SendAsync(client.ControllerAsync, request, r => ThrowIfError(r.ErrorCode, r.ErrorMessage), cancellation);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.UnsupportedVersion)
+        {
+            var operation = isBound ? ConfigOperation.Append : ConfigOperation.Subtract;
+            await new ConfigAdmin(client).AlterAsync(
+                ConfigResourceType.Topic, name, [new(Exchange.BindingsKey, operation, text)], cancellation);
+        }
         return true;
     }
 
     /// <inheritdoc cref="DescribeAsync"/>
     public async Task DeleteAsync(string name, CancellationToken cancellation)
     {
-        await DescribeAsync(name, cancellation);
-        await new TopicAdmin(client).DeleteAsync(name, cancellation);
+        var found = await FindAsync(name, cancellation);
+        try
+        {
+            await client.SendAsync(
+                client.ControllerAsync, new DeleteExchangeRequest(name), r => ThrowIfError(r.ErrorCode, r.ErrorMessage), cancellation);
+        }
+        catch (KafkaException e) when (e.Code == ErrorCode.UnsupportedVersion && found.HasTopic)
+        {
+            await new TopicAdmin(client).DeleteAsync(name, cancellation);
+        }
     }
 
-    private static Exchange? Read(string name, IEnumerable<DescribeConfigsResponse.Config> own) =>
+    /// <summary>The controller knows all names, so the client must not retry if a target is missing.</summary>
+    private static void ThrowIfError(ErrorCode error, string? message) =>
+        KafkaException.ThrowIfError(error == ErrorCode.UnknownTopicOrPartition ? ErrorCode.InvalidConfig : error, message);
+
+    private static Exchange ExchangeOf(DescribeExchangesResponse.Exchange found) => new(found.Type, [.. found.Bindings], found.Alternate);
+
+    private static DescribeExchangesResponse.Exchange[] Read(string name, IEnumerable<DescribeConfigsResponse.Config> own) =>
         Exchange.Read(own.ToDictionary(config => config.Name, config => config.Value ?? ""), out var exchange) is { } problem
             ? throw new InvalidDataException($"{name}: {problem}")
-            : exchange;
+        : exchange is null ? []
+        : [new(name, "/", name, exchange.Type, HasTopic: true, Delays: false, exchange.Alternate, [.. exchange.Bindings])];
 }

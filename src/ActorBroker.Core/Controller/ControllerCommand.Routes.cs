@@ -9,7 +9,20 @@ internal abstract partial record ControllerCommand
 {
     /// <summary>Changes queues, exchanges or bindings. Each such command is safe to repeat, and gets a
     /// <see cref="RoutesAnswer"/>.</summary>
-    public abstract record ChangeRoutes : ControllerCommand;
+    public abstract record ChangeRoutes : ControllerCommand
+    {
+        /// <summary>Names the change for the audit log.</summary>
+        public string Describe() => this switch
+        {
+            DeclareQueue c => $"declaration of queue {c.Queue.Name}",
+            DeleteQueue c => $"deletion of queue {c.Name}",
+            DeclareExchange c => $"declaration of exchange {c.Exchange.Name}",
+            DeleteExchange c => $"deletion of exchange {c.Name}",
+            Bind c => $"binding of exchange {c.Exchange} to {c.Binding.Target}",
+            Unbind c => $"removal of a binding of exchange {c.Exchange} to {c.Binding.Target}",
+            _ => GetType().Name,
+        };
+    }
 
     /// <summary>Also succeeds if a queue of that name exists. The sender then compares the two queues.</summary>
     [Message("declare-queue")]

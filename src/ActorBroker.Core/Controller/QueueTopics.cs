@@ -45,10 +45,11 @@ internal static class QueueTopics
     /// <summary>The replication to which these topics grow when brokers join the cluster.</summary>
     public static IEnumerable<InternalReplication> Replication(MetadataImage image, BrokerSettings settings)
     {
+        var topics = image.Queues.Values.Where(queue => queue.IsDurable).Select(queue => queue.Name)
+            .Concat(image.Routes.Exchanges.Values.Select(exchange => exchange.DelayTopic).OfType<string>()).ToList();
+        if (topics.Count == 0) return [];
         var replicas = Math.Min(BrokerConfigs.QueueReplicationFactor.Of(settings), Placement.UsableBrokers(image));
-        return image.Queues.Values.Where(queue => queue.IsDurable).Select(queue => queue.Name)
-            .Concat(image.Routes.Exchanges.Values.Select(exchange => exchange.DelayTopic).OfType<string>())
-            .Select(topic => new InternalReplication(topic, replicas, Majority(replicas)));
+        return topics.Select(topic => new InternalReplication(topic, replicas, Majority(replicas)));
     }
 
     public static Verdict Check(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>

@@ -18,7 +18,15 @@ internal readonly record struct Target(TargetKind Kind, string Name)
     /// <summary>True if the configs of an exchange's topic can name this target.</summary>
     public bool FitsConfigs => Kind is TargetKind.Topic or TargetKind.Actor;
 
-    public static Target OfConfig(string name) => new(Exchange.IsActor(name) ? TargetKind.Actor : TargetKind.Topic, name);
+    /// <param name="text">A <see cref="Binding.Target"/>.</param>
+    public static Target Parse(string text) =>
+        text.StartsWith(Binding.QueuePrefix, StringComparison.Ordinal) ? new(TargetKind.Queue, text[Binding.QueuePrefix.Length..])
+        : text.StartsWith(Binding.ExchangePrefix, StringComparison.Ordinal)
+            ? new(TargetKind.Exchange, text[Binding.ExchangePrefix.Length..])
+        : new(Exchange.IsActor(text) ? TargetKind.Actor : TargetKind.Topic, text);
+
+    public override string ToString() =>
+        Kind switch { TargetKind.Queue => Binding.QueuePrefix, TargetKind.Exchange => Binding.ExchangePrefix, _ => "" } + Name;
 }
 
 /// <summary>A binding in the metadata. Bindings are ordered by their targets first.</summary>
@@ -33,10 +41,12 @@ internal sealed record BindingImage(Target Target, string Key, ImmutableArray<He
     public int Length => Key.Length + Declaration.Length + Headers.Sum(header => 1 + header.Name.Length + (header.Value?.Length ?? 0));
 
     public static BindingImage Of(Binding binding) =>
-        new(Target.OfConfig(binding.Target), binding.Key, binding.Headers, binding.MatchesAny, "");
+        new(Target.Parse(binding.Target), binding.Key, binding.Headers, binding.MatchesAny, "");
 
     /// <summary>The binding as an element of <c>exchange.bindings</c>.</summary>
-    public string ToText(ExchangeType type) => new Binding(Target.Name, Key, Headers, MatchesAny).ToText(type);
+    public string ToText(ExchangeType type) => ToBinding().ToText(type);
+
+    public Binding ToBinding() => new(Target.ToString(), Key, Headers, MatchesAny);
 
     public bool Equals(BindingImage? other) => other is not null && Compare(this, other) == 0;
 

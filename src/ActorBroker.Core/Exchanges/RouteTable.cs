@@ -113,7 +113,7 @@ internal sealed record RouteTable
     private RouteTable WithAlternate(ExchangeImage exchange, string? name)
     {
         var routes = exchange.Alternate is { } before ? ByTarget.Remove(new(before, exchange.Name, null)) : ByTarget;
-        exchange = exchange with { Alternate = name is null ? null : Target.OfConfig(name) };
+        exchange = exchange with { Alternate = name is null ? null : Target.Parse(name) };
         return With(exchange) with { ByTarget = exchange.Alternate is { } now ? routes.Add(new(now, exchange.Name, null)) : routes };
     }
 

@@ -18,8 +18,8 @@ public enum ExchangeType
     Headers,
 }
 
-/// <summary>A topic whose records the broker sends on to other topics. It is described by configs of this topic, so each Kafka client can
-/// produce to it, and each tool that changes configs can change its bindings.</summary>
+/// <summary>Sends records on to topics, queues and other exchanges. If the exchange has a topic of its own name, each Kafka client can
+/// produce to it, and each tool that changes configs can change its bindings to topics.</summary>
 /// <param name="Alternate">The target for records that no binding matches. Without it, such records are only in the exchange
 /// itself.</param>
 public sealed record Exchange(ExchangeType Type, ImmutableArray<Binding> Bindings, string? Alternate)

@@ -94,6 +94,7 @@ internal static class Cli
             ExchangesCommands.Create(io), ExchangesCommands.List(io), ExchangesCommands.Bind(io), ExchangesCommands.Unbind(io),
             ExchangesCommands.Delete(io),
         },
+        new("queues", "List the queues that AMQP clients have declared") { ExchangesCommands.ListQueues(io) },
         new("sinks", "Create, list, describe and delete sinks, which send records to HTTP servers or into files")
         {
             SinksCommands.Create(io), SinksCommands.List(io), SinksCommands.Describe(io), SinksCommands.Delete(io),

@@ -85,6 +85,7 @@ internal static partial class AuditLog
                 c.Acls.Zip(a.Verdicts, (acl, verdict) => ($"creation of the ACL {TextOf(acl)}", verdict)),
             (_, ControllerCommand.DeleteAcls.Answer a) =>
                 a.Results.SelectMany(result => result.Acls.Select(acl => ($"deletion of the ACL {TextOf(acl)}", result.Verdict))),
+            (ControllerCommand.ChangeRoutes c, RoutesAnswer a) => [(c.Describe(), a.Verdict)],
             _ => Refusals.All(answer),
         };
 

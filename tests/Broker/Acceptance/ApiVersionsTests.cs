@@ -64,6 +64,9 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new UnregisterBrokerRequest(new(99)));
         await EachVersionAsync(new ActForUserRequest(User: null, "127.0.0.1"));
         await EachVersionAsync(new DescribeGroupHistoryRequest(Group));
+        await EachVersionAsync(new DescribeExchangesRequest(Name: null));
+        await EachVersionAsync(new AlterBindingRequest("x", new("t"), IsBound: false));
+        await EachVersionAsync(new DeleteExchangeRequest("x"));
         await EachVersionAsync(new ReadKeyRequest("t", 0, [1]));
         await EachVersionAsync(new AddPartitionsToTxnRequest([new("x", 1, 0, [new("t", [0])])]));
         await EachVersionAsync(new AddOffsetsToTxnRequest("x", 1, 0, Group));

@@ -123,6 +123,8 @@ internal static class SampleRequests
         ApiKey.AddRaftVoter => FirstError(client, new AddRaftVoterRequest(null, 10_000, new(99), TopicId.None, [])),
         ApiKey.RemoveRaftVoter => FirstError(client, new RemoveRaftVoterRequest(null, new(99), TopicId.None)),
         ApiKey.UnregisterBroker => FirstError(client, new UnregisterBrokerRequest(new(99))),
+        ApiKey.AlterBinding => FirstError(client, new AlterBindingRequest("x", new("queue:t"), IsBound: true)),
+        ApiKey.DeleteExchange => FirstError(client, new DeleteExchangeRequest("x")),
         ApiKey.ReadKey => FirstError(client, new ReadKeyRequest("t", 0, [1])),
         ApiKey.ActForUser => FirstError(client, new ActForUserRequest(User: null, "127.0.0.1")),
         ApiKey.DescribeGroupHistory => FirstError(client, new DescribeGroupHistoryRequest("g")),

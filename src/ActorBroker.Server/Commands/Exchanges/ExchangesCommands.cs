@@ -2,17 +2,19 @@ using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Protocol.Exchanges;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
-/// <summary><c>exchanges</c>: topics whose records the broker sends on to the topics that are bound to them.</summary>
+/// <summary><c>exchanges</c> and <c>queues</c>, for those of all protocols.</summary>
 internal static class ExchangesCommands
 {
     private static readonly string[] Columns = ["EXCHANGE", "TYPE", "TOPIC", "RECORDS"];
+    private static readonly string[] QueueColumns = ["QUEUE", "VHOST", "LABEL", "KIND", "BROKER"];
 
     public static Command Create(CommandIo io)
     {
-        var command = new ClusterVerb(io, "create", "Create an exchange");
+        var command = new ClusterVerb(io, "create", "Create an exchange, or open an exchange of AMQP clients to Kafka's producers");
         var type = command.Flag<string>("--type", "How records are compared with bindings", required: true);
         type.AcceptOnlyFromAmong([.. Exchange.TypeNames]);
         var alternate = command.Flag<string?>("--alternate", "The topic for records that match no binding", "TOPIC");
@@ -38,13 +40,22 @@ internal static class ExchangesCommands
         var command = new ClusterVerb(io, "list", "List all exchanges and their bindings");
         return command.Runs(async (client, output, cancellation) =>
         {
-            var exchanges = await new ExchangeAdmin(client).ListAsync(cancellation);
-            output.Rows(Columns, exchanges.OrderBy(e => e.Key, StringComparer.Ordinal).SelectMany(e => RowsOf(e.Key, e.Value)));
+            var routes = await new ExchangeAdmin(client).RoutesAsync(null, cancellation);
+            output.Rows(Columns, routes.Exchanges.SelectMany(
+                BindingsOf, object?[] (each, binding) => [each.Name, Exchange.TypeNames[(int)each.Type], binding.Target, binding.Records]));
         });
     }
 
+    public static Command ListQueues(CommandIo io) =>
+        new ClusterVerb(io, "list", "List all queues, and the brokers that have them").Runs(async (client, output, cancellation) =>
+        {
+            var routes = await new ExchangeAdmin(client).RoutesAsync(null, cancellation);
+            output.Rows(QueueColumns, routes.Queues.Select(object?[] (q) =>
+                [q.Name, q.VirtualHost, q.Label, q.IsDurable ? "durable" : "temporary", q.Broker.IsNone ? null : q.Broker.Value]));
+        });
+
     public static Command Bind(CommandIo io) => Change(
-        io, "bind", "Send the records of an exchange that match to a topic, or to another exchange", isBound: true);
+        io, "bind", "Send the records of an exchange that match to a topic, a queue, or another exchange", isBound: true);
 
     public static Command Unbind(CommandIo io) => Change(io, "unbind", "Remove a binding, given as for bind", isBound: false);
 
@@ -64,7 +75,7 @@ internal static class ExchangesCommands
     {
         var command = new ClusterVerb(io, verb, description);
         var exchange = command.Argument<string>("EXCHANGE", "Its name");
-        var topic = command.Argument<string>("TOPIC", "The topic that gets the records, or the path of an actor");
+        var topic = command.Argument<string>("TOPIC", "The topic that gets the records, queue:NAME, exchange:NAME, or an actor's path");
         var key = command.Flag<string?>("--key", "The routing key, or for the type topic a pattern such as orders.*.paid or eu.#");
         var header = command.Flag<string[]>("--header", "A header of the records; may be repeated", "NAME[=VALUE]");
         var any = command.Switch("--any", "One of the headers is enough");
@@ -102,16 +113,16 @@ internal static class ExchangesCommands
         });
     }
 
-    private static IEnumerable<object?[]> RowsOf(string name, Exchange exchange)
+    /// <summary>Returns at least one row, so that a list also shows an exchange without bindings.</summary>
+    public static IEnumerable<(string? Target, string? Records)> BindingsOf(DescribeExchangesResponse.Exchange exchange)
     {
-        var type = Exchange.TypeNames[(int)exchange.Type];
         foreach (var binding in exchange.Bindings)
         {
             var records = binding.ToText(exchange.Type)[binding.Target.Length..].TrimStart('?');
             if (records.Length == 0) records = exchange.Type == ExchangeType.Fanout ? "all" : "without a key";
-            yield return [name, type, binding.Target, records];
+            yield return (binding.Target, records);
         }
-        if (exchange.Alternate is not null || exchange.Bindings.IsEmpty)
-            yield return [name, type, exchange.Alternate, exchange.Alternate is null ? null : "others"];
+        if (exchange.Alternate is not null || exchange.Bindings.Length == 0)
+            yield return (exchange.Alternate, exchange.Alternate is null ? null : "others");
     }
 }

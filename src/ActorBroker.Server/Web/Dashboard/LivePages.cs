@@ -27,6 +27,7 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
             "groups" => () => Render(rows => rows.Groups(QueryOf(query)), PageJson.Default.GroupsPage),
             "topic" => () => TopicAsync(name, QueryOf(query)),
             "group" => () => GroupAsync(name, QueryOf(query)),
+            "exchanges" => () => RoutesAsync(QueryOf(query)),
             _ => null,
         };
         return render is null ? null : FollowAsync(page + request.QueryString, render, cancellation);
@@ -86,6 +87,20 @@ internal sealed class LivePages(KafkaClient client, ClusterObserver observer)
             page = new(null, e.Message);
         }
         return JsonSerializer.Serialize(page, PageJson.Default.GroupPage);
+    }
+
+    private async Task<string> RoutesAsync(RowBuilder.Query query)
+    {
+        PageRows.Page<PageRows.Routes> page;
+        try
+        {
+            page = new(RowBuilder.Routes(await new ExchangeAdmin(client).RoutesAsync(null, CancellationToken.None), query), null);
+        }
+        catch (Exception e) when (e is KafkaException or IOException or TimeoutException)
+        {
+            page = new(null, e.Message);
+        }
+        return JsonSerializer.Serialize(page, PageJson.Default.RoutesPage);
     }
 
     private static RowBuilder.Query QueryOf(IQueryCollection query) => new(

@@ -67,6 +67,14 @@ internal static class PageRows
     /// <param name="Skipped">Records that a live view has left out, because they arrive faster than a person can read.</param>
     public sealed record Records(Record[] Rows, string Next, string Previous, bool IsEnd, long Skipped = 0);
 
+    public sealed record Routes(List<Binding> Bindings, List<Queue> Queues);
+
+    /// <param name="Target">The target, or null in the only row of an exchange without bindings.</param>
+    public sealed record Binding(
+        string Name, string Host, string Label, string Type, bool HasTopic, bool Delays, string? Target, string? Records);
+
+    public sealed record Queue(string Name, string Host, string Label, bool IsDurable, int? Broker);
+
     public sealed record CommandLine(string[] Arguments);
 
     public sealed record CommandResult(int ExitCode, string Output, string Errors);
@@ -78,6 +86,7 @@ internal static class PageRows
 [JsonSerializable(typeof(PageRows.Page<PageRows.TopicDetails>), TypeInfoPropertyName = "TopicPage")]
 [JsonSerializable(typeof(PageRows.Page<PageRows.List<PageRows.Group>>), TypeInfoPropertyName = "GroupsPage")]
 [JsonSerializable(typeof(PageRows.Page<PageRows.GroupDetails>), TypeInfoPropertyName = "GroupPage")]
+[JsonSerializable(typeof(PageRows.Page<PageRows.Routes>), TypeInfoPropertyName = "RoutesPage")]
 [JsonSerializable(typeof(PageRows.Records))]
 [JsonSerializable(typeof(PageRows.CommandLine))]
 [JsonSerializable(typeof(PageRows.CommandResult))]

@@ -1,6 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Server.Commands;
 
@@ -41,6 +42,18 @@ internal sealed class RowBuilder(ClusterHistory history, long nowMs)
                 .ThenByDescending(t => Math.Round(Rate(t.Ends))).ThenBy(t => t.Metadata.Name, StringComparer.Ordinal),
         };
         return Page(sorted, query, Topic);
+    }
+
+    public static PageRows.Routes Routes(DescribeExchangesResponse routes, Query query)
+    {
+        var bindings = routes.Exchanges.SelectMany(ExchangesCommands.BindingsOf, (e, binding) => new PageRows.Binding(
+            e.Name, e.VirtualHost, e.Label, Exchange.TypeNames[(int)e.Type], e.HasTopic, e.Delays, binding.Target, binding.Records));
+        return new(
+            Page(bindings.Where(b => Has(b.Name) || Has(b.Label) || Has(b.Target ?? "")).ToList(), query, row => row),
+            Page(routes.Queues.Where(q => Has(q.Name) || Has(q.Label)), query,
+                q => new PageRows.Queue(q.Name, q.VirtualHost, q.Label, q.IsDurable, q.Broker.IsNone ? null : q.Broker.Value)));
+
+        bool Has(string name) => Matches(name, query.Filter);
     }
 
     public PageRows.Topic Topic(TopicHistory topic) => new(

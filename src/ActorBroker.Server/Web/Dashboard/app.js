@@ -37,6 +37,8 @@ const groupColumns = [
   { title: 'Trend', sort: 'trend', right: true, cell: trend },
 ];
 
+const labelColumn = { title: 'Name for AMQP', cell: x => [x.label, x.host !== '/' && [' ', badge(x.host, 'quiet')]] };
+
 function lag(seconds) {
   return seconds >= 60 ? el('span.bad', null, span(seconds)) : span(seconds);
 }
@@ -110,6 +112,24 @@ const pages = {
       table('Own configuration', [
         { title: 'Key', cell: c => el('code', null, c[0]) }, { title: 'Value', cell: c => el('code', null, c[1] ?? '') },
       ], Object.entries(configs), null, 'The topic uses the defaults of the brokers.'),
+    ],
+  },
+  exchanges: {
+    title: () => 'Exchanges',
+    render: ({ bindings, queues }, name, query) => [
+      el('h1', null, 'Exchanges and queues'), el('div.tools', null, filter(query)),
+      table('Exchanges and their bindings', [
+        { title: 'Exchange', cell: e => e.hasTopic ? topicLink(e.name) : e.name }, labelColumn,
+        { title: 'Type', cell: e => [e.type, e.delays && [' ', badge('delays', 'quiet')]] },
+        { title: 'Sends to', cell: e => e.target ?? '–' },
+        { title: 'Records', cell: e => e.records ? el('code', null, e.records) : '–' },
+      ], bindings.rows),
+      table('Queues', [
+        { title: 'Queue', key: q => q.name, cell: q => q.isDurable ? topicLink(q.name) : q.name }, labelColumn,
+        { title: 'Kind', cell: q => q.isDurable ? 'durable' : 'temporary' },
+        { title: 'Broker', right: true, cell: q => q.broker ?? badge('no leader', 'bad') },
+      ], queues.rows),
+      pager(bindings.matches > queues.matches ? bindings : queues, query),
     ],
   },
   groups: {

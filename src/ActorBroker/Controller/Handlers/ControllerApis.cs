@@ -3,7 +3,7 @@ using ActorBroker.Kafka;
 
 namespace ActorBroker.Controller.Handlers;
 
-/// <summary>Creates the handlers of the APIs that change topics, replicas, brokers and voters.</summary>
+/// <summary>Creates the handlers of the APIs that change topics, exchanges, replicas, brokers and voters.</summary>
 internal static class ControllerApis
 {
     public static IApiHandler[] All(BrokerParts parts, IController controller) =>
@@ -11,6 +11,9 @@ internal static class ControllerApis
         new CreateTopicsHandler(parts.Metadata, controller, new TopicIds(parts.Environment.NewId), parts.Options),
         new DeleteTopicsHandler(parts.Metadata, controller),
         new CreatePartitionsHandler(parts.Metadata, controller),
+        new DescribeExchangesHandler(parts.Metadata),
+        new AlterBindingHandler(parts.Metadata, controller),
+        new DeleteExchangeHandler(controller),
         new ElectLeadersHandler(controller),
         new AlterPartitionReassignmentsHandler(controller),
         new ListPartitionReassignmentsHandler(parts.Metadata),

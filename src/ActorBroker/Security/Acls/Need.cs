@@ -73,9 +73,10 @@ internal sealed record Access(ClientRights Rights, MetadataImage Image, bool Cre
     /// <param name="topic">The topic, or null if there is no such topic. The handler's answer then reports that.</param>
     public bool MayRead(string? topic) => topic is null || MayRead(Rights, Image, topic);
 
-    /// <summary>To read a scheduled topic, the client must also have the right for the topic whose records wait there.</summary>
+    /// <summary>To read waiting records, the client must also have the right for their topic or exchange.</summary>
     public static bool MayRead(ClientRights rights, MetadataImage image, string topic) => rights.Check(Right.ReadTopic, topic)
-        && (!ScheduledTopic.TryParse(topic, out var id) || (image.Topic(id) is { } target && rights.Check(Right.ReadTopic, target.Name)));
+        && (image.Routes.OfDelayTopic(topic) is not { } exchange || rights.Check(Right.ReadTopic, exchange.Name))
+        && (!ScheduledTopic.TryParse(topic, out var id) || (image.Topic(id) is { } target && MayRead(rights, image, target.Name)));
 
     /// <summary>Exchanges and sinks send the records of their topic elsewhere. So a client that changes them must have the right to read
     /// the topic.</summary>

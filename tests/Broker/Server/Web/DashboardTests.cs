@@ -23,6 +23,7 @@ public sealed class DashboardTests(DashboardTests.Browser browser) : IClassFixtu
     [InlineData("#/groups?filter=bill", "billing")]
     [InlineData("#/groups/billing", "No member runs. Start the programs of this group.")]
     [InlineData("#/groups/%3Cimg%20src%3Dx%20onerror%3D'document.title%3D1'%3E", Script)]
+    [InlineData("#/exchanges", "Exchanges and their bindings")]
     [InlineData("#/records/orders", Script)]
     public async Task Each_page_shows_its_data_and_runs_no_script_of_them(string address, string text)
     {

@@ -69,7 +69,7 @@ internal static class AnyCommands
                 from b in Gens.Choose(0, 2) select (ControllerCommand)new ControllerCommand.AllocateProducerIds(new BrokerId(b), 10);
             return Gens.OneOf(
                 create, create, delete, grow, configure, configureGroup, acls, acls, credentials, register, ids, Broker, Broker, Isr, Isr,
-                Elect, Move, Move, Storage, Storage).ArrayOf();
+                Elect, Move, Move, Storage, Storage, AnyRoutes.One, AnyRoutes.One).ArrayOf();
         }
     }
 
@@ -137,6 +137,7 @@ internal static class AnyCommands
     /// <summary>The command from the current leader, with the current epochs.</summary>
     public static ControllerCommand Now(ControllerCommand command, MetadataImage image)
     {
+        if (command is ControllerCommand.DeleteQueue delete && image.Queue(delete.Name) is { } queue) return delete with { Id = queue.Id };
         if (command is ControllerCommand.ReportReplicas { Replicas: [var replica] } report && image.Topics.Count > 0)
         {
             var named = image.Topics.Values.OrderBy(t => t.Name, StringComparer.Ordinal)

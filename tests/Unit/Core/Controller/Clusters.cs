@@ -25,6 +25,13 @@ internal sealed record Clusters
         {
             ["log.cleanup.policy"] = "delete",
             ["log.retention.hours"] = "168",
+            ["queue.max.message.bytes"] = "16777216",
+            ["queue.replication.factor"] = "3",
+            ["queue.flush.enable"] = "true",
+            ["max.queues.per.user"] = "10000",
+            ["max.exchanges.per.user"] = "10000",
+            ["max.bindings.per.user"] = "100000",
+            ["max.declaration.length"] = "4096",
             ["group.assignment"] = "broker",
             ["group.consumer.session.timeout.ms"] = "45000",
             ["group.consumer.min.session.timeout.ms"] = "45000",
@@ -183,6 +190,9 @@ internal sealed record Clusters
             text.AppendLine(CultureInfo.InvariantCulture,
                 $"{user} {c} {string.Join(',', c.Salt)} {string.Join(',', c.StoredKey)} {string.Join(',', c.ServerKey)}");
         foreach (var acl in image.Acls.All) text.AppendLine(CultureInfo.InvariantCulture, $"{acl}");
+        text.AppendJoin('\n', image.Queues.Values.OrderBy(q => q.Name, StringComparer.Ordinal));
+        foreach (var exchange in image.Routes.Exchanges.Values.OrderBy(e => e.Name, StringComparer.Ordinal))
+            text.Append(exchange).AppendJoin(',', exchange.Bindings).AppendLine();
         return text.ToString();
     }
 }

@@ -130,7 +130,7 @@ public sealed class ExchangeRouterProperties
         private readonly ExchangeRouter _router = new();
 
         private readonly ExchangeImage _image = new ExchangeImage(
-                "x", "/", "x", exchange.Type, exchange.Alternate is { } other ? Target.OfConfig(other) : null, true, false, false, false,
+                "x", "/", "x", exchange.Type, exchange.Alternate is { } other ? Target.Parse(other) : null, true, false, false, false,
                 "", "")
             .With(BindingIndex.Empty.Bindings.Union(exchange.Bindings.Select(BindingImage.Of)));
 

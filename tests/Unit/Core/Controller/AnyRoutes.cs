@@ -1,0 +1,51 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Exchanges;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Protocol.Records;
+using FsCheck;
+using FsCheck.Fluent;
+using static ActorBroker.Core.Controller.ControllerCommand;
+
+namespace ActorBroker.Tests.Unit.Core.Controller;
+
+/// <summary>Commands that change queues, exchanges and bindings. They use few names, so that they often meet.</summary>
+internal static class AnyRoutes
+{
+    public static readonly RecordCopy Delayed = RecordCopy.Of(default, 0, default, default, [new(DeliveryHeaders.After, "5"u8.ToArray())]);
+
+    private static long _lastId = 1L << 40;
+
+    public static Gen<ControllerCommand> One =>
+        from name in Gen.Elements("a", "b", "e")
+        from other in Gen.Elements("a", "b", "e")
+        from target in Gen.Elements(other, "queue:" + other, "exchange:" + other, "/user/a")
+        from flag in Gen.Elements(false, true)
+        from home in Gen.Elements(-1, 0, 1)
+        from command in Gen.Elements<ControllerCommand>(
+            Queue(name, home), new DeleteQueue(name, NewId()), Fanout(name, flag, delays: home == 0, alternate: home == 1 ? other : null),
+            new DeleteExchange(name, flag), Bound(name, target), Bound(other, target), Bound(name, target, flag ? "key" : ""),
+            new Unbind(name, Bound(name, target).Binding), new DeleteTopics([new(name, TopicId.None), new(other, TopicId.None)]),
+            new CreateTopics([NewTopic.Named(name, NewId(), configs: flag ? [new(Exchange.TypeKey, "fanout")] : [])]),
+            Set(name, Exchange.TypeKey, flag ? "fanout" : "topic"), Set(name, flag ? Exchange.BindingsKey : Exchange.AlternateKey, target),
+            new ChangeConfigs([new(ConfigResource.Topic(name), [], Replace: true)]))
+        select command;
+
+    public static DeclareQueue Queue(string name, int home = -1) => new(new(name, NewId(), "/", name, new(home), "u", "", new(), ""));
+
+    public static DeclareExchange Fanout(string name, bool autoDelete = false, bool delays = false, string? alternate = null) => new(
+        new(
+            name, "/", name, ExchangeType.Fanout, alternate is null ? null : new(TargetKind.Exchange, alternate), IsDurable: true,
+            autoDelete, IsInternal: false, delays, "u", ""),
+        NewId());
+
+    public static Bind Bound(string exchange, string target, string key = "") => new(exchange, BindingImage.Of(new(target, key)));
+
+    private static ChangeConfigs Set(string topic, string key, string value) =>
+        new([new(ConfigResource.Topic(topic), [new(key, ConfigOperation.Set, value)], Replace: false)]);
+
+    /// <summary>The ids are even, because a scheduled topic takes the next one.</summary>
+    private static TopicId NewId() => new((UInt128)Interlocked.Add(ref _lastId, 2));
+}

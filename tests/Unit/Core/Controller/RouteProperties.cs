@@ -1,0 +1,58 @@
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Exchanges;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol.Exchanges;
+using FsCheck.Fluent;
+
+namespace ActorBroker.Tests.Unit.Core.Controller;
+
+public sealed class RouteProperties
+{
+    [Fact]
+    public void After_any_commands_the_routes_agree_with_topics_configs_and_snapshots_and_no_record_circulates() =>
+        Prop.ForAll(AnyRoutes.One.ArrayOf(80).ToArbitrary(), commands =>
+        {
+            var cluster = Clusters.Of(2);
+            foreach (var command in commands)
+            {
+                cluster.Do(AnyCommands.Now(command, cluster.Image));
+                Check(cluster.Image);
+            }
+            var restored = ClusterSnapshot.Of(cluster.State).Restore();
+            Assert.Equal(Clusters.Show(cluster.State), Clusters.Show(restored));
+            Assert.All(["u", ""], user => Assert.Equal(cluster.Image.Routes.UsageOf(user), restored.Image.Routes.UsageOf(user)));
+        }).Check(Runs.Of(1000));
+
+    private static void Check(MetadataImage image)
+    {
+        foreach (var queue in image.Queues.Values) Assert.Equal(queue.IsDurable, image.Topic(queue.Id) is not null);
+        foreach (var topic in image.Topics.Keys) Drain(image, topic, hops: 0);
+        foreach (var exchange in image.Routes.Exchanges.Values)
+        {
+            Assert.Null(Exchange.Read(image.ConfigsOf(ConfigResource.Topic(exchange.Name)), out var shown));
+            Assert.Equal(exchange.HasOwnTopic ? exchange.Type : null, shown?.Type);
+            Assert.Equal(
+                exchange.Bindings.Where(b => exchange.ShowsInConfigs(b.Target)).ToHashSet(),
+                (shown?.Bindings ?? []).Select(BindingImage.Of).ToHashSet());
+            if (exchange.Alternate is { Kind: TargetKind.Topic } alternate) Assert.NotNull(image.Topic(alternate.Name));
+            foreach (var (kind, name) in exchange.Bindings.Select(binding => binding.Target))
+                Assert.True(kind switch
+                {
+                    TargetKind.Topic => image.Topic(name) is not null,
+                    TargetKind.Queue => image.Queue(name) is not null,
+                    TargetKind.Exchange => image.Exchange(name) is not null,
+                    _ => exchange.HasOwnTopic,
+                });
+        }
+    }
+
+    /// <summary>A record passes at most the topics of the three exchanges, and one delay topic.</summary>
+    private static void Drain(MetadataImage image, string topic, int hops)
+    {
+        Assert.NotNull(image.Topic(topic));
+        if (image.Routes.OfInbox(topic) is not { } exchange) return;
+        Assert.True(hops < 4);
+        foreach (var target in new ExchangeRouter().Forward(image, exchange, topic, "", AnyRoutes.Delayed.View))
+            if (target.Kind == TargetKind.Topic) Drain(image, target.Name, hops + 1);
+    }
+}
