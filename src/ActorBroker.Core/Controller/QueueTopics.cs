@@ -69,6 +69,9 @@ internal static class QueueTopics
         var configs = ImmutableSortedDictionary<string, string?>.Empty
             .Add(TopicConfigs.CleanupPolicy, "delete")
             .Add(TopicConfigs.MaxMessageBytes, Text(BrokerConfigs.QueueMaxMessageBytes.Of(settings) + HeaderBytes))
+            // Dead letters and delayed messages are already confirmed, so the clock of another broker must not make the topic refuse them.
+            .Add(TopicConfigs.MessageTimestampAfterMaxMs, Text(long.MaxValue))
+            .Add(TopicConfigs.MessageTimestampBeforeMaxMs, Text(long.MaxValue))
             .Add(TopicConfigs.MinInSyncReplicas, Text(Majority(replicas)))
             .Add(TopicConfigs.RetentionBytes, "-1")
             .Add(TopicConfigs.RetentionConsumed, "true")
@@ -79,5 +82,5 @@ internal static class QueueTopics
 
     private static int Majority(int replicas) => (replicas / 2) + 1;
 
-    private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
+    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -41,6 +41,12 @@ public sealed record Binding(string Target, string Key, ImmutableArray<HeaderCon
         return null;
     }
 
+    /// <summary>Also compares the elements of <see cref="Headers"/>.</summary>
+    public bool Equals(Binding? other) => other is not null && (Target, Key, MatchesAny) == (other.Target, other.Key, other.MatchesAny)
+        && Headers.AsSpan().SequenceEqual(other.Headers.AsSpan());
+
+    public override int GetHashCode() => HashCode.Combine(Target, Key);
+
     internal string ToText(ExchangeType type)
     {
         if (type != ExchangeType.Headers) return Key.Length == 0 ? Target : $"{Target}?{Escape(Key)}";

@@ -1,10 +1,12 @@
 using ActorBroker.Appending;
 using ActorBroker.Client;
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Transactions;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Exchanges;
+using ActorBroker.Queues;
 using ActorBroker.Reading;
 using ActorBroker.Replicas;
 using Akka.Actor;
@@ -16,16 +18,20 @@ namespace ActorBroker.Exchanges;
 /// epoch.</summary>
 /// <remarks>
 /// <code>
-/// InitProducer → ReadPosition → AddPosition → EndTransaction → read the log → bound actors → bound topics → AddPosition → ...
+/// InitProducer → ReadPosition → AddPosition → EndTransaction → read the log → actors → temporary queues → topics → AddPosition → ...
 /// </code>
 /// The records and the position in the exchange are committed in one transaction, so consumers with read_committed get each record once.
-/// Actors answer before the position advances, so they get each record at least once. After a failure that does not pass within
+/// Actors and the targets of <see cref="ExchangeRound.ForPublisher"/> answer before the position advances, so they get each record at least
+/// once. After a failure that does not pass within
 /// <see cref="Patience"/> the forwarder stops, and its runner starts another one. That one takes over the transactional id before it reads
 /// the position, so neither this forwarder nor an earlier leader can commit any more.
 /// </remarks>
 internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
 {
     private const int ReadBytes = 2 << 20;
+
+    /// <summary>Temporary queues have ever new names, so <see cref="_refusing"/> needs a limit.</summary>
+    private const int MaxRefusing = 10_000;
 
     /// <summary>The time limit of each step. After it, the next forwarder repeats the transaction with the newest bindings.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -45,6 +51,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     private readonly RecordRoutes _routes;
     private readonly KnownRules _rules;
     private readonly BoundActors _actors;
+    private QueuePublisher? _publisher;
 
     /// <summary>The topics whose first refusal was logged. Their further refusals are only counted.</summary>
     private readonly HashSet<string> _refusing = new(StringComparer.Ordinal);
@@ -96,7 +103,12 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         Receive<ActorsAnswered>(answered =>
         {
             foreach (var (path, record, why) in answered.Refused) Refused(path, new(record.Offset), why.Message);
-            Write();
+            Publish();
+        });
+        Receive<IQueueSignal>(signal =>
+        {
+            _publisher!.Receive(signal);
+            _publisher.Flush();
         });
         Receive<Status.Failure>(failure => GiveUp(failure.Cause.Message));
         Receive<RecordWriter.Append>(Written);
@@ -116,6 +128,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     {
         _reader.Dispose();
         _actors.Dispose();
+        _publisher?.Dispose();
         // If the exchange is gone, no other forwarder ends the transaction, and consumers of the bound topics would wait for its timeout.
         if (_isInTransaction) _route.Send(new EndTransaction(_transactionalId, _producer, Commits: false), ActorRefs.NoSender);
     }
@@ -234,8 +247,28 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         }
         Timers.Cancel(Tick.Deadline);
         // The actors come first, so that no transaction is open while the exchange waits for them.
-        if (round.ForActors.Count == 0) Write();
+        if (round.ForActors.Count == 0) Publish();
         else _actors.DeliverAsync(round.ForActors).PipeTo(Self, success: static refused => new ActorsAnswered(refused));
+    }
+
+    /// <summary>This step has no deadline, because the publisher retries by itself, and a new forwarder would repeat the records.</summary>
+    private void Publish()
+    {
+        if (_round!.ForPublisher.Count == 0)
+        {
+            Write();
+            return;
+        }
+        _publisher ??= new(_environment.Queues, Self, Published);
+        foreach (var (ticket, (target, record)) in _round.ForPublisher.Index()) _publisher.Publish([target], record, ticket);
+        _publisher.Flush();
+    }
+
+    private void Published(long ticket, Verdict verdict)
+    {
+        var (target, record) = _round!.ForPublisher[(int)ticket];
+        if (!verdict.IsOk) Refused(target.Name, record.Offset, verdict.Message ?? $"{verdict.Error}");
+        if (_publisher!.IsIdle) Write();
     }
 
     private void Write()
@@ -266,6 +299,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
     private void Refused(string target, Offset offset, string why)
     {
         _refused++;
+        if (_refusing.Count == MaxRefusing) _refusing.Clear();
         if (Exchange.IsActor(target) || _refusing.Add(target)) Log.Refused(_environment.Log, target, offset, _source, why);
     }
 

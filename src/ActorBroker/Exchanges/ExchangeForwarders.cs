@@ -3,14 +3,15 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Leading;
 using ActorBroker.Protocol;
+using ActorBroker.Queues;
 using ActorBroker.Replicas;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Exchanges;
 
-/// <summary><c>/user/broker/exchanges</c>: runs an <see cref="ExchangeForwarder"/> for each partition of an exchange that this broker
-/// leads.</summary>
+/// <summary><c>/user/broker/exchanges</c>: runs an <see cref="ExchangeForwarder"/> for each partition of an exchange's inbox that this
+/// broker leads.</summary>
 internal sealed class ExchangeForwarders(ExchangesEnvironment environment)
     : PartitionRunner(environment.Self, environment.Replicas, environment.Log)
 {
@@ -28,4 +29,4 @@ internal sealed class ExchangeForwarders(ExchangesEnvironment environment)
 /// <param name="CallsAt">Returns the <see cref="CoordinatorCalls"/> of a broker, or null if its node is not known.</param>
 internal sealed record ExchangesEnvironment(
     BrokerId Self, BrokerSettings Settings, LocalReplicas Replicas, LogAppender Appender, Func<BrokerId, ICanTell?> CallsAt,
-    ExchangeCounts Counts, TimeProvider Time, ILogger Log);
+    ExchangeCounts Counts, LocalQueues Queues, TimeProvider Time, ILogger Log);

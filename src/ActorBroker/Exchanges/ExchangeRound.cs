@@ -1,7 +1,9 @@
+using System.Text;
 using ActorBroker.Appending;
 using ActorBroker.Client;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
@@ -31,6 +33,10 @@ internal sealed class ExchangeRound(
     private CompressionCodec _codec;
 
     public List<(string Path, Record<byte[]> Record)> ForActors { get; } = [];
+
+    /// <summary>The records for targets that take no part in a transaction: queues in memory, queues that refuse records when they are
+    /// full, and topics that delay records.</summary>
+    public List<(Target Target, RecordCopy Record)> ForPublisher { get; } = [];
 
     /// <summary>The number of records that were read. It is zero if the log had only markers and aborted transactions.</summary>
     public long Records { get; private set; }
@@ -72,16 +78,40 @@ internal sealed class ExchangeRound(
         Records++;
         var targets = routes.Find(image, _exchange, record);
         if (targets.Count == 0) Unrouted++;
-        RecordCopy? copy = null;
-        foreach (var (kind, target) in targets)
+        RecordCopy? copy = null, forQueues = null;
+        foreach (var target in targets)
         {
             Routed++;
             _bytes += record.Length + RecordBatchHeader.SizeBytes;
-            if (kind == TargetKind.Actor) ForActors.Add((target, MessageOf(record)));
-            else if (kind == TargetKind.Topic || image.Queue(target)!.IsDurable)
-                writer.Add(PartitionOf(record, image.Topic(target)!), rules.Of(target), copy ??= record.Copy(), codec);
+            switch (target)
+            {
+                case (TargetKind.Actor, var path): ForActors.Add((path, MessageOf(record))); break;
+                case (TargetKind.Queue, var name) when image.Queue(name) is { IsDurable: true, Settings.RejectsPublish: false }:
+                    writer.Add(new(name, 0), rules.Of(name), forQueues ??= Labelled(record, keepsDelay: false), codec);
+                    break;
+                case (TargetKind.Queue, _): ForPublisher.Add((target, forQueues ??= Labelled(record, keepsDelay: false))); break;
+                case var (_, name) when image.Routes.OfDelayTopic(name) is not null:
+                    ForPublisher.Add((target, Labelled(record, keepsDelay: true)));
+                    break;
+                case var (_, name):
+                    writer.Add(PartitionOf(record, image.Topic(name)!), rules.Of(name), copy ??= record.Copy(), codec);
+                    break;
+            }
         }
         if (codec != _codec) (_bytes, _codec) = (_bytes + CodecChangeBytes, codec);
+    }
+
+    /// <summary>Names the exchange for a queue's consumers, unless the record names the exchange to which it was published.</summary>
+    /// <param name="keepsDelay">False for a queue, whose dead letters would otherwise wait again.</param>
+    private RecordCopy Labelled(in RecordView record, bool keepsDelay)
+    {
+        var headers = RecordRoutes.HeadersOf(record);
+        if (!keepsDelay) headers = Array.FindAll(headers, static header => header.Key != DeliveryHeaders.After);
+        if (!Array.Exists(headers, static header => header.Key == QueueHeaders.Exchange))
+            headers = [.. headers, new(QueueHeaders.Exchange, Encoding.UTF8.GetBytes(_exchange.Label))];
+        return RecordCopy.Of(
+            record.Offset, record.TimestampMs, record.HasKey ? record.Key : default(OptionalBytes),
+            record.HasValue ? record.Value : default(OptionalBytes), headers);
     }
 
     /// <summary>A key selects the same partition as with Kafka's Java producer. Other records prefer a partition that has a

@@ -258,7 +258,7 @@ internal sealed class BrokerGuardian : ReceiveActor
 
     private static Props ExchangesOf(BrokerParts parts) => ExchangeForwarders.Props(new ExchangesEnvironment(
         parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, BrokersOf(parts, CallsName), parts.Exchanges,
-        parts.Environment.Time, parts.LogOf<ExchangeForwarder>()));
+        parts.Queues, parts.Environment.Time, parts.LogOf<ExchangeForwarder>()));
 
     private static Props SinksOf(BrokerParts parts) => SinkRunner.Props(new SinksEnvironment(
         parts.Options.Id, parts.Options.Settings, parts.Replicas, parts.Appender, BrokersOf(parts, CallsName), parts.Sinks,

@@ -2,6 +2,7 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol.Exchanges;
+using FsCheck;
 using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Unit.Core.Controller;

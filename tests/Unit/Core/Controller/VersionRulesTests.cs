@@ -37,6 +37,7 @@ public class VersionRulesTests
         {
             var refusal = VersionGate.Refusal(image, command);
             if (FirstCommands.Contains(command.GetType().Name)) Assert.Null(refusal);
+            else if (command is ControllerCommand.ChangeRoutes) Assert.IsType<RoutesAnswer>(refusal);
             else if (refusal is not null) Assert.Equal(command.GetType(), refusal.GetType().DeclaringType);
         }
     }

@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Reflection;
+using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Tests.Unit.Protocol.Kafka;
@@ -45,6 +47,8 @@ internal sealed class RandomMessages(int seed)
         if (type == typeof(byte[])) return Bytes();
         if (type == typeof(ReadOnlyMemory<byte>)) return (ReadOnlyMemory<byte>)Bytes();
         if (type.IsEnum) return Enum.ToObject(type, Next(Enum.GetUnderlyingType(type), nulls));
+        if (type == typeof(ImmutableArray<HeaderCondition>))
+            return ImmutableArray.Create((HeaderCondition[])Next(typeof(HeaderCondition[]), nulls));
         return type.IsArray ? Items(type.GetElementType()!, nulls) : Record(type, nulls);
     }
 
