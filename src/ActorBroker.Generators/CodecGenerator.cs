@@ -14,10 +14,11 @@ public sealed class CodecGenerator : IIncrementalGenerator
 
     public void Initialize(IncrementalGeneratorInitializationContext context)
     {
-        Generate(context, "KafkaRequestAttribute`1", KafkaApis.Codecs);
-        Generate(context, "KafkaStructureAttribute", KafkaApis.Structure);
-        Generate(context, "BrokerStructureAttribute", MessageFamilies.Structure);
-        Generate(context, "MessageFamilyAttribute", MessageFamilies.Codec);
+        Generate(context, Schema + "KafkaRequestAttribute`1", KafkaApis.Codecs);
+        Generate(context, Schema + "KafkaStructureAttribute", KafkaApis.Structure);
+        Generate(context, Schema + "BrokerStructureAttribute", MessageFamilies.Structure);
+        Generate(context, Schema + "MessageFamilyAttribute", MessageFamilies.Codec);
+        Generate(context, "ActorBroker.Amqp.Wire.MethodFamilyAttribute", AmqpMethods.Codecs);
 
         var apis = context.SyntaxProvider.ForAttributeWithMetadataName(
             Schema + "KafkaRequestAttribute`1", static (_, _) => true, static (found, _) => KafkaApis.Describe(new(found)));
@@ -29,7 +30,7 @@ public sealed class CodecGenerator : IIncrementalGenerator
 
     private static void Generate(IncrementalGeneratorInitializationContext context, string attribute, Func<Declaration, string> write)
     {
-        var files = context.SyntaxProvider.ForAttributeWithMetadataName(Schema + attribute, static (_, _) => true, (found, _) =>
+        var files = context.SyntaxProvider.ForAttributeWithMetadataName(attribute, static (_, _) => true, (found, _) =>
         {
             var name = found.TargetSymbol.ToDisplayString();
             try

@@ -1,3 +1,4 @@
+using ActorBroker.Amqp;
 using ActorBroker.Client;
 using ActorBroker.Client.Hosting;
 using ActorBroker.Hosting;
@@ -49,6 +50,9 @@ public sealed class TestBroker : IAsyncDisposable, IDisposable
 
     /// <summary>The broker's clock.</summary>
     public TestClock Clock { get; }
+
+    /// <inheritdoc cref="AmqpExtensions.AmqpUri"/>
+    public Uri AmqpUri() => _broker.AmqpUri();
 
     /// <summary>Starts a broker, and returns when it serves clients.</summary>
     /// <param name="configure">Sets configs, the log or a data directory. It must set neither the actor system nor the clock.</param>

@@ -1,4 +1,6 @@
+using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
+using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -41,8 +43,11 @@ public sealed class EmbeddedBrokerOptions
     /// <summary>The factory of the broker's loggers. With null, the broker logs nothing.</summary>
     public ILoggerFactory? Logging { get; set; }
 
-    /// <inheritdoc cref="Hosting.BrokerEnvironment.ProduceFailure"/>
+    /// <inheritdoc cref="BrokerEnvironment.ProduceFailure"/>
     internal Func<string, ErrorCode>? ProduceFailure { get; set; }
+
+    /// <summary>Serves the listeners for AMQP. If the configs have no such listener, the broker adds a listener with this port.</summary>
+    internal (Func<ListenerParts, IClientListener> Bind, int Port)? Amqp { get; set; }
 
     internal BrokerOptions Load()
     {
@@ -54,6 +59,9 @@ public sealed class EmbeddedBrokerOptions
         // With a clock that only a test advances, the delay would never end.
         if (ConfigFile is null) keys["group.initial.rebalance.delay.ms"] = "0";
         foreach (var (key, value) in Configs) keys[key] = value;
+        var options = BrokerOptions.Load(ConfigFile, keys);
+        if (Amqp is not { } amqp || options.Listeners.Any(listener => listener.IsAmqp)) return options;
+        keys["listeners"] = $"{options.Settings["listeners"]},AMQP://127.0.0.1:{amqp.Port}";
         return BrokerOptions.Load(ConfigFile, keys);
     }
 }

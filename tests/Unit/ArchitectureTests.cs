@@ -12,7 +12,7 @@ public class ArchitectureTests
     private static readonly string[] ThatLog =
     [
         "ActorBroker.Protocol", "ActorBroker.Journal", "ActorBroker.Core", "ActorBroker.Broker", "actorbroker", "ActorBroker.Client",
-        "ActorBroker.Client.StoreAndForward", "ActorBroker.Persistence", "ActorBroker.Streams",
+        "ActorBroker.Client.StoreAndForward", "ActorBroker.Persistence", "ActorBroker.Streams", "ActorBroker.Amqp",
     ];
 
     /// <summary>Only the appender fills in a request's header, and a replica can append nothing without it. The

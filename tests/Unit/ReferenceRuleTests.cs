@@ -28,9 +28,10 @@ public class ReferenceRuleTests
         ["ActorBroker.Persistence"] = [Client, Protocol],
         ["ActorBroker.Streams"] = [Client, Protocol],
         ["ActorBroker"] = BelowBroker,
+        ["ActorBroker.Amqp"] = ["ActorBroker", .. BelowBroker],
         ["ActorBroker.Hosting"] = ["ActorBroker", .. BelowBroker],
-        ["ActorBroker.TestKit"] = ["ActorBroker", "ActorBroker.Streams", .. BelowBroker],
-        ["ActorBroker.Server"] = ["ActorBroker", .. BelowBroker],
+        ["ActorBroker.TestKit"] = ["ActorBroker", "ActorBroker.Amqp", "ActorBroker.Streams", .. BelowBroker],
+        ["ActorBroker.Server"] = ["ActorBroker", "ActorBroker.Amqp", .. BelowBroker],
     };
 
     public static TheoryData<string> Projects =>

@@ -40,6 +40,8 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<string[]> AdvertisedListeners = new(Items("advertised.listeners"));
     public static readonly BrokerKey<string[]> ListenerSecurityProtocolMap = new(Items("listener.security.protocol.map"));
     public static readonly BrokerKey<string[]> UnauthenticatedListeners = new(Items("unauthenticated.listeners"));
+    public static readonly BrokerKey<string[]> AmqpVirtualHosts = new(Items("amqp.virtual.hosts"));
+    public static readonly BrokerKey<TimeSpan> AmqpConsumerTimeout = new(Time("amqp.consumer.timeout.ms", AtLeast(1)));
     public static readonly BrokerKey<string[]> ControllerListenerNames = new(Items("controller.listener.names"));
     public static readonly BrokerKey<string[]> ProcessRoles = new(Items("process.roles", ListOf("broker", "controller")));
     public static readonly BrokerKey<string> LogDir = new(Text("log.dir"));

@@ -164,7 +164,8 @@ internal ref partial struct WireReader
     private readonly int NotNull(int length) =>
         length != -1 ? length : throw new WireException($"Null before byte {_position}, where a value is required.");
 
-    private ReadOnlySpan<byte> Take(int length)
+    /// <summary>Reads bytes without a length.</summary>
+    public ReadOnlySpan<byte> Take(int length)
     {
         if ((uint)length > (uint)(_frame.Length - _position)) throw TooShort(length);
         var bytes = _frame.Slice(_position, length);

@@ -44,6 +44,9 @@ internal sealed partial class WireWriter(int capacity = 1024) : IDisposable
         _buffer = ArrayPool<byte>.Shared.Rent(capacity);
     }
 
+    /// <summary>Removes the bytes that were written after this length.</summary>
+    public void Truncate(int length) => _length = Math.Min(_length, length);
+
     public void Dispose()
     {
         var buffer = _buffer;

@@ -34,6 +34,9 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
     /// <exception cref="IOException">An address is in use, or does not belong to this machine.</exception>
     public Func<BrokerParts, ApiHandlers, IKafkaListeners> Listeners { get; init; } = KafkaListeners.Bind;
 
+    /// <summary>Binds a listener for AMQP. It is null unless the program has the package with that protocol.</summary>
+    public Func<ListenerParts, IClientListener>? AmqpListener { get; init; }
+
     /// <summary>Checks if another broker's process has ended.</summary>
     public IsRefused IsRefused { get; init; } = PortProbe.IsRefusedAsync;
 

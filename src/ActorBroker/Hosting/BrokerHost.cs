@@ -94,6 +94,9 @@ internal sealed class BrokerHost : IAsyncDisposable
     /// <summary>The address for a Kafka client on this machine, as <c>host:port</c>.</summary>
     public string BootstrapServers => _listeners.LocalAddress;
 
+    /// <inheritdoc cref="IKafkaListeners.Endpoints"/>
+    public IReadOnlyList<BrokerEndpoint> Endpoints => _listeners.Endpoints;
+
     public bool HasFullDisk => _parts.Directories.Healthy.Any(directory => directory.Reserve.IsFull);
 
     /// <summary>Connects clients in this process.</summary>
@@ -113,6 +116,9 @@ internal sealed class BrokerHost : IAsyncDisposable
     public static async Task<BrokerHost> StartAsync(
         BrokerOptions options, BrokerEnvironment environment, CancellationToken cancellation = default)
     {
+        if (environment.AmqpListener is null && options.Listeners.FirstOrDefault(listener => listener.IsAmqp) is { } amqp)
+            throw new BrokerConfigException(
+                [$"listeners: '{amqp.Name}' needs the package ActorBroker.Amqp, and a call of WithAmqp on the broker's options."]);
         while (true)
         {
             cancellation.ThrowIfCancellationRequested();

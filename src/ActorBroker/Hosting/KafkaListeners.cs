@@ -31,8 +31,17 @@ internal interface IKafkaListeners : IAsyncDisposable
     /// <summary>The open connections of each listener.</summary>
     IEnumerable<(string Listener, int Count)> Connections { get; }
 
+    /// <summary>The counts of the listeners that serve single messages.</summary>
+    IEnumerable<MessageCounts> Messages => [];
+
     void Open();
 }
+
+/// <summary>What a listener from another package gets from the broker.</summary>
+/// <param name="Limits">Only decides whether a connection is accepted. The listener disposes it.</param>
+/// <param name="Tls">The listener's TLS, or null if the connections are not encrypted.</param>
+internal sealed record ListenerParts(
+    string Name, IPEndPoint Address, BrokerParts Broker, ApiHandlers Handlers, ClientConnections Limits, ListenerTls? Tls);
 
 /// <summary>A <see cref="KafkaListener"/> or <see cref="AkkaListener"/> for each entry of <c>listeners</c>, and a gateway for clients in
 /// this process.</summary>
@@ -65,6 +74,8 @@ internal sealed class KafkaListeners : IKafkaListeners
     public IActorRef Gateway { get; private set; } = ActorRefs.Nobody;
 
     public IEnumerable<(string Listener, int Count)> Connections => _all.Select(each => (each.Options.Name, each.Listener.ConnectionCount));
+
+    public IEnumerable<MessageCounts> Messages => _all.Select(each => each.Listener.Messages).OfType<MessageCounts>();
 
     private string LocalHost => _all[0].Options is { IsWildcard: false, Host: var host } ? host : "127.0.0.1";
 
@@ -101,6 +112,8 @@ internal sealed class KafkaListeners : IKafkaListeners
         IClientListener Bind(ListenerOptions listener)
         {
             var address = new IPEndPoint(AddressOf(listener), listener.Port);
+            if (listener.IsAmqp)
+                return environment.AmqpListener!(new(listener.Name, address, parts, handlers, Connections(listener), TlsOf(listener)));
             return listener.IsAkka
                 ? new AkkaListener(
                     address, new(listener, options, environment, LoginsOf(listener), peerClients, outcomes, readers),

@@ -35,7 +35,7 @@ internal sealed class ApiHandlers
     /// <summary>The log of what administrators change.</summary>
     public ILogger Audit { get; init; } = NullLogger.Instance;
 
-    /// <inheritdoc cref="RequestContext.Refusals"/>
+    /// <inheritdoc cref="ClientContext.Refusals"/>
     public RefusalLines? Refusals { get; init; }
 
     /// <summary>The quotas, or null if clients have none.</summary>

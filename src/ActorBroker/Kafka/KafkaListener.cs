@@ -18,6 +18,9 @@ internal interface IClientListener : IAsyncDisposable
     /// <summary>The number of open connections.</summary>
     int ConnectionCount { get; }
 
+    /// <summary>The counts of single messages, or null if the protocol has batches.</summary>
+    MessageCounts? Messages => null;
+
     void Start();
 }
 

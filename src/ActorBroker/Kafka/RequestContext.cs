@@ -1,48 +1,21 @@
 using System.Text;
 using ActorBroker.Core.Security;
-using ActorBroker.Core.Security.Acls;
 using ActorBroker.Kafka.Sockets;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Security;
-using ActorBroker.Security.Acls;
-using ActorBroker.Security.Quotas;
-using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Kafka;
 
 /// <summary>The current request of a connection, and its response. A connection has one context for all its requests.</summary>
-internal sealed class RequestContext(ClientConnection client, ResponseStream stream, CancellationToken closed)
+internal sealed class RequestContext(ClientConnection client, ResponseStream stream, CancellationToken closed) : ClientContext(client)
 {
     private ReadOnlyMemory<byte> _frame;
     private byte[] _clientIdUtf8 = [];
-    private ClientRights? _rights;
     private List<IDisposable>? _buffers;
-
-    public ClientConnection Client { get; private set; } = client;
 
     /// <summary>The address and port of the socket, even if the connection acts for another client.</summary>
     public string Peer { get; } = client.Address;
-
-    /// <summary>The client's identity. Authentication sets it before any request that needs rights.</summary>
-    public KafkaPrincipal Principal
-    {
-        get;
-        set => (field, _rights) = (value, null);
-    } = KafkaPrincipal.Anonymous;
-
-    /// <summary>The name by which the client gets its share of a limit. Anonymous clients differ only by their hosts.</summary>
-    public string Tenant => Principal == KafkaPrincipal.Anonymous ? Client.Host : Principal.Name;
-
-    /// <summary>The authorizer, or null if clients may do everything.</summary>
-    public Authorizer? Authorizer { get; init; }
-
-    /// <summary>The client's rights, or null without an <see cref="Authorizer"/>.</summary>
-    public ClientRights? Rights => _rights ??= Authorizer?.RightsOf(this);
-
-    /// <inheritdoc cref="Rights"/>
-    public Access? Access => Rights is { } rights ? Authorizer!.AccessOf(rights) : null;
 
     /// <summary>The connection's login, or null if the listener has no authentication by SASL.</summary>
     public Login? Login { get; init; }
@@ -50,16 +23,8 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     /// <summary><see cref="ActFor"/> calls this with the new host.</summary>
     public Action<string>? HostChanged { get; init; }
 
-    public ILogger Audit { get; init; } = NullLogger.Instance;
-
-    /// <summary>Limits the lines of <see cref="Audit"/>, for all connections together. Null means no limit.</summary>
-    public RefusalLines? Refusals { get; init; }
-
-    /// <summary>The last group whose offsets the client has changed without being a member, for <see cref="Audit"/>.</summary>
+    /// <summary>The last group whose offsets the client has changed without being a member, for <see cref="ClientContext.Audit"/>.</summary>
     public string? ChangedGroup { get; set; }
-
-    /// <summary>The connection's quotas, or null if clients have none.</summary>
-    public ConnectionQuotas? Quotas { get; init; }
 
     /// <summary>How long the client's quotas make it wait before its next request. The response carries this time (KIP-219).</summary>
     public TimeSpan Throttle { get; private set; }

@@ -36,6 +36,7 @@ internal static class TrafficMetrics
             () => listeners.Connections.Select(
                 each => new Measurement<int>(each.Count, new KeyValuePair<string, object?>("listener", each.Listener))),
             description: "Open connections of each listener");
+        MessageCounts.AddTo(meter, listeners.Messages);
 
         void OfPartition<T>(string name, string description, Func<PartitionTraffic, T> value)
             where T : struct, INumber<T> => meter.CreateObservableCounter(

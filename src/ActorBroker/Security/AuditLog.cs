@@ -17,19 +17,19 @@ internal static partial class AuditLog
     /// <summary>The most characters that are logged of a name that a client has chosen.</summary>
     private const int MaxLength = 300;
 
-    public static void Denied(RequestContext context, Right right, string name)
+    public static void Denied(ClientContext context, Right right, string name)
     {
         if (!AdmitsRefusal(context)) return;
         Denied(context.Audit, Printable($"{context.Principal}"), context.Client.Address, right.Operation, right.Type, Printable(name));
     }
 
     /// <summary>Logs each change of a command, including the refused changes.</summary>
-    public static void Changed(RequestContext context, ControllerCommand command, ControllerAnswer answer)
+    public static void Changed(ClientContext context, ControllerCommand command, ControllerAnswer answer)
     {
         foreach (var (what, verdict) in ChangesOf(command, answer)) Changed(context, what, verdict.Error);
     }
 
-    public static void Changed(RequestContext context, string what, ErrorCode error)
+    public static void Changed(ClientContext context, string what, ErrorCode error)
     {
         if (error != ErrorCode.None && !AdmitsRefusal(context)) return;
         var outcome = error == ErrorCode.None ? "done" : $"{error}";
@@ -46,7 +46,7 @@ internal static partial class AuditLog
     public static void LoginFailed(ILogger log, string user, string address, int count) =>
         LoginFailed(log, new KafkaPrincipal(KafkaPrincipal.User, Printable(user)), address, count);
 
-    private static bool AdmitsRefusal(RequestContext context)
+    private static bool AdmitsRefusal(ClientContext context)
     {
         if (context.Refusals is not { } limit) return true;
         if (!limit.Admits(context.Principal, out var omitted)) return false;

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text;
+using ActorBroker.Amqp;
 using ActorBroker.Client.Connections;
+using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
 using ActorBroker.Server.Serving;
@@ -33,6 +35,7 @@ internal static class ServeCommand
             "Address for Kafka clients, instead of all listeners of the configuration. These are by default 127.0.0.1:9092, and "
             + "127.0.0.1:9192 for programs with Akka.Remote. Port 0 is any free port",
             "[HOST:]PORT");
+        var amqp = command.Flag<string?>("--amqp", "Also serve RabbitMQ's clients (AMQP 0-9-1), usually at port 5672", "[HOST:]PORT");
         var http = command.Flag<string>(
             "--http", "Address of the dashboard, metrics, health checks and the REST API", "[HOST:]PORT",
             otherwise: () => "127.0.0.1:8080");
@@ -50,21 +53,22 @@ internal static class ServeCommand
             keys.AddRange(
                 KeyValues.Of(set).Select(s => KeyValuePair.Create(s.Key, (string?)s.Value)));
             HostAndPort? kafka = listen.Value is { } address ? AddressOf(listen.Name, address) : null;
+            HostAndPort? rabbit = amqp.Value is { } added ? AddressOf(amqp.Name, added) : null;
             HostAndPort? web = noHttp.Value ? null : AddressOf(http.Name, http.Value);
             using var logging = StandardErrorLogging.Create(level.Value, format.Value);
-            return await RunAsync(io, Resolve(config.Value), keys, kafka, web, logging, cancellation);
+            return await RunAsync(io, Resolve(config.Value), keys, kafka, rabbit, web, logging, cancellation);
         });
     }
 
     /// <summary>Runs a broker in this process: starts it, prints a line to standard output when it is ready, and stops it.</summary>
     /// <param name="listen">An address that replaces all listeners of the configuration, or null.</param>
+    /// <param name="amqp">The address of an additional listener for AMQP, or null.</param>
     /// <param name="stop">The token that SIGTERM and SIGINT cancel.</param>
     /// <exception cref="UsageException">The configuration is wrong.</exception>
     /// <exception cref="IOException">A data directory or a port can't be used.</exception>
     private static async Task<int> RunAsync(
-        CommandIo io, string? configFile, List<KeyValuePair<string, string?>> keys, HostAndPort? listen, HostAndPort? http,
-        ILoggerFactory logging,
-        CancellationToken stop)
+        CommandIo io, string? configFile, List<KeyValuePair<string, string?>> keys, HostAndPort? listen, HostAndPort? amqp,
+        HostAndPort? http, ILoggerFactory logging, CancellationToken stop)
     {
         if (FileHandles.OfProcess.Limit is var limit && limit < MinFileHandles)
             throw new UsageException(
@@ -79,8 +83,12 @@ internal static class ServeCommand
         try
         {
             var options = Load(configFile, keys, listen, io.Variables);
+            if (amqp is not null)
+                options = BrokerOptions.Load(
+                    configFile, [.. keys, new("listeners", $"{options.Settings["listeners"]},AMQP://{amqp}")], io.Variables);
+            var environment = BrokerEnvironment.Real(new PhysicalFileSystem(), logging) with { AmqpListener = AmqpListener.Bind };
             await using var alone = ZooKeeperAddress.Claim(options);
-            await using var broker = await EmbeddedBroker.StartAsync(options, logging, stop);
+            await using var broker = await EmbeddedBroker.StartAsync(options, environment, stop);
             var served = options.IsOnlyController ? "controller" : $"kafka://{broker.BootstrapServers}";
             io.Out.Write(Encoding.UTF8.GetBytes($"ActorBroker ready: {served}\n"));
             io.Out.Flush();

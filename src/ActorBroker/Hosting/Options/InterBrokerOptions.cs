@@ -23,6 +23,7 @@ internal sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, boo
         var listener = ListenerOf(listeners, settings);
         if (listener is null && protocol is not null && !listeners.IsEmpty)
             problem(SecurityInterBrokerProtocol, "there is no listener with this protocol.");
+        if (listener is { IsAmqp: true }) problem(InterBrokerListenerName, "brokers need a listener for Kafka clients.");
         if (listener is null) return new(name ?? "", null, false, null);
         var own = settings.OfListener(listener.Name);
         var user = listener.Sasl is { } sasl ? UserOf(own, sasl) : null;
@@ -34,7 +35,7 @@ internal sealed record InterBrokerOptions(string Listener, TlsSettings? Tls, boo
 
     internal static ListenerOptions? ListenerOf(IEnumerable<ListenerOptions> listeners, BrokerSettings settings) =>
         listeners.FirstOrDefault(l => SecurityInterBrokerProtocol.Of(settings) is { } protocol
-            ? !l.IsAkka && protocol.Contains("SSL", StringComparison.Ordinal) == l.Tls is not null
+            ? l.IsKafka && protocol.Contains("SSL", StringComparison.Ordinal) == l.Tls is not null
                 && protocol.StartsWith("SASL", StringComparison.Ordinal) == l.Sasl is not null
             : InterBrokerListenerName.Of(settings) is not { } name || l.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
 

@@ -13,10 +13,15 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
     private const string HttpName = "HTTP";
 
     private static readonly ImmutableArray<string> Allowed =
-        ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL", "AKKA", "AKKA_SSL", "SASL_AKKA", "SASL_AKKA_SSL"];
+        ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL", "AKKA", "AKKA_SSL", "SASL_AKKA", "SASL_AKKA_SSL", "AMQP", "AMQPS"];
 
     /// <summary>True if the listener is for clients over Akka.Remote, not for Kafka clients.</summary>
     public bool IsAkka { get; init; }
+
+    /// <summary>True if <see cref="BrokerEnvironment.AmqpListener"/> serves the listener.</summary>
+    public bool IsAmqp { get; init; }
+
+    public bool IsKafka => !IsAkka && !IsAmqp;
 
     /// <summary>The SASL options, or null if clients do not authenticate by SASL.</summary>
     public SaslOptions? Sasl { get; init; }
@@ -53,11 +58,17 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
             (string, int)? address = advertised.Remove(name, out var a) ? (a.Host, a.Port) : null;
             if (address is ("0.0.0.0" or "::", _))
                 problem("advertised.listeners", $"'{name}' needs a host to which clients can connect.");
+            var isAmqp = protocol is "AMQP" or "AMQPS";
+            var sasl = isAmqp || protocol.StartsWith("SASL_", StringComparison.Ordinal) ? SaslOptions.From(own, problem) : null;
+            // Each AMQP client sends a password, but that is a login only if the listener refuses guests.
+            if (isAmqp && (sasl!.Passwords.IsEmpty || OpenPorts.IsMeant(settings, name))) sasl = null;
+            var hasTls = protocol == "AMQPS" || protocol.EndsWith("SSL", StringComparison.Ordinal);
             listeners.Add(new ListenerOptions(name, host, port, address)
             {
                 IsAkka = protocol.Contains("AKKA", StringComparison.Ordinal),
-                Sasl = protocol.StartsWith("SASL_", StringComparison.Ordinal) ? SaslOptions.From(own, problem) : null,
-                Tls = protocol.EndsWith("SSL", StringComparison.Ordinal) ? TlsOptions.From(name, protocol, own, problem) : null,
+                IsAmqp = isAmqp,
+                Sasl = sasl,
+                Tls = hasTls ? TlsOptions.From(name, protocol, own, problem) : null,
             });
         }
         foreach (var name in advertised.Keys)
@@ -68,9 +79,9 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
             if (listeners.Count > 0)
                 problem("listeners", "with process.roles=controller it has only controller.listener.names, such as CONTROLLER://:9093.");
         }
-        else if (listeners.All(l => l.IsAkka))
+        else if (!listeners.Any(l => l.IsKafka))
             problem("listeners", "at least one listener for Kafka clients is needed, such as PLAINTEXT://127.0.0.1:9092.");
-        return [.. listeners.OrderBy(l => l.IsAkka)]; // Brokers use the first listener.
+        return [.. listeners.OrderBy(l => !l.IsKafka)]; // Brokers use the first listener.
     }
 
     /// <summary>Returns the first of <c>controller.listener.names</c>. A broker-only node has only its name and protocol.</summary>
@@ -89,7 +100,7 @@ internal sealed record ListenerOptions(string Name, string Host, int Port, (stri
     internal static ListenerOptions OfHttp(BrokerSettings settings, Action<string, string> problem)
     {
         var protocol = Protocols(settings, static (_, _) => { }).GetValueOrDefault(HttpName, "PLAINTEXT").ToUpperInvariant();
-        if (!Allowed.Contains(protocol) || protocol.Contains("AKKA", StringComparison.Ordinal))
+        if (protocol is not ("PLAINTEXT" or "SSL" or "SASL_PLAINTEXT" or "SASL_SSL"))
             problem("listener.security.protocol.map", $"HTTP can't speak {protocol}.");
         var own = settings.OfListener(HttpName);
         var sasl = protocol.StartsWith("SASL_", StringComparison.Ordinal) ? SaslOptions.From(own, problem) : null;

@@ -6,7 +6,8 @@ using Akka.Configuration;
 namespace ActorBroker.Hosting.Options;
 
 /// <summary>Finds the ports at which an attacker could bypass the login that another port demands.</summary>
-/// <remarks>HTTP is never such a port: without its own login it then serves only metrics and health checks.</remarks>
+/// <remarks>HTTP is never such a port: without its own login it then serves only metrics and health checks. Neither is AMQP,
+/// which then refuses guests.</remarks>
 internal static class OpenPorts
 {
     public const string Key = "unauthenticated.listeners";
@@ -38,7 +39,7 @@ internal static class OpenPorts
 
     private static IEnumerable<(string Name, string Host, string Remedy)> Of(BrokerOptions options)
     {
-        foreach (var listener in options.Listeners.Where(listener => !listener.NeedsLogin))
+        foreach (var listener in options.Listeners.Where(listener => !listener.NeedsLogin && !listener.IsAmqp))
             yield return (listener.Name, listener.Host, "Give it a login by listener.security.protocol.map, remove it from listeners");
         var config = options.Config;
         if (!options.Cluster.IsClustered || ChecksPeers(config)) yield break;

@@ -16,7 +16,7 @@ internal sealed class FetchSession(int id, bool isById, string tenant)
 
     public int Id { get; } = id;
 
-    /// <inheritdoc cref="RequestContext.Tenant"/>
+    /// <inheritdoc cref="ClientContext.Tenant"/>
     public string Tenant { get; } = tenant;
 
     /// <summary>The timestamp of the last request. The lock of <see cref="FetchSessions"/> guards it.</summary>

@@ -33,7 +33,7 @@ internal sealed class FetchSessions(int maxSessions, TimeProvider time, Func<int
     }
 
     /// <summary>Applies a request to its session, or starts or ends a session.</summary>
-    /// <param name="tenant">See <see cref="RequestContext.Tenant"/>.</param>
+    /// <param name="tenant">See <see cref="ClientContext.Tenant"/>.</param>
     /// <param name="session">The session that continues after this request, if there is one.</param>
     /// <returns>The error of the whole request.</returns>
     public ErrorCode Begin(FetchRequest request, bool isById, string tenant, out FetchSession? session)

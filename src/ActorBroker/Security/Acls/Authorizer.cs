@@ -28,7 +28,7 @@ internal sealed class Authorizer
             : null;
 
     /// <summary>The rights of a connection's client while it has its present principal.</summary>
-    public ClientRights RightsOf(RequestContext context) => new(
+    public ClientRights RightsOf(ClientContext context) => new(
         _policy, context.Principal, context.Client.Host.TrimStart('/'), () => _metadata.Current.Acls,
         (right, name) => AuditLog.Denied(context, right, name));
 

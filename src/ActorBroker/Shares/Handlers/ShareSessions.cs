@@ -25,7 +25,7 @@ internal sealed class ShareSession(string group, string member, string tenant)
 
     public string Member => member;
 
-    /// <inheritdoc cref="RequestContext.Tenant"/>
+    /// <inheritdoc cref="ClientContext.Tenant"/>
     public string Tenant => tenant;
 
     /// <summary>The epoch of the next request.</summary>

@@ -1,0 +1,62 @@
+using System.Net;
+using System.Net.Sockets;
+using ActorBroker.Hosting;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Sockets;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Amqp;
+
+/// <summary>Accepts TCP connections within the broker's limits, and passes them to an <see cref="AmqpServer"/>.</summary>
+internal sealed class AmqpListener : IClientListener
+{
+    private readonly ListenerParts _parts;
+    private readonly AmqpServer _server;
+    private readonly PortListener _port;
+    private readonly ConnectionCounts _counts = new();
+    private long _ids;
+
+    private AmqpListener(ListenerParts parts)
+    {
+        _parts = parts;
+        _server = new(parts.Broker, parts.Handlers, parts.Name);
+        _port = new(parts.Name, parts.Address, parts.Broker.Options.Sockets, _server.Time, parts.Broker.LogOf<AmqpListener>());
+    }
+
+    public IPEndPoint Address => _port.Address;
+
+    public int ConnectionCount => _counts.All;
+
+    public MessageCounts Messages => _server.Counts;
+
+    /// <exception cref="SocketException">The address is in use, or does not belong to this machine.</exception>
+    public static AmqpListener Bind(ListenerParts parts) => new(parts);
+
+    public void Start()
+    {
+        _server.Start();
+        _port.Start(Accept);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _port.DisposeAsync().ConfigureAwait(false);
+        await _server.DisposeAsync().ConfigureAwait(false);
+        await _parts.Limits.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private bool Accept(Socket socket)
+    {
+        var (remote, local) = ((IPEndPoint)socket.RemoteEndPoint!, (IPEndPoint)socket.LocalEndPoint!);
+        var (address, host) = (remote.ToString(), AddressText.Of(remote.Address));
+        if (!_parts.Limits.HasHandle(socket, address) || _parts.Limits.LimitFor(address, host, _counts) is not null) return false;
+        // A consumer without heartbeats may be idle forever, so only TCP can detect that its machine is gone.
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        var served = _server.ServeAsync(
+            (ClientSocket?)_parts.Tls?.Open(socket) ?? new TcpClientSocket(socket),
+            new(++_ids, address, "/" + host, _parts.Name, AddressText.Of(local.Address)));
+        _counts.Add(host);
+        served.ContinueWith(_ => _counts.Remove(host), TaskScheduler.Default);
+        return true;
+    }
+}

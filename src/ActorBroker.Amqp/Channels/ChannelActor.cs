@@ -1,0 +1,236 @@
+using ActorBroker.Amqp.Connections;
+using ActorBroker.Amqp.Topology;
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Queues;
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Queues;
+using ActorBroker.Security;
+using Akka.Actor;
+using Akka.Event;
+using static ActorBroker.Amqp.Wire.Method;
+
+namespace ActorBroker.Amqp.Channels;
+
+/// <summary>Executes the commands of one channel in their order. Publishes and acknowledgements don't wait for each other. Any other
+/// method waits until the earlier publishes are stored, so that a client sees its own messages.</summary>
+internal sealed class ChannelActor : UntypedActor
+{
+    private readonly ushort _number;
+    private readonly ChannelState _channel;
+    private readonly Publishing _publishing;
+    private readonly Consuming _consuming;
+    private readonly Declarations _declarations;
+    private readonly Throttle _throttle;
+    private readonly Queue<Commands> _commands = new();
+    private bool _isCharged; // The next command has been counted for the quota.
+    private bool _isFinishing, _hasClient = true, _isClosing, _isClosed;
+
+    public ChannelActor(Session session, ushort number)
+    {
+        var parts = session.Server.Parts;
+        (_number, _channel, _throttle) = (number, new(session, number, Self), new(session.Server.Time, Self));
+        (_publishing, _consuming) = (new(_channel), new(_channel));
+        _declarations = new(_channel.Host, parts.Options.Id, session.User.Principal.Name, parts.Environment.NewId);
+        session.Server.Counts.Add(Counted.Channels);
+    }
+
+    /// <summary>The connection ends. The channel executes the commands that it has, and stops.</summary>
+    /// <param name="HasClient">True if the client still reads the answers.</param>
+    public sealed record Finish(bool HasClient) : IDeadLetterSuppression;
+
+    /// <summary>The channel's last message. Its publishes and acknowledgements are stored, and its other deliveries are requeued.</summary>
+    public sealed record Ended(ushort Channel, AmqpException? Error) : IDeadLetterSuppression;
+
+    /// <summary>The controller or a queue has answered a step.</summary>
+    private sealed record Continue(Func<Step> Next) : IDeadLetterSuppression;
+
+    protected override void PostStop()
+    {
+        _channel.Server.Counts.Add(Counted.Channels, -1);
+        Context.Parent.Tell(new Ended(_number, _isClosed ? _channel.Error : ReplyCode.InternalError.Because("a channel has failed")));
+        _publishing.Dispose();
+        _consuming.Dispose();
+        _throttle.Dispose();
+    }
+
+    protected override void OnReceive(object message)
+    {
+        var quotas = _channel.Client.Quotas;
+        quotas?.Identify(_channel.Client.Principal, _channel.Session.Agreed.ClientId);
+        try
+        {
+            _consuming.CheckRights();
+            Handle(message);
+            quotas?.StartWork();
+            if (ExecuteCommands()) _throttle.Pause(quotas?.EndWork());
+        }
+        catch (Exception e) when (AmqpException.Of(e) is { } error)
+        {
+            _channel.Fail(error);
+        }
+
+        _consuming.Deliveries.Release();
+        _publishing.Flush();
+        var isDone = _channel.Error is not null || (_isFinishing && _commands.Count == 0 && !_channel.IsBusy);
+        if (isDone && !_isClosing)
+        {
+            _isClosing = true;
+            _consuming.Close(() => _isClosed = true);
+        }
+
+        _consuming.Queues.Flush();
+        if (_channel.Out.Take() is { } output) Context.Parent.Tell(output);
+        if (_isClosed && _publishing.IsIdle) Context.Stop(Self);
+    }
+
+    private void Handle(object message)
+    {
+        switch (message)
+        {
+            case Commands commands:
+                _commands.Enqueue(commands);
+                break;
+            case IQueueSignal signal:
+                _publishing.Receive(signal);
+                _consuming.Queues.Receive(signal);
+                break;
+            case Receipt receipt when !_isClosing:
+                _channel.Out.Sent(receipt);
+                _consuming.Deliveries.Sent(receipt.Deliveries);
+                break;
+            case Continue(var next) when !_isClosing:
+                Run(next());
+                break;
+            case Throttle throttle:
+                throttle.End();
+                break;
+            case Tick when _commands.Count == 0: // Otherwise the acknowledgement may be among the waiting commands.
+                _consuming.Deliveries.CheckTimeouts();
+                break;
+            case Finish finish:
+                (_isFinishing, _hasClient, _consuming.Deliveries.IsStopped) = (true, finish.HasClient, true);
+                break;
+        }
+    }
+
+    /// <returns>False if no command could begin.</returns>
+    private bool ExecuteCommands()
+    {
+        var hasWorked = false;
+        while (_channel is { Error: null, IsBusy: false } && _commands.TryPeek(out var commands))
+        {
+            var command = commands.Peek();
+            if (!MayBegin(command)) break;
+            (_channel.Cause, _isCharged, hasWorked) = (command.Id, false, true);
+            commands.Skip(command);
+            if (command.Id == BasicPublish.Number) _publishing.Publish(command, _consuming.ReplyAddress);
+            else Execute(Read(command.Method));
+            if (!commands.IsEmpty) continue;
+            _channel.Out.AddBacklog(-commands.Cost);
+            _commands.Dequeue().Dispose();
+        }
+
+        return hasWorked;
+    }
+
+    private bool MayBegin(in Command command)
+    {
+        if (command.Id is BasicAck.Number or BasicNack.Number or BasicReject.Number) return true;
+        if (_throttle.IsPaused || (_hasClient && _channel.Out.UnsentAnswerBytes > ConnectionLimits.AnswerBytes)) return false;
+        if (command.Id != BasicPublish.Number)
+            return _publishing.IsIdle && !(command.Id == BasicGet.Number && _consuming.Deliveries.IsThrottled);
+        // The pause precedes the message. Otherwise each new channel could publish one message above the quota.
+        if (!_isCharged) _throttle.Pause(_channel.Client.Quotas?.Produced(command.Length));
+        _isCharged = true;
+        return !_throttle.IsPaused && !_publishing.IsFull;
+    }
+
+    private void Execute(Method method)
+    {
+        var deliveries = _consuming.Deliveries;
+        if (method is BasicAck ack) deliveries.Settle(ack.Tag, ack.Multiple, Settlement.Accept);
+        else if (method is BasicNack nack) deliveries.Settle(nack.Tag, nack.Multiple, SettlementOf(nack.Requeue));
+        else if (method is BasicReject reject) deliveries.Settle(reject.Tag, multiple: false, SettlementOf(reject.Requeue));
+        else if (method is ChannelClose) _isFinishing = true;
+        else if (_hasClient || method is not (BasicGet or BasicConsume)) Call(method);
+
+        static Settlement SettlementOf(bool requeue) => requeue ? Settlement.Requeue : Settlement.Reject;
+    }
+
+    private void Call(Method method)
+    {
+        _publishing.FlushConfirms();
+        _channel.Begin(method);
+        switch (method)
+        {
+            case BasicQos qos:
+                _consuming.SetQos(qos);
+                break;
+            case BasicConsume consume:
+                _consuming.Consume(consume);
+                break;
+            case BasicCancel cancel:
+                _consuming.Cancel(cancel.Consumer);
+                break;
+            case BasicGet get:
+                _consuming.Get(get);
+                break;
+            case BasicRecover(true) or BasicRecoverAsync(true):
+                _consuming.Deliveries.Settle(0, multiple: true, Settlement.Requeue);
+                _channel.Answer(method is BasicRecover ? new BasicRecoverOk() : null);
+                break;
+            case ConfirmSelect:
+                _publishing.SelectConfirms();
+                _channel.Answer(new ConfirmSelectOk());
+                break;
+            default:
+                Run(_declarations.Decide(method) ?? new Step.Answer(FixedAnswerTo(method)));
+                break;
+        }
+    }
+
+    private static ChannelFlowOk? FixedAnswerTo(Method method) => method switch
+    {
+        ChannelFlow(true) => new(true),
+        BasicCancelOk => null, // Some clients answer the broker's cancel.
+        ChannelFlow => throw ReplyCode.NotImplemented.Because("active=false"),
+        BasicRecover or BasicRecoverAsync => throw ReplyCode.NotImplemented.Because("requeue=false"),
+        TxSelect => throw ReplyCode.NotImplemented.Because("transactions are not supported; use publisher confirms"),
+        TxCommit or TxRollback => throw ReplyCode.PreconditionFailed.Because("channel is not transactional"),
+        _ => throw ReplyCode.CommandInvalid.Because("unimplemented method"),
+    };
+
+    private void Run(Step step)
+    {
+        var self = Self;
+        switch (step)
+        {
+            case Step.Answer(var answer):
+                _channel.Answer(answer);
+                break;
+            case Step.Ask ask:
+                _consuming.Queues.Ask(ask.Queue, ask.Operation, answer =>
+                {
+                    if (ask.What is not null && answer.Error == QueueError.None) Changed(ask.What, ErrorCode.None);
+                    self.Tell(new Continue(() => ask.Then(answer)));
+                });
+                break;
+            case Step.Change change:
+                if (change.Command is ControllerCommand.DeclareQueue { Queue.Owner.Length: > 0 }) _channel.Session.OwnsQueues = true;
+                _channel.Server.Parts.Queues.ChangeAsync(change.Command).PipeTo(self, success: verdict => new Continue(() =>
+                {
+                    Changed(change.What, verdict.Error);
+                    return change.After(verdict);
+                }));
+                break;
+        }
+    }
+
+    private void Changed(string what, ErrorCode error)
+    {
+        AuditLog.Changed(_channel.Client, what, error);
+        if (_channel.Client.Quotas is { } quotas && quotas.TryMutate(1, isStrict: false, out var wait)) _throttle.Pause(wait);
+    }
+}

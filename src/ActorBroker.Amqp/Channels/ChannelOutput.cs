@@ -1,0 +1,70 @@
+using ActorBroker.Amqp.Connections;
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Protocol.Kafka;
+using Akka.Event;
+
+namespace ActorBroker.Amqp.Channels;
+
+/// <summary>What a channel has produced while it handled one message of its mailbox.</summary>
+/// <param name="Frames">The frames for the client, or null. The connection disposes them.</param>
+/// <param name="BacklogChange">The change of <see cref="Connections.ConnectionMachine.BacklogBytes"/>.</param>
+internal sealed record Output(ushort Channel, WireWriter? Frames, Receipt Receipt, long BacklogChange) : IDeadLetterSuppression;
+
+/// <summary>The connection returns this message when the socket has taken the frames.</summary>
+/// <param name="AnswerBytes">The bytes of all frames but deliveries.</param>
+/// <param name="Deliveries">The number of deliveries from queues.</param>
+internal sealed record Receipt(int AnswerBytes, int DeliveryBytes, int Deliveries) : IDeadLetterSuppression;
+
+/// <summary>Collects the frames of a channel, and knows how many of them the client has not read.</summary>
+internal sealed class ChannelOutput(ushort channel, int frameMax)
+{
+    /// <summary>A smaller change of the backlog is not worth a message. For all channels together, this is half of the limit.</summary>
+    private const int ReportedBytes = ConnectionLimits.BacklogBytes / ConnectionLimits.Channels / 2;
+
+    private WireWriter? _frames;
+    private int _deliveryBytes, _deliveries;
+    private long _backlogChange;
+
+    public long UnsentAnswerBytes { get; private set; }
+
+    public long UnsentDeliveryBytes { get; private set; }
+
+    public void Send(Method method) => UnsentAnswerBytes += Write(method, [], []);
+
+    public void Send(Method method, ReadOnlySpan<byte> properties, ReadOnlySpan<byte> body) =>
+        UnsentAnswerBytes += Write(method, properties, body);
+
+    public void Deliver(Method method, ReadOnlySpan<byte> properties, ReadOnlySpan<byte> body, bool isFromQueue)
+    {
+        var bytes = Write(method, properties, body);
+        _deliveryBytes += bytes;
+        UnsentDeliveryBytes += bytes;
+        if (isFromQueue) _deliveries++;
+    }
+
+    public void AddBacklog(long bytes) => _backlogChange += bytes;
+
+    /// <returns>Null if the connection needs no message.</returns>
+    public Output? Take()
+    {
+        if (_frames is null && Math.Abs(_backlogChange) < ReportedBytes) return null;
+        var receipt = new Receipt((_frames?.Length ?? 0) - _deliveryBytes, _deliveryBytes, _deliveries);
+        var output = new Output(channel, _frames, receipt, _backlogChange);
+        (_frames, _deliveryBytes, _deliveries, _backlogChange) = (null, 0, 0, 0);
+        return output;
+    }
+
+    public void Sent(Receipt receipt)
+    {
+        UnsentAnswerBytes -= receipt.AnswerBytes;
+        UnsentDeliveryBytes -= receipt.DeliveryBytes;
+    }
+
+    private int Write(Method method, ReadOnlySpan<byte> properties, ReadOnlySpan<byte> body)
+    {
+        var start = (_frames ??= new()).Length;
+        _frames.Method(channel, method);
+        if (!properties.IsEmpty) _frames.Content(channel, properties, body, frameMax);
+        return _frames.Length - start;
+    }
+}

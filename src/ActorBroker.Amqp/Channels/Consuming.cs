@@ -1,0 +1,154 @@
+using ActorBroker.Amqp.Connections;
+using ActorBroker.Amqp.Messages;
+using ActorBroker.Amqp.Topology;
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Queues;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Queues;
+using static ActorBroker.Amqp.Wire.Method;
+
+namespace ActorBroker.Amqp.Channels;
+
+/// <summary>The consumers of a channel, and its other methods that read from queues.</summary>
+internal sealed class Consuming : IQueueEvents, IDisposable
+{
+    /// <summary>The consumers of a connection share about this many unsent bytes, within a range for each consumer.</summary>
+    private const int AllWindowsBytes = 16 << 20, MaxWindowBytes = 256 << 10;
+
+    private readonly ChannelState _channel;
+    private readonly SortedDictionary<string, QueueLink> _links = new(StringComparer.Ordinal);
+    private string? _replyTag;
+    private object? _checkedAcls;
+    private int _prefetch;
+
+    public Consuming(ChannelState channel)
+    {
+        _channel = channel;
+        Queues = new(channel.Server.Parts.Queues, channel.Self, this);
+        Deliveries = new(channel, Queues);
+    }
+
+    public QueueClient Queues { get; }
+
+    public Deliveries Deliveries { get; }
+
+    /// <summary>The channel's address, or null if the channel consumes no direct replies.</summary>
+    public string? ReplyAddress => _replyTag is null ? null : Queues.ReplyAddress;
+
+    /// <summary>As in RabbitMQ, a limit for each consumer applies to later consumers, and removes the channel's limit.</summary>
+    public void SetQos(BasicQos qos)
+    {
+        if (qos.PrefetchSize != 0) throw ReplyCode.NotImplemented.Because($"prefetch_size!=0 ({(uint)qos.PrefetchSize})");
+        var before = Deliveries.Limit;
+        if (qos.Global || _channel.Session.Agreed.HasChannelQos) Deliveries.Limit = qos.PrefetchCount;
+        else (_prefetch, Deliveries.Limit) = (qos.PrefetchCount, 0);
+        if (Deliveries.Limit != before)
+            foreach (var link in _links.Values) Queues.SetPrefetch(link, PrefetchOf((Consumer)link.Tag!));
+        _channel.Answer(new BasicQosOk());
+    }
+
+    public void Consume(BasicConsume consume)
+    {
+        var tag = consume.Consumer.Length > 0 ? consume.Consumer : $"amq.ctag-{_channel.Server.Parts.Environment.NewId():x32}";
+        if (_links.ContainsKey(tag) || tag == _replyTag) throw ReplyCode.NotAllowed.Because($"attempt to reuse consumer tag '{tag}'");
+        if (consume.Queue == RecordMaker.DirectReply)
+        {
+            if (!consume.NoAck) throw ReplyCode.PreconditionFailed.Because("reply consumer cannot acknowledge");
+            _replyTag = _replyTag is null ? tag : throw ReplyCode.PreconditionFailed.Because("reply consumer already set");
+            _channel.Answer(new BasicConsumeOk(tag));
+            return;
+        }
+
+        var queue = _channel.Host.QueueToRead(consume.Queue);
+        var priority = QueueArguments.PriorityOf(consume.Arguments, _channel.Host.Describe(Resource.Queue(queue.Label)));
+        var consumer = ConsumerOf(tag, consume.NoAck, queue);
+        Queues.WindowBytes = Math.Min(AllWindowsBytes / CountConsumer(), MaxWindowBytes);
+        _links[tag] = Queues.Consume(queue, PrefetchOf(consumer), consume.Exclusive, priority, answer =>
+        {
+            if (_channel.Host.ErrorOf(queue, answer) is { } error) _channel.Fail(error);
+            else _channel.Answer(new BasicConsumeOk(tag));
+        });
+        _links[tag].Tag = consumer;
+    }
+
+    public void Cancel(string tag)
+    {
+        if (tag == _replyTag) _replyTag = null;
+        if (Remove(tag) is not { } link) _channel.Answer(new BasicCancelOk(tag));
+        else
+        {
+            Queues.Cancel(link, () => _channel.Answer(new BasicCancelOk(tag)));
+            Deliveries.ReturnHeld(link);
+        }
+    }
+
+    public void Get(BasicGet get)
+    {
+        var queue = _channel.Host.QueueToRead(get.Queue);
+        Queues.Get(queue, (answer, delivery, record) =>
+        {
+            if (_channel.Host.ErrorOf(queue, answer) is { } error) _channel.Fail(error);
+            else if (delivery is not { } found) _channel.Out.Send(new BasicGetEmpty());
+            else Deliveries.AddGotten(ConsumerOf("", get.NoAck, queue), found, record!, int.CreateSaturating(answer.Messages));
+            _channel.Answer(null);
+        });
+    }
+
+    /// <summary>Ends the channel if a change of the ACLs has taken a right from a consumer.</summary>
+    public void CheckRights()
+    {
+        var acls = _channel.Host.Image.Acls;
+        if (ReferenceEquals(acls, _checkedAcls)) return;
+        _checkedAcls = acls;
+        foreach (var link in _links.Values)
+            if (_channel.Host.ReadRefusal(link.Queue.Label) is { } error) _channel.Fail(error, BasicConsume.Number);
+    }
+
+    public void Delivered(in QueueDelivery delivery, RecordCopy record) => Deliveries.Add(delivery, record);
+
+    public void Replied(RecordCopy record) => Deliveries.AddReply(_replyTag, record);
+
+    public void Cancelled(QueueLink link)
+    {
+        var tag = ((Consumer)link.Tag!).Tag;
+        if (_links.GetValueOrDefault(tag) != link) return;
+        Deliveries.ReturnHeld(Remove(tag));
+        if (_channel.Session.Agreed.KnowsCancel) _channel.Out.Send(new BasicCancel(tag, NoWait: true));
+    }
+
+    public void Close(Action done)
+    {
+        Deliveries.IsStopped = true;
+        Deliveries.ReturnHeld(null);
+        Queues.Close(done);
+    }
+
+    public void Dispose()
+    {
+        _channel.Session.AddConsumers(-_links.Count);
+        Deliveries.Dispose();
+        Queues.Dispose();
+    }
+
+    private int CountConsumer()
+    {
+        if (_channel.Session.AddConsumers(1) is <= ConnectionLimits.Consumers and var count) return count;
+        _channel.Session.AddConsumers(-1);
+        throw ReplyCode.NotAllowed.Because($"reached maximum ({ConnectionLimits.Consumers}) of consumers per connection");
+    }
+
+    private QueueLink? Remove(string tag)
+    {
+        if (_links.Remove(tag, out var link)) _channel.Session.AddConsumers(-1);
+        return link;
+    }
+
+    private Consumer ConsumerOf(string tag, bool noAck, QueueImage queue) => new(
+        tag, noAck, _prefetch, QueueArguments.ConsumerTimeoutOf(queue) ?? _channel.Server.ConsumerTimeout,
+        QueueArguments.CountsReturns(queue));
+
+    /// <summary>The queue also obeys the channel's limit, so that a single consumer holds back no messages from other channels.</summary>
+    private int PrefetchOf(Consumer consumer) => consumer.NoAck ? 0
+        : consumer.Prefetch == 0 || Deliveries.Limit == 0 ? Math.Max(consumer.Prefetch, Deliveries.Limit)
+        : Math.Min(consumer.Prefetch, Deliveries.Limit);
+}

@@ -1,0 +1,192 @@
+using ActorBroker.Amqp.Connections;
+using ActorBroker.Amqp.Messages;
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Queues;
+using ActorBroker.Kafka;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Queues;
+using static ActorBroker.Amqp.Wire.Method;
+
+namespace ActorBroker.Amqp.Channels;
+
+/// <summary>The receiver of deliveries: a consumer, or one <c>basic.get</c>.</summary>
+/// <param name="Timeout">The time in which the client must acknowledge a delivery.</param>
+/// <param name="CountsReturns">True if deliveries have <c>x-delivery-count</c>.</param>
+internal sealed record Consumer(string Tag, bool NoAck, int Prefetch, TimeSpan Timeout, bool CountsReturns);
+
+/// <summary>The deliveries of a channel, from their queue to their acknowledgement. A delivery is held back while the channel's prefetch
+/// limit or the client's quota is used up. Its queue counts it as unsent meanwhile, which limits the held deliveries.</summary>
+internal sealed class Deliveries(ChannelState channel, QueueClient queues) : IDisposable
+{
+    /// <summary>Direct replies have no queue that could wait, so they are dropped above this many unsent bytes.</summary>
+    private const int MaxReplyBytes = 16 << 20;
+
+    private readonly ContentWriter _content = new(channel.Session.Agreed.FrameMax);
+    private readonly Throttle _throttle = new(channel.Server.Time, channel.Self);
+    private readonly Unsettled<(QueueDelivery Delivery, Consumer Consumer, TimeSpan At)> _unsettled = new();
+    private readonly Queue<Held> _held = new(), _heldNoAck = new(); // The prefetch limit does not apply without acknowledgements.
+    private readonly Queue<QueueDelivery> _unsent = new();
+
+    /// <summary>The unsettled deliveries that count for <see cref="Limit"/>. Those of <c>basic.get</c> don't.</summary>
+    private int _prefetched;
+
+    private TimeSpan _nextTimeout = TimeSpan.MaxValue;
+
+    /// <summary>The prefetch limit of all consumers together, or 0.</summary>
+    public int Limit { get; set; }
+
+    /// <summary>True if the channel is about to end, so that the client would not see further deliveries.</summary>
+    public bool IsStopped { get => field || channel.Error is not null; set; }
+
+    public bool IsThrottled => _throttle.IsPaused;
+
+    public void Add(in QueueDelivery delivery, RecordCopy record)
+    {
+        var held = ((Consumer)delivery.Link.Tag!).NoAck ? _heldNoAck : _held;
+        if (held.Count == 0 && MaySend(held))
+        {
+            Send(delivery, record);
+            return;
+        }
+
+        held.Enqueue(new(delivery, record));
+        if (channel.Session.AddHeld(record.MaxBytes) > channel.Server.Limits.UnsentBytes)
+            channel.Fail(ReplyCode.ResourceError.Because("too many large deliveries wait for the prefetch limit or the quota"), cause: 0);
+    }
+
+    public void AddGotten(Consumer getter, in QueueDelivery delivery, RecordCopy record, int left)
+    {
+        var properties = PropertiesOf(record, getter.CountsReturns ? delivery.Returns : 0);
+        var answer = new BasicGetOk(TagOf(getter, delivery), delivery.IsRedelivered, _content.Exchange, _content.Key, left);
+        channel.Out.Send(answer, properties, record.View.Value);
+    }
+
+    /// <param name="consumer">The tag of the consumer of direct replies, or null if it was cancelled.</param>
+    public void AddReply(string? consumer, RecordCopy record)
+    {
+        if (consumer is null || channel.Out.UnsentDeliveryBytes > MaxReplyBytes)
+        {
+            channel.Server.Counts.Add(Counted.Dropped);
+            return;
+        }
+
+        var properties = PropertiesOf(record, 0);
+        var deliver = new BasicDeliver(consumer, _unsettled.Skip(), false, _content.Exchange, _content.Key);
+        channel.Out.Deliver(deliver, properties, record.View.Value, isFromQueue: false);
+    }
+
+    public void Settle(long tag, bool multiple, Settlement settlement)
+    {
+        var settled = _unsettled.Take(tag, multiple);
+        foreach (var (delivery, consumer, _) in settled)
+        {
+            if (consumer.Tag.Length > 0) _prefetched--;
+            queues.Settle(delivery, settlement);
+        }
+
+        channel.Server.Counts.Add(
+            settlement switch { Settlement.Accept => Counted.Acknowledged, Settlement.Reject => Counted.Rejected, _ => Counted.Requeued },
+            settled.Count);
+    }
+
+    /// <summary>The socket has taken this many deliveries.</summary>
+    public void Sent(int count)
+    {
+        for (; count > 0; count--) queues.Sent(_unsent.Dequeue());
+    }
+
+    /// <summary>Sends the held deliveries that the limits allow now.</summary>
+    public void Release()
+    {
+        Release(_held);
+        Release(_heldNoAck);
+    }
+
+    /// <summary>Returns held deliveries to their queues.</summary>
+    /// <param name="link">The link of a cancelled consumer, or null for all consumers.</param>
+    public void ReturnHeld(QueueLink? link)
+    {
+        foreach (var held in new[] { _held, _heldNoAck })
+            for (var left = held.Count; left > 0; left--)
+            {
+                if (link is not null && held.Peek().Delivery.Link != link)
+                {
+                    held.Enqueue(held.Dequeue());
+                    continue;
+                }
+
+                var (delivery, _) = Take(held);
+                queues.Sent(delivery);
+                queues.Settle(delivery, Settlement.Unsent);
+            }
+    }
+
+    public void CheckTimeouts()
+    {
+        var now = channel.Server.Time.MonotonicNow();
+        if (now < _nextTimeout) return;
+        _nextTimeout = TimeSpan.MaxValue;
+        foreach (var (_, consumer, at) in _unsettled.All)
+        {
+            Expect(at + consumer.Timeout);
+            if (now < _nextTimeout) continue;
+            var why = $"delivery acknowledgement timed out. Timeout value used: {consumer.Timeout.TotalMilliseconds} ms";
+            channel.Fail(ReplyCode.PreconditionFailed.Because($"{why}. See amqp.consumer.timeout.ms"), cause: 0);
+            return;
+        }
+    }
+
+    public void Dispose()
+    {
+        channel.Session.AddHeld(-_held.Concat(_heldNoAck).Sum(held => (long)held.Record.MaxBytes));
+        _content.Dispose();
+        _throttle.Dispose();
+    }
+
+    private void Release(Queue<Held> held)
+    {
+        while (held.Count > 0 && MaySend(held) && Take(held) is var (delivery, record)) Send(delivery, record);
+    }
+
+    private Held Take(Queue<Held> held)
+    {
+        channel.Session.AddHeld(-held.Peek().Record.MaxBytes);
+        return held.Dequeue();
+    }
+
+    private bool MaySend(Queue<Held> held) => !IsStopped && !IsThrottled && (held == _heldNoAck || Limit == 0 || _prefetched < Limit);
+
+    private void Send(in QueueDelivery delivery, RecordCopy record)
+    {
+        var consumer = (Consumer)delivery.Link.Tag!;
+        var properties = PropertiesOf(record, consumer.CountsReturns ? delivery.Returns : 0);
+        var deliver = new BasicDeliver(consumer.Tag, TagOf(consumer, delivery), delivery.IsRedelivered, _content.Exchange, _content.Key);
+        channel.Out.Deliver(deliver, properties, record.View.Value, isFromQueue: true);
+        _unsent.Enqueue(delivery);
+        if (!consumer.NoAck) _prefetched++;
+    }
+
+    private ReadOnlySpan<byte> PropertiesOf(RecordCopy record, int returns)
+    {
+        channel.Server.Counts.Add(Counted.Delivered);
+        _throttle.Pause(channel.Client.Quotas?.Fetched(record.MaxBytes));
+        return _content.PropertiesOf(record.View, returns);
+    }
+
+    private long TagOf(Consumer consumer, in QueueDelivery delivery)
+    {
+        if (consumer.NoAck)
+        {
+            queues.Settle(delivery, Settlement.Accept);
+            return _unsettled.Skip();
+        }
+
+        var now = channel.Server.Time.MonotonicNow();
+        Expect(now + consumer.Timeout);
+        return _unsettled.Add((delivery, consumer, now));
+    }
+
+    private void Expect(TimeSpan timeout) => _nextTimeout = timeout < _nextTimeout ? timeout : _nextTimeout;
+
+    private readonly record struct Held(QueueDelivery Delivery, RecordCopy Record);
+}

@@ -1,0 +1,102 @@
+using ActorBroker.Amqp.Connections;
+using ActorBroker.Amqp.Messages;
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Controller;
+using ActorBroker.Kafka;
+using ActorBroker.Protocol;
+using ActorBroker.Queues;
+using static ActorBroker.Amqp.Wire.Method;
+
+namespace ActorBroker.Amqp.Channels;
+
+/// <summary>Checks the messages of a channel, passes them to the queues, and answers with returns and confirms.</summary>
+internal sealed class Publishing : IDisposable
+{
+    private const int OverheadBytes = 128;
+
+    private readonly ChannelState _channel;
+    private readonly QueuePublisher _publisher;
+    private readonly RecordMaker _records;
+    private readonly Action<Method> _send;
+    private Confirms? _confirms;
+
+    /// <summary>Most publishes repeat the last method, which then needs neither decoding nor new names.</summary>
+    private (byte[] Encoded, BasicPublish Method, string Name) _last = ([], new("", ""), "");
+
+    private long _pending, _reportedBytes, _uncounted;
+
+    public Publishing(ChannelState channel)
+    {
+        (_channel, _send, _records) = (channel, channel.Out.Send, new(channel.Session.User.Name));
+        _publisher = new(channel.Server.Parts.Queues, channel.Self, Published);
+    }
+
+    public bool IsIdle => _publisher.IsIdle;
+
+    /// <summary>A message for many queues needs more memory than its frames, so the connection's back-pressure is not enough.</summary>
+    public bool IsFull => _publisher.PendingBytes > ConnectionLimits.BacklogBytes;
+
+    /// <summary>The channel must be idle, because earlier messages have no tags.</summary>
+    public void SelectConfirms() => _confirms ??= new();
+
+    /// <param name="replyAddress">The channel's address, or null if the channel consumes no direct replies.</param>
+    public void Publish(in Command command, string? replyAddress)
+    {
+        var (host, server) = (_channel.Host, _channel.Server);
+        if (!command.Method.SequenceEqual(_last.Encoded) && Read(command.Method) is BasicPublish read)
+            _last = (command.Method.ToArray(), read, read.Exchange == _last.Method.Exchange ? _last.Name : host.NameOf(read.Exchange));
+        var publish = _last.Method;
+        if (publish.Immediate) throw ReplyCode.NotImplemented.Because("immediate=true");
+        if (command.BodySize > (ulong)command.Body.Length)
+            throw ReplyCode.PreconditionFailed.Because(
+                $"message size {command.BodySize} is larger than configured max size {server.Limits.MessageBytes}");
+        var exchange = publish.Exchange.Length == 0 ? null : host.ExchangeToPublish(publish.Exchange, _last.Name);
+        var nowMs = server.Parts.Environment.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        var record = _records.Make(publish, command.Properties, command.Body, nowMs, replyAddress);
+        if (exchange is null) host.CheckWrites(_records.Keys);
+
+        var tag = _confirms?.Begin() ?? 0;
+        (_pending, _uncounted) = (_pending + 1, _uncounted + 1);
+        if (_publisher.Publish(host.Name, exchange, _records.Keys, record, tag)) return;
+        server.Counts.Add(Counted.Unroutable);
+        if (publish.Mandatory)
+            _channel.Out.Send(
+                new BasicReturn((ushort)ReplyCode.NoRoute, "NO_ROUTE", publish.Exchange, publish.Key), command.Properties, command.Body);
+        Published(tag, Verdict.Ok);
+    }
+
+    public void Receive(IQueueSignal signal)
+    {
+        _publisher.Receive(signal);
+        FlushConfirms();
+    }
+
+    public void FlushConfirms() => _confirms?.Flush(_send);
+
+    public void Flush()
+    {
+        _publisher.Flush();
+        FlushConfirms();
+        var bytes = _publisher.PendingBytes + (_pending * OverheadBytes);
+        _channel.Out.AddBacklog(bytes - _reportedBytes);
+        if (_uncounted > 0) _channel.Server.Counts.Add(Counted.Published, _uncounted);
+        (_reportedBytes, _uncounted) = (bytes, 0);
+    }
+
+    public void Dispose()
+    {
+        _publisher.Dispose();
+        _records.Dispose();
+    }
+
+    private void Published(long tag, Verdict verdict)
+    {
+        _pending--;
+        _confirms?.End(tag, verdict.IsOk);
+        if (verdict.IsOk) return;
+        _channel.Server.Counts.Add(Counted.Refused);
+        // Without confirms, only the channel's end can tell the client. A full queue drops the message in silence, as in RabbitMQ.
+        if (_confirms is null && verdict.Error != ErrorCode.PolicyViolation)
+            _channel.Fail(ReplyCode.PreconditionFailed.Because(verdict.Message ?? $"{verdict.Error}"), BasicPublish.Number);
+    }
+}

@@ -1,0 +1,271 @@
+using ActorBroker.Amqp.Channels;
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Security;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Sockets;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Security;
+using ActorBroker.Threads;
+using Akka.Actor;
+using Akka.Event;
+using static ActorBroker.Amqp.Wire.Method;
+
+namespace ActorBroker.Amqp.Connections;
+
+/// <summary>Runs a <see cref="ConnectionMachine"/> on a socket, and is the parent of the channels. It has at most one receive and one
+/// write pending. However the connection ends, the channels first execute the commands that they have received.</summary>
+internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
+{
+    /// <summary>The channels check their consumers' timeouts at each tick with this distance.</summary>
+    private const int TicksOfChannels = 4;
+
+    private readonly AmqpServer _server;
+    private readonly ClientSocket _socket;
+    private readonly ClientConnection _client;
+    private readonly Promise<bool> _done;
+    private readonly ConnectionMachine _machine;
+    private readonly Liveness _liveness;
+    private readonly InputBuffer _input = new();
+    private readonly Outbox<(IActorRef To, Receipt Receipt)> _outbox = new();
+    private readonly SortedDictionary<ushort, IActorRef> _channels = [];
+    private KafkaPrincipal? _certified;
+    private User? _user;
+    private Session? _session;
+    private TimeSpan? _deadline; // The deadline is set when the connection begins to end.
+    private long _ticks, _unsentOwnBytes;
+    private bool _isOpened, _isBlocked, _cannotWrite, _deletesQueues, _hasFinished;
+
+    public ConnectionActor(AmqpServer server, ListenerActor.Serve serve)
+    {
+        (_server, (_socket, _client, _done)) = (server, serve);
+        _machine = new(server.Limits, this);
+        _liveness = new(Now, server.Parts.Options.Sockets.AuthenticationTimeout, server.Parts.Options.Sockets.MaxIdle);
+    }
+
+    /// <summary>Closes the connection with the code 320.</summary>
+    public sealed record Force(string Why) : IDeadLetterSuppression;
+
+    private sealed record Opened(KafkaPrincipal? Certified) : IDeadLetterSuppression;
+
+    private sealed record Refused(Exception Cause) : IDeadLetterSuppression;
+
+    private sealed record Received(int Count) : IDeadLetterSuppression;
+
+    private sealed record Write : IDeadLetterSuppression;
+
+    private sealed record Written(bool IsOk) : IDeadLetterSuppression;
+
+    private sealed record Finished : IDeadLetterSuppression;
+
+    private TimeSpan Now => _server.Time.MonotonicNow();
+
+    public void Send(ushort channel, Method method) => SendOwn(WireWriter.ToBytes(wire => wire.Method(channel, method)));
+
+    public void RefuseProtocol() => SendOwn(Wire.Frame.Greeting);
+
+    public void LogIn(ConnectionStartOk login) => _server.Logins.CheckAsync(login, _certified).PipeTo(Self, failure: e => new Refused(e));
+
+    public void Start(ushort channel)
+    {
+        _session ??= new(_server, _client, _user!, _machine.Agreed, Self.Path.Name);
+        _channels[channel] = Context.ActorOf(Props.Create<ChannelActor>(_session, channel));
+    }
+
+    public void Pass(ushort channel, Commands commands) => _channels[channel].Tell(commands);
+
+    protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
+
+    protected override void PreStart() =>
+        _socket.OpenAsync().AsTask().PipeTo(Self, success: user => new Opened(user), failure: e => new Refused(e));
+
+    protected override void PostStop()
+    {
+        _socket.Dispose();
+        if (_isBlocked) _server.Counts.Add(Counted.Blocked, -1);
+        _done.Set(true);
+    }
+
+    protected override void OnReceive(object message)
+    {
+        Handle(message);
+        if (_machine.Phase > Phase.Running) ContinueEnding();
+        ReadIfPossible();
+        if (_outbox.Bytes == 0 || _liveness.IsWriting || _cannotWrite) return;
+        _liveness.Writes(true, Now);
+        Self.Tell(new Write()); // The output that is in the mailbox already becomes a part of this write.
+    }
+
+    private static async Task ReceiveAsync(ClientSocket socket, Memory<byte> room, IActorRef self)
+    {
+        try
+        {
+            self.Tell(new Received(await socket.ReceiveAsync(room).ConfigureAwait(false)), ActorRefs.NoSender);
+        }
+        catch (Exception) // Each kind of socket has its own exceptions for a broken connection.
+        {
+            self.Tell(new Received(0), ActorRefs.NoSender);
+        }
+    }
+
+    private static async Task WriteAsync(ClientSocket socket, ReadOnlyMemory<byte> bytes, IActorRef self)
+    {
+        try
+        {
+            await socket.SendAllAsync(bytes).ConfigureAwait(false);
+            self.Tell(new Written(true), ActorRefs.NoSender);
+        }
+        catch (Exception) // The connection is broken.
+        {
+            self.Tell(new Written(false), ActorRefs.NoSender);
+        }
+    }
+
+    private void Handle(object message)
+    {
+        switch (message)
+        {
+            case Received(var count):
+                _liveness.Reads(false, Now);
+                _input.Received(count);
+                if (count == 0) Drop(null);
+                else _input.Used(_machine.Receive(_input.Unused));
+                break;
+            case Output output:
+                Accept(output);
+                break;
+            case Write:
+                _ = WriteAsync(_socket, _outbox.Next(), Self);
+                break;
+            case Written(var isOk):
+                _liveness.Writes(false, Now);
+                if (isOk) _outbox.Sent(static sent => sent.To.Tell(sent.Receipt));
+                else _cannotWrite = true; // The socket may still have messages that the client has sent before its end.
+                break;
+            case Receipt own:
+                _unsentOwnBytes -= own.AnswerBytes;
+                break;
+            case ChannelActor.Ended(var channel, var error):
+                if (error is { EndsOnlyChannel: true }) _server.Log.Refused(_client, channel, error.Message);
+                _channels.Remove(channel);
+                _machine.ChannelEnded(channel, error);
+                break;
+            case Tick:
+                CheckTimes(Now);
+                break;
+            case Opened(var certified):
+                (_isOpened, _certified, _machine.HasCertificate) = (true, certified, certified is not null);
+                break;
+            case User user when _machine.Phase == Phase.Login:
+                _user = user;
+                _machine.LoggedIn();
+                _input.Used(_machine.Receive(_input.Unused));
+                break;
+            case Refused(var cause):
+                Refuse(cause);
+                break;
+            case Force(var why):
+                _machine.Fail(ReplyCode.ConnectionForced.Because(why));
+                break;
+            case Finished:
+                (_hasFinished, _deadline) = (true, Now + Liveness.CloseLimit);
+                _machine.Finished();
+                break;
+        }
+    }
+
+    private void Accept(Output output)
+    {
+        _machine.AddBacklog(output.Channel, output.BacklogChange);
+        using var frames = output.Frames;
+        if (frames is null || _machine.Phase > Phase.Closing) return;
+        _outbox.Add(frames.WrittenSpan, (Sender, output.Receipt));
+        if (_outbox.Bytes > _server.Limits.UnsentBytes) Drop($"the client has not read {_outbox.Bytes} bytes");
+    }
+
+    private void SendOwn(ReadOnlySpan<byte> bytes)
+    {
+        _unsentOwnBytes += bytes.Length;
+        _outbox.Add(bytes, (Self, new(bytes.Length, 0, 0)));
+    }
+
+    private void ReadIfPossible()
+    {
+        if (!_isOpened || _liveness.IsReading || !_machine.WantsInput) return;
+        var isFull = _machine.BacklogBytes > ConnectionLimits.BacklogBytes || _unsentOwnBytes > ConnectionLimits.AnswerBytes;
+        if (isFull && _machine.Phase == Phase.Running) return;
+        SetBlocked(false);
+        _liveness.Reads(true, Now);
+        _ = ReceiveAsync(_socket, _input.Room(_machine.Agreed.FrameMax), Self);
+    }
+
+    private void SetBlocked(bool isBlocked)
+    {
+        if (_isBlocked == isBlocked) return;
+        _isBlocked = isBlocked;
+        _server.Counts.Add(Counted.Blocked, isBlocked ? 1 : -1);
+        if (_machine is { Phase: Phase.Running, Agreed.KnowsBlocked: true })
+            Send(0, isBlocked ? new ConnectionBlocked("earlier messages are not stored yet") : new ConnectionUnblocked());
+    }
+
+    private void CheckTimes(TimeSpan now)
+    {
+        var (phase, heartbeat) = (_machine.Phase, _machine.Agreed.Heartbeat);
+        if (phase > Phase.Closing) return;
+        if (_liveness.Problem(phase, heartbeat, now) is { } problem) Drop(problem);
+        else if (_cannotWrite && _liveness.IsBlocked(now)) Drop(null);
+        else if (_liveness.NeedsHeartbeat(heartbeat, now)) SendOwn(WireWriter.ToBytes(wire => wire.Framed(FrameType.Heartbeat, 0, [])));
+        if (_machine.Phase != Phase.Running) return;
+        SetBlocked(_liveness.IsBlocked(now));
+        if (++_ticks % TicksOfChannels == 0) TellChannels(Tick.Instance);
+        if (now - _liveness.StartedAt > _server.Logins.MaxSession)
+            _machine.Fail(ReplyCode.ConnectionForced.Because("the login is older than connections.max.reauth.ms"));
+    }
+
+    private void Refuse(Exception cause)
+    {
+        if (cause is LoginException) _server.Log.Closed(_client, $"its client has not authenticated: {cause.Message}");
+        if (!_isOpened) Drop(null);
+        else if (cause is not LoginException) _machine.Fail(_server.Log.ErrorOf(_client, cause));
+        else
+            _machine.Fail(ReplyCode.AccessRefused.Because(
+                $"Login was refused using authentication mechanism {_machine.Agreed.Mechanism}. The broker's log has the reason."));
+    }
+
+    /// <summary>Closes the socket without AMQP's handshake.</summary>
+    private void Drop(string? why)
+    {
+        if (why is not null) _server.Log.Closed(_client, why);
+        _cannotWrite = true;
+        _machine.End();
+        _socket.Dispose();
+    }
+
+    /// <summary>The steps are: the channels finish, the exclusive queues are deleted, and the last frames are exchanged.</summary>
+    private void ContinueEnding()
+    {
+        if (_deadline is null)
+        {
+            _deadline = Now + Liveness.FinishLimit;
+            TellChannels(new ChannelActor.Finish(HasClient: _machine.Phase == Phase.Closing));
+            if (_machine.Error is { Code: not (ReplyCode.ConnectionForced or ReplyCode.AccessRefused) } error)
+                _server.Log.Closed(_client, error.Message);
+        }
+
+        if (_channels.Count == 0 && !_deletesQueues)
+        {
+            _deletesQueues = true;
+            var deleted = _session is { OwnsQueues: true } ? _server.DeleteQueuesAsync(_session.Owner.Equals) : Task.CompletedTask;
+            deleted.PipeTo(Self, success: () => new Finished());
+        }
+
+        var isDone = _hasFinished && _machine.Phase == Phase.Ended && (_cannotWrite || _outbox.Bytes == 0);
+        if (!isDone && Now < _deadline) return;
+        if (_channels.Count > 0) _server.Log.Closed(_client, "its last messages were not stored in time, and may be lost");
+        Context.Stop(Self);
+    }
+
+    private void TellChannels(object message)
+    {
+        foreach (var channel in _channels.Values) channel.Tell(message);
+    }
+}

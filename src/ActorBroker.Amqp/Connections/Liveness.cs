@@ -1,0 +1,43 @@
+namespace ActorBroker.Amqp.Connections;
+
+/// <summary>The deadlines of a connection. All times are since one fixed start.</summary>
+/// <param name="loginLimit">The time for the whole handshake.</param>
+/// <param name="stallLimit">The time for one write.</param>
+internal sealed class Liveness(TimeSpan start, TimeSpan loginLimit, TimeSpan stallLimit)
+{
+    /// <summary>A connection that ends waits this long until its messages are stored, and then this long for its client.</summary>
+    public static readonly TimeSpan FinishLimit = TimeSpan.FromSeconds(60), CloseLimit = TimeSpan.FromSeconds(2);
+
+    /// <summary>Shorter pauses are normal flow control. Some clients fail their publishes while they are blocked.</summary>
+    private static readonly TimeSpan BlockedAfter = TimeSpan.FromSeconds(1);
+
+    public TimeSpan StartedAt { get; } = start;
+
+    /// <summary>True while a receive is pending. Only then does the client's silence count.</summary>
+    public bool IsReading { get; private set; }
+
+    public bool IsWriting { get; private set; }
+
+    private TimeSpan ReadChangedAt { get; set; } = start;
+
+    private TimeSpan WriteChangedAt { get; set; } = start;
+
+    public void Reads(bool isReading, TimeSpan now) => (IsReading, ReadChangedAt) = (isReading, now);
+
+    public void Writes(bool isWriting, TimeSpan now) => (IsWriting, WriteChangedAt) = (isWriting, now);
+
+    public bool IsBlocked(TimeSpan now) => !IsReading && now - ReadChangedAt >= BlockedAfter;
+
+    public bool NeedsHeartbeat(TimeSpan heartbeat, TimeSpan now) =>
+        heartbeat > TimeSpan.Zero && !IsWriting && now - WriteChangedAt >= heartbeat * 0.4;
+
+    /// <summary>Returns why the client counts as gone, or null.</summary>
+    public string? Problem(Phase phase, TimeSpan heartbeat, TimeSpan now)
+    {
+        if (phase < Phase.Running && now - StartedAt > loginLimit) return $"no login within {loginLimit.TotalSeconds:0.#} s";
+        if (IsWriting && now - WriteChangedAt > stallLimit) return $"the client has read nothing for {stallLimit.TotalSeconds:0.#} s";
+        return heartbeat > TimeSpan.Zero && IsReading && now - ReadChangedAt > 2.5 * heartbeat
+            ? $"missed heartbeats from client, timeout: {heartbeat.TotalSeconds}s"
+            : null;
+    }
+}

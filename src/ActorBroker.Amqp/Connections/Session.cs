@@ -1,0 +1,24 @@
+using ActorBroker.Kafka;
+
+namespace ActorBroker.Amqp.Connections;
+
+/// <summary>What the channels of one connection share. Thread-safe.</summary>
+/// <param name="Owner">Identifies the connection in its exclusive queues.</param>
+internal sealed record Session(AmqpServer Server, ClientConnection Client, User User, Handshake Agreed, string Owner)
+{
+    private int _consumers;
+    private long _heldBytes;
+
+    /// <summary>True if a channel has declared an exclusive queue. The connection reads this after its channels have ended.</summary>
+    public bool OwnsQueues { get; set; }
+
+    /// <returns>The number of the connection's consumers.</returns>
+    public int AddConsumers(int count)
+    {
+        Server.Counts.Add(Counted.Consumers, count);
+        return Interlocked.Add(ref _consumers, count);
+    }
+
+    /// <returns>The bytes of the deliveries that the connection's channels hold back.</returns>
+    public long AddHeld(long bytes) => Interlocked.Add(ref _heldBytes, bytes);
+}

@@ -1,0 +1,29 @@
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Queues;
+using ActorBroker.Protocol;
+using ActorBroker.Queues;
+
+namespace ActorBroker.Amqp.Topology;
+
+/// <summary>What a channel must do next for a method about queues, exchanges or bindings.</summary>
+internal abstract record Step
+{
+    public sealed record Answer(Method? Method) : Step;
+
+    /// <param name="What">The text for the audit log, or null if the operation changes nothing.</param>
+    public sealed record Ask(QueueImage Queue, QueueOperation Operation, string? What, Func<QueueAnswer, Step> Then) : Step;
+
+    /// <param name="What">The text for the audit log.</param>
+    /// <param name="Then">Runs when this broker's metadata have the change.</param>
+    public sealed record Change(ControllerCommand.ChangeRoutes Command, string What, Func<Step> Then) : Step
+    {
+        /// <summary>A timeout ends the connection, because clients recover from that by themselves, perhaps at another broker.</summary>
+        public Step After(Verdict verdict) => verdict.IsOk ? Then() : throw (verdict.Error switch
+        {
+            ErrorCode.UnknownTopicOrPartition => ReplyCode.NotFound,
+            ErrorCode.RequestTimedOut => ReplyCode.InternalError,
+            _ => ReplyCode.PreconditionFailed,
+        }).Because(verdict.Message ?? $"{What}: {verdict.Error}");
+    }
+}
