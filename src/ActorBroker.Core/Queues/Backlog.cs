@@ -22,6 +22,7 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     /// <summary>All these messages are older than those of <see cref="_new"/>.</summary>
     private readonly PriorityQueue<QueueEntry, long> _returned = new();
     private readonly Queue<(QueueEntry Entry, DeathReason Reason)> _dead = new();
+    private int _publishing;
 
     /// <summary>The messages that wait for a consumer.</summary>
     public long Count => _new.Count + _returned.Count + Unread;
@@ -41,6 +42,12 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     /// <summary>Records that the storage has read again. Null means that the log no longer has the record.</summary>
     public Dictionary<Offset, RecordCopy?> Reloaded { get; } = [];
 
+    /// <summary>The offset of the newest added message, or none.</summary>
+    public Offset Last { get; private set; } = Offset.None;
+
+    /// <summary>True if the queue has given up messages that their dead-letter targets don't have yet.</summary>
+    public bool HasDeadLetters => _dead.Count + _publishing > 0;
+
     public void Add(Offset offset, RecordCopy record, bool isRedelivered = false)
     {
         var view = record.View;
@@ -50,9 +57,6 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         NewBytes += record.MaxBytes;
         Last = offset;
     }
-
-    /// <summary>The offset of the newest added message, or none.</summary>
-    public Offset Last { get; private set; } = Offset.None;
 
     public bool TryPeek(out QueueEntry first) => _returned.TryPeek(out first, out _) || _new.TryPeek(out first);
 
@@ -89,18 +93,25 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
         else _dead.Enqueue((entry, reason));
     }
 
-    /// <summary>Removes the next message for the dead-letter exchange. The caller adds it to <see cref="Finished"/> when the targets have
+    /// <summary>Removes the next message for the dead-letter exchange. The caller calls <see cref="DeadLettered"/> when the targets have
     /// it, so a failure in between repeats the letter, and never loses it.</summary>
     public bool TryTakeDead(out (QueueEntry Entry, DeathReason Reason) dead, [NotNullWhen(true)] out RecordCopy? record)
     {
         while (_dead.TryPeek(out dead) && TryLoad(dead.Entry, out record))
         {
             _dead.Dequeue();
+            _publishing++;
             if (record is not null) return true;
-            Finished.Add(dead.Entry);
+            DeadLettered(dead.Entry);
         }
 
         record = null;
         return false;
+    }
+
+    public void DeadLettered(in QueueEntry entry)
+    {
+        _publishing--;
+        Finished.Add(entry);
     }
 }

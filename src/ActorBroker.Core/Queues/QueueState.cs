@@ -39,6 +39,9 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
 
     private long Messages => backlog.Count + storage.Uncounted;
 
+    /// <summary>A queue for delays often expires just after its messages, and must not take their dead letters with it.</summary>
+    private bool MayEnd => Deletion is null && Consumers == 0 && _waiting.Count == 0 && !backlog.HasDeadLetters;
+
     public void Receive(QueueAddress client, QueueMessage message, QueueTime now)
     {
         var serves = _isOpen && Deletion is null;
@@ -74,7 +77,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         }
 
         if (IsOver(now)) Deletion = new();
-        var end = Consumers == 0 && Deletion is null && _waiting.Count == 0 ? Lifetime.EndsAt - now.Elapsed : null;
+        var end = MayEnd ? Lifetime.EndsAt - now.Elapsed : null;
         if (!backlog.TryPeek(out var first) || first.ExpiresAtMs == long.MaxValue) return end;
         var expiry = TimeSpan.FromMilliseconds(Math.Min(first.ExpiresAtMs - now.UnixMs, int.MaxValue));
         return end < expiry ? end : expiry;
@@ -105,7 +108,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         return _isOpen = storage.IsOpen;
     }
 
-    private bool IsOver(QueueTime now) => Deletion is null && Consumers == 0 && _waiting.Count == 0 && Lifetime.EndsAt <= now.Elapsed;
+    private bool IsOver(QueueTime now) => MayEnd && Lifetime.EndsAt <= now.Elapsed;
 
     private void Begin(QueueAddress client, Request request, QueueTime now)
     {

@@ -4,7 +4,7 @@ namespace ActorBroker.Protocol.Records;
 internal sealed class RecordCopy
 {
     /// <summary>A record needs at most this many bytes in a batch beside its key, its value and its headers.</summary>
-    private const int OverheadBytes = 32;
+    public const int OverheadBytes = 32;
 
     private readonly byte[] _bytes;
     private readonly RecordLayout _layout;

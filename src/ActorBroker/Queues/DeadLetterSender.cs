@@ -70,7 +70,7 @@ internal sealed class DeadLetterSender : IDisposable
     private void Finish(long ticket, string? problem)
     {
         _pending.Remove(ticket, out var entry);
-        _backlog.Finished.Add(entry);
+        _backlog.DeadLettered(entry);
         if (problem is null) return;
         _gauges.DroppedLetters++;
         if (_drops.Occurred(out var count)) Log.LettersDropped(_queues.Log, _queue.Name, count, problem);

@@ -11,6 +11,9 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     /// <summary>A deletion is not repeated for long, because the next leader may have consumers by then.</summary>
     private static readonly TimeSpan DeleteTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>A client's deletion waits this long for the dead letters of messages that were rejected just before.</summary>
+    private static readonly TimeSpan LettersTimeout = TimeSpan.FromSeconds(2);
+
     private readonly QueueImage _queue;
     private readonly LocalQueues _queues;
     private readonly QueueAddress _address;
@@ -20,6 +23,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     private readonly QueueGauges.OfQueue _gauges;
     private readonly DeadLetterSender? _deadLetters;
     private readonly Alarm _wake, _heartbeat;
+    private TimeSpan? _deleteBy;
     private bool _isDeleting;
 
     private sealed record NotDeleted;
@@ -92,11 +96,19 @@ internal sealed class QueueActor : UntypedActor, IDisposable
     private void Continue(QueueTime now)
     {
         if (_state.Continue(now) is { } delay) _wake.RingWithin(now.Elapsed + delay - Time.MonotonicNow());
+        var hadLetters = _backlog.HasDeadLetters;
         _deadLetters?.Continue(now.UnixMs);
+        if (hadLetters && !_backlog.HasDeadLetters) _wake.RingWithin(TimeSpan.Zero); // The queue may end now.
         _storage.Continue(_state.Consumers > 0);
         (_gauges.Ready, _gauges.Consumers) = (_backlog.Count, _state.Consumers);
         if (_isDeleting || _state.Deletion is not { } deletion) return;
-        _isDeleting = true;
+        if (_backlog.HasDeadLetters && (_deleteBy ??= now.Elapsed + LettersTimeout) > now.Elapsed)
+        {
+            _wake.RingWithin(_deleteBy.Value - now.Elapsed);
+            return;
+        }
+
+        (_isDeleting, _deleteBy) = (true, null);
         _ = DeleteAsync(deletion, Self);
     }
 

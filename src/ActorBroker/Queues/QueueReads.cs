@@ -145,7 +145,12 @@ internal sealed class QueueReads(
             if (bytes >= IdleBytes) break;
             using var records = Open(batch);
             foreach (var record in records)
-                if (record.Offset >= missing && bytes < IdleBytes) bytes += (backlog.Reloaded[record.Offset] = record.Copy()).MaxBytes;
+            {
+                if (record.Offset < missing) continue;
+                // The neighbours often return together with the missing message.
+                if ((bytes += record.Length + RecordCopy.OverheadBytes) > IdleBytes && record.Offset > missing) break;
+                backlog.Reloaded[record.Offset] = record.Copy();
+            }
         }
 
         if (_reloader.Position > missing) backlog.Reloaded.TryAdd(missing, null);

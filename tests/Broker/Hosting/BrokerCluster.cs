@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorBroker.Amqp;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
@@ -152,7 +153,7 @@ internal sealed class BrokerCluster : IAsyncDisposable
                     ? FaultyFileSystem.InputOutputError(path)
                     : null,
         };
-        var environment = BrokerEnvironment.Real(files, _logs[id]) with { Time = _times[id] };
+        var environment = BrokerEnvironment.Real(files, _logs[id]) with { Time = _times[id], AmqpListener = AmqpListener.Bind };
         return EmbeddedBroker.StartAsync(BrokerOptions.Load(null, keys), environment);
     }
 }

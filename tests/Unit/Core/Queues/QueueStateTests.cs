@@ -74,6 +74,17 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void A_queue_expires_only_after_its_dead_letters_have_left()
+    {
+        var queue = new TestQueue(new(ExpiresMs: 101, MessageTtlMs: 100, DeadLetterExchange: "x"));
+        queue.Publish();
+        queue.Advance(200);
+        Assert.Null(queue.State.Deletion);
+        queue.Advance(0);
+        Assert.NotNull(queue.State.Deletion);
+    }
+
+    [Fact]
     public void A_message_without_time_to_live_reaches_only_a_ready_consumer()
     {
         var queue = new TestQueue(new(MessageTtlMs: 0, DeadLetterExchange: "x"));

@@ -85,7 +85,7 @@ internal sealed class TestQueue
         while (Backlog.TryTakeDead(out var dead, out _))
         {
             Dead.Add((dead.Entry.Offset.Value, dead.Reason));
-            Backlog.Finished.Add(dead.Entry);
+            Backlog.DeadLettered(dead.Entry);
         }
 
         _storage.Continue(hasConsumers: true);

@@ -1,0 +1,60 @@
+using ActorBroker.Tests.Broker.Acceptance;
+using ActorBroker.Tests.Broker.Hosting;
+using RabbitMQ.Client;
+using static ActorBroker.Tests.Broker.Queues.QueueUser;
+
+namespace ActorBroker.Tests.Broker.Queues;
+
+/// <summary>Any broker serves any queue.</summary>
+public sealed class QueueClusterTests
+{
+    [Fact]
+    public async Task A_consumer_at_another_broker_gets_its_outstanding_deliveries_again_when_the_leader_dies()
+    {
+        await using var cluster = await StartAsync();
+        await using (var admin = await ConnectAsync(cluster[1])) await admin.DeclareAsync("q");
+        var leader = cluster[1].Host.Metadata.Current.Partition(new("q", 0))!.Leader.Value;
+        await using var user = await ConnectAsync(cluster[(leader % 3) + 1]);
+        await user.PublishAsync("q", Numbers(3));
+        await user.ConsumeAsync("q");
+        await user.ReceiveAsync(3);
+
+        await cluster.CrashAsync(leader);
+        await user.PublishAsync("q", "3");
+        var again = await user.ReceiveAsync(4);
+        Assert.Equal(Numbers(4), again.Select(each => each.Body));
+        Assert.All(again[..3], each => Assert.True(each.IsRedelivered));
+        await user.Channel.BasicAckAsync(again[^1].Tag, multiple: true);
+        Assert.Equal(1u, await user.Channel.ConsumerCountAsync("q"));
+    }
+
+    /// <summary>A message between brokers has at most 4 MiB.</summary>
+    [Fact]
+    public async Task Large_messages_and_replies_cross_brokers_and_a_temporary_queue_ends_with_its_broker()
+    {
+        await using var cluster = await StartAsync();
+        await using var home = await ConnectAsync(cluster[3]);
+        await using var client = await ConnectAsync(cluster[1]);
+        await using var server = await ConnectAsync(cluster[2]);
+        await home.Channel.QueueDeclareAsync("q", durable: false, exclusive: false, autoDelete: false);
+        var consumer = await server.ConsumeAsync("q", autoAck: true);
+        await client.ConsumeAsync("amq.rabbitmq.reply-to", autoAck: true);
+        var properties = new BasicProperties { ReplyTo = "amq.rabbitmq.reply-to" };
+        await client.Channel.BasicPublishAsync("", "q", mandatory: true, properties, new byte[5 << 20]);
+        var request = (await server.ReceiveAsync(1))[0];
+        await server.PublishAsync(request.ReplyTo!, request.Body);
+        Assert.Equal(5 << 20, (await client.ReceiveAsync(1))[0].Body.Length);
+
+        await cluster.CrashAsync(3);
+        await UntilAsync(() => !consumer.IsRunning);
+        await server.Channel.QueueDeclareAsync("q", durable: false, exclusive: true, autoDelete: false);
+    }
+
+    private static async Task<BrokerCluster> StartAsync()
+    {
+        var cluster = await BrokerCluster.StartAsync(
+            3, ("listeners", "PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0"), ("share.coordinator.state.topic.num.partitions", "3"));
+        await cluster.UntilAsync(image => ThreeBrokers.Ids.All(id => image.IsServing(new(id))));
+        return cluster;
+    }
+}

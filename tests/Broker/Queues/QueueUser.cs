@@ -1,0 +1,72 @@
+using System.Text;
+using System.Threading.Channels;
+using ActorBroker.Amqp;
+using ActorBroker.Tests.Broker.Hosting;
+using RabbitMQ.Client;
+using RabbitMQ.Client.Events;
+
+namespace ActorBroker.Tests.Broker.Queues;
+
+/// <summary>One channel of RabbitMQ's client, with confirms. It does not reconnect, so a test notices a closed connection.</summary>
+internal sealed class QueueUser(IConnection connection, IChannel channel) : IAsyncDisposable
+{
+    private readonly Channel<Received> _received = System.Threading.Channels.Channel.CreateUnbounded<Received>();
+
+    public sealed record Received(string Body, ulong Tag, bool IsRedelivered, string? ReplyTo);
+
+    public IChannel Channel => channel;
+
+    public static async Task<QueueUser> ConnectAsync(EmbeddedBroker broker)
+    {
+        var connection = await new ConnectionFactory
+        {
+            Uri = broker.AmqpUri(),
+            AutomaticRecoveryEnabled = false,
+            ContinuationTimeout = BrokerCluster.Patience,
+        }.CreateConnectionAsync();
+        return new(connection, await connection.CreateChannelAsync(new(true, true)));
+    }
+
+    public static string[] Numbers(int count) => [.. Enumerable.Range(0, count).Select(number => $"{number}")];
+
+    public Task DeclareAsync(string queue, params (string Key, object? Value)[] arguments) =>
+        channel.QueueDeclareAsync(queue, durable: true, exclusive: false, autoDelete: false, arguments.ToDictionary());
+
+    public async Task PublishAsync(string queue, params string[] bodies)
+    {
+        foreach (var body in bodies)
+            await channel.BasicPublishAsync("", queue, mandatory: true, Encoding.UTF8.GetBytes(body)).AsTask()
+                .WaitAsync(BrokerCluster.Patience);
+    }
+
+    public async Task<AsyncEventingBasicConsumer> ConsumeAsync(string queue, bool autoAck = false)
+    {
+        var consumer = new AsyncEventingBasicConsumer(channel);
+        consumer.ReceivedAsync += (_, e) => _received.Writer
+            .WriteAsync(new(Encoding.UTF8.GetString(e.Body.Span), e.DeliveryTag, e.Redelivered, e.BasicProperties.ReplyTo)).AsTask();
+        await channel.BasicConsumeAsync(queue, autoAck, consumer);
+        return consumer;
+    }
+
+    public async Task<List<Received>> ReceiveAsync(int count)
+    {
+        using var timeout = new CancellationTokenSource(BrokerCluster.Patience);
+        List<Received> all = [];
+        while (all.Count < count) all.Add(await _received.Reader.ReadAsync(timeout.Token));
+        return all;
+    }
+
+    /// <summary>Takes all messages that the queue has now.</summary>
+    public async Task<string[]> DrainAsync(string queue)
+    {
+        List<string> bodies = [];
+        while (await channel.BasicGetAsync(queue, autoAck: true) is { } got) bodies.Add(Encoding.UTF8.GetString(got.Body.Span));
+        return [.. bodies];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await channel.AbortAsync();
+        await connection.DisposeAsync();
+    }
+}
