@@ -47,6 +47,7 @@ internal sealed partial class ClusterRun
             }
             if (_features.Compaction) await StartTableAsync(client, number);
             if (_features.Exchanges) await StartExchangeAsync(client, number);
+            if (_features.Amqp) await _amqp.StartAsync(client);
             if (_features.Conditions) await StartEventWritersAsync(client, number);
             if (number == 0 && _features.Administrator) StartAdministrator(client);
             if (number == 0 && _features.VoterChanges) Watch((_voterChanger = new VoterChanger(client, _recorder, BrokerCount)).RunAsync());
@@ -108,6 +109,7 @@ internal sealed partial class ClusterRun
         foreach (var bound in BoundTopics) await CreateTopicAsync(client, bound, 1);
         await CreateTopicAsync(
             client, ExchangeTopic, ClientHosts.Length, ("exchange.type", "fanout"), ("exchange.bindings", string.Join(',', BoundTopics)));
+        if (_features.Amqp) await _amqp.BindAsync(client, ExchangeTopic);
         StartProducer(client, number, new(ExchangeTopic, number));
     }
 
@@ -148,6 +150,7 @@ internal sealed partial class ClusterRun
         if (_features.Transactions) others.Add(Teller.Topic);
         if (_features.Exchanges) others.AddRange([ExchangeTopic, BoundTopics[0]]);
         if (_features.Sinks) others.Add(ArchivedTopic);
+        if (_features.Amqp) others.AddRange([AmqpClient.Work, AmqpClient.Copy]);
         var view = new AdministratorView(ConsumedByAll, MadePartition, _features.Flushes, others)
         {
             IsBalanced = _features.Balancing,

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
@@ -75,6 +76,18 @@ internal sealed partial class ClusterRun
         return null;
     }
 
+    /// <summary>Waits for the delayed messages, and then for their expiry. Returns the failure, or null.</summary>
+    private string? DrainQueues()
+    {
+        foreach (var owed in (Func<string?>[])[_amqp.Undelivered, _amqp.NotExpired])
+        {
+            AdvanceClocks();
+            if (!RunUntil(() => owed() is null && IsHealthy(), SettleLimit)) return owed() ?? Unhealthy();
+        }
+        return ReplicasOf(Brokers[0].Metadata.Topic(AmqpClient.Copy)!)
+            .Select(replica => _amqp.History.Unflagged(AmqpClient.Copy, replica.Committed().Values)).FirstOrDefault(why => why is not null);
+    }
+
     private static string? Difference(List<string> expected, List<string> found)
     {
         var surplus = found.Except(expected)
@@ -88,7 +101,7 @@ internal sealed partial class ClusterRun
         var image = Brokers[0].Metadata;
         return _recorder.History(
             from topic in image.Topics.Values
-            where !topic.IsInternal && !CheckedInOtherWays.Contains(topic.Name)
+            where !topic.IsInternal && !CheckedInOtherWays.Contains(topic.Name) && QueueTopics.OwnerOf(image, topic.Name) is null
             from log in Logs(topic)
             select log,
             from topic in image.Topics.Values

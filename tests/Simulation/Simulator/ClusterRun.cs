@@ -47,6 +47,7 @@ internal sealed partial class ClusterRun : IDisposable
     private readonly List<EventWriter> _eventWriters = [];
     private readonly EventHistory _events = new();
     private readonly SinkDisk _sinkDisk;
+    private readonly AmqpWorkload _amqp;
     private Auditor? _auditor;
     private Administrator? _administrator;
     private VoterChanger? _voterChanger;
@@ -65,6 +66,7 @@ internal sealed partial class ClusterRun : IDisposable
         World = new SimulatedWorld(seed, trace);
         _recorder = new Recorder(World);
         _features = features ?? Features.Of(seed);
+        _amqp = new(_recorder, Watch);
         _sinkDisk = new(World);
         Brokers =
         [
@@ -88,7 +90,7 @@ internal sealed partial class ClusterRun : IDisposable
         $"seed {Seed}: {World.Steps} steps in {World.Now.TotalSeconds:F1} s, {_recorder.AcknowledgedCount} of "
         + $"{_recorder.ProducedCount} records, {_recorder.ConsumedCount} consumed ({_recorder.FollowerReads} from followers), "
         + $"{_recorder.CommitCount} offsets, {_recorder.DeliveryCount} deliveries, "
-        + $"{_events.Values.Count} events ({_events.Refused.Count} refused), "
+        + $"{_events.Values.Count} events ({_events.Refused.Count} refused), {_amqp.History.Confirmed.Count} confirms, "
         + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, {_leaders.Count} "
         + $"leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
 
@@ -131,8 +133,8 @@ internal sealed partial class ClusterRun : IDisposable
         var isHealthy = RunUntil(() => IsHealthy() && Undone() is null, SettleLimit);
         if (Violation() is { } violation) return Failed(violation);
         if (!isHealthy) return Failed($"not recovered {SettleLimit} after the last fault: {Unhealthy() ?? Undone()}");
-        // Clocks have jumped, and a record may be due by the clock of another broker.
-        if (_features.Delays) foreach (var broker in Brokers) broker.Node!.Time.ShiftTimeOfDay(FaultPlan.LongestClockJump * 3);
+        if (_features.Delays) AdvanceClocks();
+        if (_features.Amqp && DrainQueues() is { } owed) return Failed(Violation() ?? owed);
         _sinkDisk.Files.Fault = null;
         if (_features.Sinks) RunUntil(() => IsHealthy() && NotArchived() is null, SettleLimit);
         Run(Quiet);
@@ -164,6 +166,12 @@ internal sealed partial class ClusterRun : IDisposable
         Heal(Brokers);
         changer.IsEnding = true;
         return RunUntil(() => changer.IsDone, SettleLimit);
+    }
+
+    /// <summary>Clocks have jumped, and a record may be due by the clock of another broker.</summary>
+    private void AdvanceClocks()
+    {
+        foreach (var broker in Brokers) broker.Node!.Time.ShiftTimeOfDay(FaultPlan.LongestClockJump * 3);
     }
 
     private static string Count(int anomalies) =>
@@ -201,6 +209,7 @@ internal sealed partial class ClusterRun : IDisposable
         : _bank.Exists(teller => !teller.IsDone) || _auditor is { IsDone: false } ? "the bank is not audited"
         : _workers.Exists(worker => !worker.IsDone) ? "the share group has not finished all records"
         : _eventWriters.Exists(writer => !writer.IsDone) ? "a key lacks events that were acknowledged"
+        : _features.Amqp && _amqp.History.FinishedPublishers < ClientHosts.Length ? "a publisher waits for its confirms"
         : _administrator is { IsDone: false } ? "the last reassignments are not done"
         : NotForwarded();
 

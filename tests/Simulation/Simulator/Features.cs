@@ -32,6 +32,9 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>Producers also send to an exchange, which has two bound topics.</summary>
     public bool Exchanges { get; init; }
 
+    /// <summary>AMQP clients publish with confirms, and consume from queues.</summary>
+    public bool Amqp { get; init; }
+
     /// <summary>Sinks write files from a topic of their own, and from the topics with transactions and with delays.</summary>
     public bool Sinks { get; init; }
 
@@ -66,6 +69,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Delays = Has(nameof(Delays), percent: 30),
             Compaction = Has(nameof(Compaction), percent: 40),
             Exchanges = Has(nameof(Exchanges), percent: 40),
+            Amqp = Has(nameof(Amqp), percent: 40),
             Sinks = Has(nameof(Sinks), percent: 35),
             Conditions = Has(nameof(Conditions), percent: 40),
             Balancing = Has(nameof(Balancing), percent: 35),
@@ -107,6 +111,7 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Delays) all.Add("delays");
         if (Compaction) all.Add("compaction");
         if (Exchanges) all.Add("an exchange");
+        if (Amqp) all.Add("AMQP");
         if (Sinks) all.Add("sinks");
         if (Conditions) all.Add("conditional appends");
         if (TopicConfigs) all.Add("topic configs");

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ActorBroker.Amqp;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Kafka;
@@ -10,20 +11,21 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Brokers;
 
-/// <summary>The broker's Kafka listener on the simulated network. The broker's own code handles the connections.</summary>
+/// <summary>The broker's listeners on the simulated network. The broker's own code handles the connections.</summary>
 internal sealed class SimulatedListeners(
-    SimulatedNode node, BrokerParts parts, ApiHandlers handlers) : IKafkaListeners
+    SimulatedNode node, BrokerParts parts, ApiHandlers handlers, bool hasAmqp) : IKafkaListeners
 {
-    public const int Port = 9092;
+    public const int Port = 9092, AmqpPort = 5672;
 
-    private const string Name = "PLAINTEXT";
+    private const string Name = "PLAINTEXT", AmqpName = "AMQP";
     private const long IdleBufferBytes = 1 << 20;
 
     private readonly BrokerEnvironment _environment = parts.Environment;
     private readonly SocketBufferPool _buffers = new(IdleBufferBytes, new RequestMemory(long.MaxValue));
     private readonly Dictionary<long, (KafkaConnection Connection, Task Served)> _connections = [];
     private readonly RepeatedEvent _malformed = new(parts.Environment.Time);
-    private IDisposable? _port;
+    private IDisposable? _port, _amqpPort;
+    private AmqpServer? _amqp;
     private long _ids;
 
     public ImmutableArray<BrokerEndpoint> Endpoints => [new(Name, node.Name, Port)];
@@ -34,19 +36,32 @@ internal sealed class SimulatedListeners(
 
     public IEnumerable<(string Listener, int Count)> Connections => [(Name, _connections.Count)];
 
-    public void Open() => _port = node.Listen(Port, Accept);
+    public void Open()
+    {
+        _port = node.Listen(Port, Accept);
+        if (!hasAmqp) return;
+        _amqp = new(parts, handlers, AmqpName);
+        _amqp.Start();
+        _amqpPort = node.Listen(
+            AmqpPort, accepted => _ = _amqp.ServeAsync(new SimulatedSocket(node, accepted), ClientOf(accepted, AmqpName)));
+    }
 
     public async ValueTask DisposeAsync()
     {
         _port?.Dispose();
+        _amqpPort?.Dispose();
+        if (_amqp is not null) await _amqp.DisposeAsync().ConfigureAwait(false);
         var open = _connections.Values.ToArray();
         foreach (var (connection, _) in open) connection.Close(new OperationCanceledException("the broker stops"));
         foreach (var (_, served) in open) await served.ConfigureAwait(false);
     }
 
+    private ClientConnection ClientOf(IConnection accepted, string listener) =>
+        new(++_ids, accepted.Peer, "/" + accepted.Peer, listener, node.Name);
+
     private void Accept(IConnection accepted)
     {
-        var client = new ClientConnection(++_ids, accepted.Peer, "/" + accepted.Peer, Name, node.Name);
+        var client = ClientOf(accepted, Name);
         var connection = new KafkaConnection(
             new SimulatedSocket(node, accepted), client, parts.Options.Sockets, handlers, _buffers, _environment.Time,
             _environment.Logging.CreateLogger(nameof(KafkaConnection)), _malformed, _environment.Pool);
