@@ -18,11 +18,11 @@ internal abstract record Step
     /// <param name="Then">Runs when this broker's metadata have the change.</param>
     public sealed record Change(ControllerCommand.ChangeRoutes Command, string What, Func<Step> Then) : Step
     {
-        /// <summary>A timeout ends the connection, because clients recover from that by themselves, perhaps at another broker.</summary>
+        /// <summary>An outage ends the connection, because clients recover from that by themselves, perhaps at another broker.</summary>
         public Step After(Verdict verdict) => verdict.IsOk ? Then() : throw (verdict.Error switch
         {
             ErrorCode.UnknownTopicOrPartition => ReplyCode.NotFound,
-            ErrorCode.RequestTimedOut => ReplyCode.InternalError,
+            ErrorCode.RequestTimedOut or ErrorCode.BrokerNotAvailable => ReplyCode.InternalError,
             _ => ReplyCode.PreconditionFailed,
         }).Because(verdict.Message ?? $"{What}: {verdict.Error}");
     }

@@ -49,7 +49,7 @@ internal abstract partial record ControllerCommand
     public sealed record Unbind(string Exchange, BindingImage Binding) : ChangeRoutes;
 }
 
-/// <param name="Verdict">UNKNOWN_TOPIC_OR_PARTITION means that an exchange or a target is missing, and POLICY_VIOLATION means a
-/// limit.</param>
+/// <param name="Verdict">UNKNOWN_TOPIC_OR_PARTITION means that an exchange or a target is missing, POLICY_VIOLATION means a limit,
+/// and BROKER_NOT_AVAILABLE means that a later attempt can succeed.</param>
 [Message("change-routes")]
 internal sealed record RoutesAnswer(Verdict Verdict) : ControllerAnswer;

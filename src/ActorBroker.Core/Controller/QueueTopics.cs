@@ -29,7 +29,7 @@ internal static class QueueTopics
         if (id.IsNone || image.Topic(id) is not null) return new(ErrorCode.InvalidRequest, $"The topic '{name}' needs a new id.");
         var wanted = BrokerConfigs.QueueReplicationFactor.Of(settings);
         var usable = Math.Min(wanted, Placement.UsableBrokers(image));
-        if (usable == 0) return new(ErrorCode.InvalidReplicationFactor, $"No broker is available for '{name}'.");
+        if (usable == 0) return new(ErrorCode.BrokerNotAvailable, $"No broker is available for '{name}'.");
 
         // A broker that is down gets a replica if the others are too few, and copies the messages when it returns.
         var absent = image.DataBrokers.Where(broker => !broker.IsActive && !broker.IsDraining).Select(broker => broker.Id);
