@@ -19,6 +19,7 @@ using ActorBroker.Tests.Benchmarks.Web;
 //   delayed [RECORDS]
 //   persistence [EVENTS]
 //   streams [RECORDS KEYS]       0 skips the count or the takeover
+//   amqp [ROUNDS MESSAGES]
 //   neighbours
 //   scaling [--up-to N] [SWEEP...]
 // ACTORBROKER_SERVER names another executable of the broker.
@@ -57,6 +58,13 @@ if (args is ["streams", .. var amounts])
 {
     var (records, keys) = amounts is [var first, var second] ? (int.Parse(first), int.Parse(second)) : (2_000_000, 1_000_000);
     await AgainstStreamiz.RunAsync(Console.Out, records, keys);
+    return 0;
+}
+
+if (args is ["amqp", .. var load])
+{
+    var (times, messages) = load is [var first, var second] ? (int.Parse(first), int.Parse(second)) : (3, 200_000);
+    await AgainstRabbit.RunAsync(Console.Out, times, messages);
     return 0;
 }
 

@@ -6,7 +6,8 @@ namespace ActorBroker.Tests.Benchmarks.Harness;
 /// Measures ActorBroker and a bare equivalent in alternating runs (A B A B ...), and prints the ratio, which depends less on the
 /// machine than absolute figures.
 /// </summary>
-internal sealed class Pairs(TextWriter output, int rounds)
+/// <param name="other">The name of the equivalent in the output.</param>
+internal sealed class Pairs(TextWriter output, int rounds, string other = "bare")
 {
     /// <summary>Runs a pair and prints median, lowest and highest ratio of the rates.</summary>
     /// <param name="name">The measured operation.</param>
@@ -31,7 +32,7 @@ internal sealed class Pairs(TextWriter output, int rounds)
         output.WriteLine(Text($"{name}"));
         output.WriteLine(Text($"  ratio      {ratios}{result}"));
         output.WriteLine(Text($"  ActorBroker {new Spread(a.Select(s => s.Rate))} {unit}"));
-        output.WriteLine(Text($"  bare        {new Spread(b.Select(s => s.Rate))} {unit}"));
+        output.WriteLine(Text($"  {other,-11} {new Spread(b.Select(s => s.Rate))} {unit}"));
         if (!double.IsNaN(a[0].CpuSeconds) && !double.IsNaN(b[0].CpuSeconds))
         {
             output.WriteLine(Text(

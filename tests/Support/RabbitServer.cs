@@ -1,0 +1,87 @@
+using System.Diagnostics;
+using System.Text;
+
+namespace ActorBroker.Tests.Support;
+
+/// <summary>A new RabbitMQ with default settings. Its port mapper is a child too, because a daemon would outlive the test.</summary>
+internal sealed class RabbitServer : IDisposable
+{
+    public const string Missing = "RabbitMQ is not installed. .ci/rabbitmq installs it.";
+
+    private static readonly string _programs = Path.Combine(
+        Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache", "actorbroker", "rabbitmq", "bin");
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorbroker-rabbitmq-");
+    private readonly int _port = Ports.Free(3);
+    private readonly Stack<Process> _processes = [];
+
+    private RabbitServer()
+    {
+    }
+
+    public static bool IsInstalled => File.Exists(Path.Combine(_programs, "rabbitmq-server"));
+
+    public Uri Uri => new($"amqp://guest:guest@127.0.0.1:{_port}/");
+
+    public static async Task<RabbitServer> StartAsync()
+    {
+        if (!IsInstalled) throw new InvalidOperationException(Missing);
+        var server = new RabbitServer();
+        try
+        {
+            server.Start("epmd");
+            await UntilReadyAsync(server.Start("rabbitmq-server").StandardOutput).WaitAsync(TimeSpan.FromMinutes(3));
+            return server;
+        }
+        catch
+        {
+            server.Dispose();
+            throw;
+        }
+    }
+
+    public void Dispose()
+    {
+        while (_processes.TryPop(out var process))
+        {
+            process.Kill(entireProcessTree: true);
+            process.StandardOutput.ReadToEnd(); // The output ends when the children have exited too.
+            process.Dispose();
+        }
+        _folder.Delete(recursive: true);
+    }
+
+    private static async Task UntilReadyAsync(StreamReader output)
+    {
+        var printed = new StringBuilder();
+        while (await output.ReadLineAsync() is { } line)
+        {
+            if (line.Contains("completed with", StringComparison.Ordinal)) return;
+            printed.AppendLine(line);
+        }
+        throw new IOException($"RabbitMQ did not start: {printed}");
+    }
+
+    private Process Start(string program)
+    {
+        _processes.Push(Process.Start(new ProcessStartInfo(Path.Combine(_programs, program))
+        {
+            RedirectStandardOutput = true,
+            Environment =
+            {
+                ["PATH"] = _programs + Path.PathSeparator + Environment.GetEnvironmentVariable("PATH"),
+                ["HOME"] = _folder.FullName,
+                ["RABBITMQ_MNESIA_BASE"] = Path.Combine(_folder.FullName, "data"),
+                ["RABBITMQ_LOG_BASE"] = Path.Combine(_folder.FullName, "log"),
+                ["RABBITMQ_ENABLED_PLUGINS_FILE"] = Path.Combine(_folder.FullName, "plugins"),
+                ["RABBITMQ_NODENAME"] = "rabbit@localhost",
+                ["RABBITMQ_NODE_IP_ADDRESS"] = "127.0.0.1",
+                ["RABBITMQ_NODE_PORT"] = $"{_port}",
+                ["RABBITMQ_DIST_PORT"] = $"{_port + 1}",
+                ["ERL_EPMD_ADDRESS"] = "127.0.0.1",
+                ["ERL_EPMD_PORT"] = $"{_port + 2}",
+            },
+        })!);
+        return _processes.Peek();
+    }
+}
