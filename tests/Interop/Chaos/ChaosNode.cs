@@ -17,7 +17,7 @@ internal sealed class ChaosNode : IAsyncDisposable
     private ChaosNode(int id, SmallDisk? disk, string data, IPAddress host)
     {
         (Id, Disk, Data) = (id, disk, data);
-        (Address, AkkaAddress) = (new(host, Ports.Free()), new(host, Ports.Free()));
+        (Address, AkkaAddress, AmqpAddress) = (new(host, Ports.Free()), new(host, Ports.Free()), new(host, Ports.Free()));
         Probe = new(Address, _patience);
     }
 
@@ -33,6 +33,8 @@ internal sealed class ChaosNode : IAsyncDisposable
 
     /// <summary>The address for clients that connect over Akka.Remote.</summary>
     public IPEndPoint AkkaAddress { get; }
+
+    public IPEndPoint AmqpAddress { get; }
 
     /// <summary>The port at which other brokers reach the actor system.</summary>
     public int RemotePort { get; } = Ports.Free();
@@ -85,12 +87,13 @@ internal sealed class ChaosNode : IAsyncDisposable
         }
         var seeds = string.Join(", ", all.Select(node => $"\"akka.tcp://actorbroker@{node.Address.Address}:{node.RemotePort}\""));
         var config = release is null ? Repository.ClusterConfig : Path.Combine(release, "hocon", "cluster.conf");
+        var (amqp, amqpProtocol) = release is null ? ($",AMQP://{AmqpAddress}", ",AMQP:AMQP") : ("", ""); // The last release has no AMQP.
         Process = await BrokerProcess.StartAsync(Data, Address.ToString(), config,
         [
             $"broker.id={Id}",
-            $"listeners=PLAINTEXT://{Address},AKKA://{AkkaAddress},BROKERS://{host}:{replication}",
+            $"listeners=PLAINTEXT://{Address},AKKA://{AkkaAddress},BROKERS://{host}:{replication}{amqp}",
             $"advertised.listeners=PLAINTEXT://{Address},BROKERS://{host}:{advertisedReplication}",
-            "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AKKA:AKKA,BROKERS:PLAINTEXT",
+            $"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,AKKA:AKKA,BROKERS:PLAINTEXT{amqpProtocol}",
             "inter.broker.listener.name=BROKERS",
             $"akka.remote.dot-netty.tcp.hostname=\"{host}\"",
             $"akka.remote.dot-netty.tcp.port={remote}",
