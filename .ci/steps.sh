@@ -14,12 +14,13 @@ install_programs() {
   local policy=/usr/sbin/policy-rc.d own_policy=false status
   if [ ! -e "$policy" ]; then printf '#!/bin/sh\nexit 101\n' > "$policy" && chmod +x "$policy" && own_policy=true; fi
   apt-get update -qq &&
-    apt-get install -y -qq --no-install-recommends kcat python3-kafka python3-confluent-kafka \
+    apt-get install -y -qq --no-install-recommends kcat python3-kafka python3-confluent-kafka python3-pika python3-celery \
       python3-lz4 python3-snappy python3-zstandard prometheus redis-server rsyslog rsyslog-kafka chromium iproute2 >/dev/null
   status=$?
   if "$own_policy"; then rm "$policy"; fi
   [ "$status" -eq 0 ] || abort "apt-get failed."
   npm ci --silent --prefix tests/Interop/Scripts/node || abort "npm ci failed."
+  .ci/rabbitmq > /dev/null || abort "micromamba could not install RabbitMQ."
   # Debian has no DuckDB, which reads the files of sinks. Only the link is in the PATH, because the environment also has an openssl.
   if ! command -v duckdb >/dev/null; then
     local duckdb=$HOME/.cache/actorbroker/duckdb

@@ -7,13 +7,13 @@ internal abstract class ExternalClient(string name)
 {
     public static readonly ExternalClient Kcat = new Kcat();
     public static readonly ExternalClient Confluent =
-        new ClientProgram("confluent-kafka", Python.WithModule("confluent_kafka"), "confluent.py");
+        new ClientProgram("confluent-kafka", Interpreters.Python("confluent_kafka"), "confluent.py");
     public static readonly ExternalClient KafkaPython =
-        new ClientProgram("kafka-python", Python.WithModule("kafka"), "kafkapython.py");
+        new ClientProgram("kafka-python", Interpreters.Python("kafka"), "kafkapython.py");
     public static readonly ExternalClient KafkaJs =
-        new ClientProgram("kafkajs", Node.WithPackage("kafkajs"), Path.Combine("node", "kafkajs.js"));
+        new ClientProgram("kafkajs", Interpreters.Node("kafkajs"), Path.Combine("node", "kafkajs.js"));
     public static readonly ExternalClient Platformatic =
-        new ClientProgram("platformatic", Node.WithPackage("@platformatic"), Path.Combine("node", "platformatic.js"));
+        new ClientProgram("platformatic", Interpreters.Node("@platformatic"), Path.Combine("node", "platformatic.js"));
 
     public static IReadOnlyList<ExternalClient> All { get; } = [Kcat, Confluent, KafkaPython, KafkaJs, Platformatic];
 
@@ -38,41 +38,6 @@ internal abstract class ExternalClient(string name)
     public abstract Task<IReadOnlyList<SeenRecord>> ConsumeAsync(string bootstrap, string topic, int count, string? group = null);
 
     public override string ToString() => Name;
-
-    /// <summary>The first of <paramref name="programs"/> that runs with these arguments and ends with 0.</summary>
-    protected static string? FirstThatRuns(IEnumerable<string> programs, params string[] arguments)
-    {
-        foreach (var program in programs)
-        {
-            try
-            {
-                // On another thread: test threads may block here for this result, and the process needs one for its output.
-                Task.Run(() => ChildProcess.RunAsync(program, arguments)).GetAwaiter().GetResult();
-                return program;
-            }
-            catch (Exception cause) when (cause is ProcessFailedException or System.ComponentModel.Win32Exception)
-            {
-                // The program is not installed or has no such module.
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>Debian's packages can be imported only by Debian's own Python.</summary>
-    private static class Python
-    {
-        public static string? WithModule(string module) =>
-            FirstThatRuns(["/usr/bin/python3", "python3"], "-c", "import " + module);
-    }
-
-    private static class Node
-    {
-        public static string? WithPackage(string name) =>
-            Directory.Exists(Path.Combine(Repository.Clients, "node", "node_modules", name))
-            ? FirstThatRuns(["node"], "--version")
-            : null;
-    }
 }
 
 /// <summary>A record to produce.</summary>

@@ -14,7 +14,7 @@ internal sealed class Kcat() : ExternalClient("kcat")
     /// <summary>Otherwise a busy broker may not answer in time, and kcat guesses what it supports.</summary>
     private static readonly string[] Patient = ["-X", "api.version.request.timeout.ms=60000"];
 
-    private readonly Lazy<string?> _program = new(() => FirstThatRuns(["kcat"], "-V"));
+    private readonly Lazy<string?> _program = new(() => Interpreters.FirstThatRuns(["kcat"], "-V"));
 
     public override string? Missing => _program.Value is null ? "kcat is not installed (apt-get install kcat)" : null;
 

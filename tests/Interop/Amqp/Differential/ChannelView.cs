@@ -1,0 +1,61 @@
+namespace ActorBroker.Tests.Interop.Amqp.Differential;
+
+/// <summary>What a client knows about its channel, which has at most one consumer.</summary>
+internal sealed class ChannelView
+{
+    private long _published;
+    private bool _consumerAcknowledges;
+
+    public bool Confirms { get; private set; }
+
+    public bool HasConsumer { get; private set; }
+
+    public List<long> Unconfirmed { get; } = [];
+
+    public List<long> Unsettled { get; } = [];
+
+    public void Sent(Step step)
+    {
+        if (step.Method == Method.BasicPublish && Confirms) Unconfirmed.Add(++_published);
+        if (step.Method == Method.BasicRecover) Unsettled.Clear();
+        if (step["tag"] is long tag) Remove(Unsettled, tag, step["multiple"] is true);
+    }
+
+    /// <summary>Returns the fields as text, without the explanation of an error. A confirm gives one text for each message.</summary>
+    /// <param name="step">The step that waits for its reply.</param>
+    public string[] Received(Method method, FieldReader fields, RawConnection connection, Step step)
+    {
+        Confirms |= method == Method.ConfirmSelectOk;
+        if (method == Method.BasicConsumeOk) (HasConsumer, _consumerAcknowledges) = (true, step["noAck"] is false);
+        if (method is Method.BasicCancel or Method.BasicCancelOk) HasConsumer = false;
+        return method switch
+        {
+            Method.BasicAck or Method.BasicNack =>
+                [.. Remove(Unconfirmed, fields.Number(8), fields.Flag()).Select(tag => $"{tag}").DefaultIfEmpty("of no message")],
+            Method.ChannelClose or Method.ConnectionClose => [$"{Code()} for {fields.Method()}"],
+            Method.BasicReturn => [$"{Code()} {Message()}"],
+            Method.BasicDeliver => [$"{fields.ShortText()} {Delivery(_consumerAcknowledges)}"],
+            Method.BasicGetOk => [$"{Delivery(step["noAck"] is false)} left={fields.Number(4)}"],
+            Method.QueueDeclareOk => [$"{fields.ShortText()} has {fields.Number(4)} for {fields.Number(4)}"],
+            _ => [Convert.ToHexString(fields.Rest())],
+        };
+
+        long Code() => (Code: fields.Number(2), Text: fields.ShortText()).Code;
+
+        string Message() => $"exchange={fields.ShortText()} key={fields.ShortText()} {connection.ReceiveContent()}";
+
+        string Delivery(bool acknowledges)
+        {
+            var tag = fields.Number(8);
+            if (acknowledges) Unsettled.Add(tag);
+            return $"tag={tag} redelivered={fields.Flag()} {Message()}";
+        }
+    }
+
+    private static List<long> Remove(List<long> tags, long last, bool multiple)
+    {
+        var removed = tags.FindAll(tag => tag == last || (multiple && (tag < last || last == 0)));
+        tags.RemoveAll(removed.Contains);
+        return removed;
+    }
+}
