@@ -21,7 +21,11 @@ internal sealed class ChannelInbox(int maxMessageBytes) : IDisposable
     public void Add(in Frame frame)
     {
         if (frame.Type != _expected)
-            throw ReplyCode.UnexpectedFrame.Because($"expected {NameOf(_expected)} frame, got {NameOf(frame.Type)} frame instead");
+        {
+            var error = ReplyCode.UnexpectedFrame.Because($"expected {NameOf(_expected)} frame, got {NameOf(frame.Type)} frame instead");
+            if (_expected != FrameType.Method) error.Cause = BasicPublish.Number;
+            throw error;
+        }
         if (frame.Type == FrameType.Method) _bytes.LongString(frame.Payload);
         else if (frame.Type == FrameType.Header) AddHeader(frame.Payload);
         else AddBody(frame.Payload);

@@ -76,7 +76,7 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, IConnectionEffe
         }
         catch (Exception e) when (AmqpException.Of(e) is { } error)
         {
-            (error.Cause, used) = (frame.MethodId, bytes.Length);
+            (error.Cause, used) = (error.Cause == 0 ? frame.MethodId : error.Cause, bytes.Length);
             Fail(error);
         }
 

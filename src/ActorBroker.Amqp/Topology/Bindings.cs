@@ -34,12 +34,14 @@ internal sealed class Bindings(VirtualHost host, string user)
         host.Check(Right.ReadTopic, from);
         if (host.FindExchange(sourceLabel) is not { } source) return binds ? throw host.NotFound(from) : done;
         if (source.HasOwnTopic) host.Check(AlterConfigs, from);
+        var binding = BindingOf(source.Type, new(target.Kind, host.NameOf(target.Label)), key, arguments);
+        var exists = source.Bindings.Contains(binding);
+        if (!binds && !exists) return done; // As in RabbitMQ, even if the queue is exclusive to another connection.
         var next = target.Kind == TargetKind.Exchange ? host.FindExchange(target.Label) : null;
         if (target.Kind == TargetKind.Exchange ? next is null : host.FindQueue(target.Label) is null)
             return binds ? throw host.NotFound(target) : done;
 
-        var binding = BindingOf(source.Type, new(target.Kind, host.NameOf(target.Label)), key, arguments);
-        if (source.Bindings.Contains(binding) == binds) return done;
+        if (binds && exists) return done;
         var what = $"binding of {host.Describe(target)} to exchange '{sourceLabel}' by '{key}'";
         return binds
             ? WithStandard(source, WithStandard(next, new(new ControllerCommand.Bind(source.Name, binding), what, () => done)))
