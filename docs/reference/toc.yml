@@ -13,6 +13,7 @@
   items:
     - href: features.md
     - href: differences-from-kafka.md
+    - href: amqp-differences.md
     - href: cli.md
     - href: metrics.md
     - href: kafka-apis.md

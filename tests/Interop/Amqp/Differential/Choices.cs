@@ -22,6 +22,9 @@ internal sealed class Choices(int seed, string prefix)
     /// <summary>The name of the queue and of the fanout exchange for the dead letters of a queue.</summary>
     public static string DeadOf(string queue) => queue + ".dead";
 
+    /// <summary>A sequence has either dead letters or the headers CC and BCC, which only RabbitMQ applies to dead letters.</summary>
+    private bool HasCopies => seed % 4 == 3;
+
     public int Below(int limit) => _random.Next(limit);
 
     public bool Percent(int chance) => Below(100) < chance;
@@ -44,14 +47,15 @@ internal sealed class Choices(int seed, string prefix)
     {
         var shape = new QueueShape(Percent(60), Percent(10), Percent(15));
         var arguments = shape.Arguments;
-        if (!Queues.Contains(queue))
+        if (!HasCopies && !Queues.Contains(queue))
         {
             // Dead letters that are rejected again return to their first queue.
             (arguments["x-dead-letter-exchange"], arguments["x-dead-letter-routing-key"]) = ("", Queues.Single(q => DeadOf(q) == queue));
             return shape;
         }
-        if (Percent(35)) arguments["x-dead-letter-exchange"] = DeadOf(queue);
-        else if (Percent(60)) (arguments["x-dead-letter-exchange"], arguments["x-dead-letter-routing-key"]) = ("", DeadOf(queue));
+        if (!HasCopies && Percent(35)) arguments["x-dead-letter-exchange"] = DeadOf(queue);
+        else if (!HasCopies && Percent(70))
+            (arguments["x-dead-letter-exchange"], arguments["x-dead-letter-routing-key"]) = ("", DeadOf(queue));
         if (Percent(30)) arguments["x-max-length"] = OneOf<object>(0, 1, 2, 2L, (short)3);
         if (Percent(25)) arguments["x-overflow"] = OneOf("drop-head", "reject-publish");
         if (Percent(25)) arguments["x-message-ttl"] = OneOf(0, 3_600_000);
@@ -79,15 +83,16 @@ internal sealed class Choices(int seed, string prefix)
         return new(toQueue, toQueue ? OneOf(Queues) : Exchange(), Exchange(), key, arguments);
     }
 
-    public Content Content()
+    /// <param name="mandatory">True if the message may be returned, from which only RabbitMQ would remove BCC.</param>
+    public Content Content(bool mandatory)
     {
         var headers = Matched();
         while (Percent(30)) headers[OneOf("one", "two", "größe")] = OneOf(_values);
-        if (Percent(5)) headers[OneOf("CC", "BCC")] = new object[] { Key(), OneOf(Queues) };
+        if (HasCopies && Percent(25)) headers[mandatory ? "CC" : "BCC"] = new object[] { Key(), OneOf(Queues) };
         var properties = Percent(10) ? new Properties("text/plain", "", null, 1, 3, "c", "r", null, "m", 5, "t", "guest", "app") : new();
         if (Percent(70)) properties = properties with { Headers = headers };
         if (Percent(30)) properties = properties with { DeliveryMode = 2 };
-        if (Percent(8)) properties = properties with { Expiration = "3600000" };
+        if (Percent(8)) properties = properties with { Expiration = OneOf("0", "3600000") };
         return new(properties, $"m{++_messages}");
     }
 

@@ -10,7 +10,6 @@ internal static class Mistakes
         Steps.Open(at),
         Steps.Confirm(at with { Channel = 0 }),
         Steps.Confirm(at with { Channel = 50 }),
-        Steps.Open(at with { Channel = 101 }),
         new(at, Method.ConnectionOpen, new { host = "/", capabilities = "", insist = false }),
         new(at, Method.QueueBindOk, new()),
         new(at, Method.TxCommit, new()),

@@ -44,17 +44,17 @@ internal sealed class Sequence(Choices choose, Session known)
         var holders = _places.Where(place => known[place].Unsettled.Count > 0).ToList();
         if (holders.Count > 0 && choose.Percent(25)) return Settle(choose.OneOf(holders));
 
-        var at = choose.OneOf(_places);
+        var (at, mandatory) = (choose.OneOf(_places), choose.Percent(50));
         var queue = choose.Percent(70) ? choose.Queues[at.Channel - 1] : Choices.DeadOf(choose.Queues[at.Channel - 1]);
         if (!known.HasQueue(queue) && choose.Percent(50)) return DeclareQueue(at, queue);
         return choose.Below(100) switch
         {
             < 6 when !known[at].Confirms => Steps.Confirm(at),
-            < 18 => Steps.Publish(at, "", choose.OneOf(choose.Queues), choose.Percent(50), choose.Content()),
-            < 42 => Steps.Publish(at, choose.Exchange(), choose.Key(), choose.Percent(50), choose.Content()),
+            < 18 => Steps.Publish(at, "", choose.OneOf(choose.Queues), mandatory, choose.Content(mandatory)),
+            < 42 => Steps.Publish(at, choose.Exchange(), choose.Key(), mandatory, choose.Content(mandatory)),
             < 56 => Steps.Get(at, queue, noAck: choose.Percent(20)),
             < 65 => known[at].HasConsumer == choose.Percent(95) ? Steps.Cancel(at) : Consume(at, queue),
-            < 71 => Steps.Qos(at, (short)choose.Below(4), global: false),
+            < 71 => Steps.Qos(at, (short)choose.Below(4), global: choose.Percent(25)),
             < 77 => Bind(at),
             < 81 => Steps.Unbind(at, choose.OneOf(_bindings)),
             < 85 => DeclareQueue(at, queue),
