@@ -12,6 +12,7 @@
     - href: transactions.md
     - href: persistence.md
     - href: store-and-forward.md
+    - href: amqp.md
     - href: gateway.md
     - href: embed.md
     - href: testing.md

@@ -19,6 +19,7 @@
     - href: kafka-apis.md
     - href: rights.md
     - href: limits.md
+    - href: amqp.md
 - name: .NET
   expanded: true
   items:

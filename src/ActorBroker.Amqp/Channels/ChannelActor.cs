@@ -95,6 +95,8 @@ internal sealed class ChannelActor : UntypedActor
             case IQueueSignal signal:
                 _publishing.Receive(signal);
                 _consuming.Queues.Receive(signal);
+                _consuming.Deliveries.Receive(signal);
+                _throttle.Receive(signal);
                 break;
             case Receipt receipt when !_isClosing:
                 _channel.Out.Sent(receipt);
@@ -102,9 +104,6 @@ internal sealed class ChannelActor : UntypedActor
                 break;
             case Continue(var next) when !_isClosing:
                 Run(next());
-                break;
-            case Throttle throttle:
-                throttle.End();
                 break;
             case Tick when _commands.Count == 0: // Otherwise the acknowledgement may be among the waiting commands.
                 _consuming.Deliveries.CheckTimeouts();
@@ -139,12 +138,11 @@ internal sealed class ChannelActor : UntypedActor
     {
         if (command.Id is BasicAck.Number or BasicNack.Number or BasicReject.Number) return true;
         if (_throttle.IsPaused || (_hasClient && _channel.Out.UnsentAnswerBytes > ConnectionLimits.AnswerBytes)) return false;
-        if (command.Id != BasicPublish.Number)
-            return _publishing.IsIdle && !(command.Id == BasicGet.Number && _consuming.Deliveries.IsThrottled);
-        // The pause precedes the message. Otherwise each new channel could publish one message above the quota.
-        if (!_isCharged) _throttle.Pause(_channel.Client.Quotas?.Produced(command.Length));
+        // The pause precedes the command. Otherwise each new channel could move one message above the quota.
+        if (!_isCharged && command.Id == BasicPublish.Number) _throttle.Pause(_channel.Client.Quotas?.Produced(command.Length));
+        if (!_isCharged && command.Id is BasicGet.Number or BasicConsume.Number) _throttle.Pause(_channel.Client.Quotas?.Fetched(0));
         _isCharged = true;
-        return !_throttle.IsPaused && !_publishing.IsFull;
+        return !_throttle.IsPaused && (command.Id == BasicPublish.Number ? !_publishing.IsFull : _publishing.IsIdle);
     }
 
     private void Execute(Method method)

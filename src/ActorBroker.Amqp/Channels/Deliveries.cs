@@ -38,8 +38,6 @@ internal sealed class Deliveries(ChannelState channel, QueueClient queues) : IDi
     /// <summary>True if the channel is about to end, so that the client would not see further deliveries.</summary>
     public bool IsStopped { get => field || channel.Error is not null; set; }
 
-    public bool IsThrottled => _throttle.IsPaused;
-
     public void Add(in QueueDelivery delivery, RecordCopy record)
     {
         var held = ((Consumer)delivery.Link.Tag!).NoAck ? _heldNoAck : _held;
@@ -121,6 +119,8 @@ internal sealed class Deliveries(ChannelState channel, QueueClient queues) : IDi
             }
     }
 
+    public void Receive(IQueueSignal signal) => _throttle.Receive(signal);
+
     public void CheckTimeouts()
     {
         var now = channel.Server.Time.MonotonicNow();
@@ -154,7 +154,8 @@ internal sealed class Deliveries(ChannelState channel, QueueClient queues) : IDi
         return held.Dequeue();
     }
 
-    private bool MaySend(Queue<Held> held) => !IsStopped && !IsThrottled && (held == _heldNoAck || Limit == 0 || _prefetched < Limit);
+    private bool MaySend(Queue<Held> held) =>
+        !IsStopped && !_throttle.IsPaused && (held == _heldNoAck || Limit == 0 || _prefetched < Limit);
 
     private void Send(in QueueDelivery delivery, RecordCopy record)
     {

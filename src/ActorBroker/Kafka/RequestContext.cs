@@ -23,7 +23,7 @@ internal sealed class RequestContext(ClientConnection client, ResponseStream str
     /// <summary><see cref="ActFor"/> calls this with the new host.</summary>
     public Action<string>? HostChanged { get; init; }
 
-    /// <summary>The last group whose offsets the client has changed without being a member, for <see cref="ClientContext.Audit"/>.</summary>
+    /// <summary>The last group whose offsets the client has changed without being a member, for the audit log.</summary>
     public string? ChangedGroup { get; set; }
 
     /// <summary>How long the client's quotas make it wait before its next request. The response carries this time (KIP-219).</summary>

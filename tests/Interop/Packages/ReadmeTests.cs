@@ -7,7 +7,7 @@ namespace ActorBroker.Tests.Interop.Packages;
 public sealed partial class ReadmeTests : IDisposable
 {
     private static readonly string[] Others =
-        ["Confluent.Kafka", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.TimeProvider.Testing"];
+        ["Confluent.Kafka", "Microsoft.Extensions.Hosting", "Microsoft.Extensions.TimeProvider.Testing", "RabbitMQ.Client"];
 
     /// <summary>The README is first, because some programs of the other pages read the order that its program stores.</summary>
     private static readonly string[] Files =
@@ -58,7 +58,8 @@ public sealed partial class ReadmeTests : IDisposable
         await BuildAsync("remote", ["ActorBroker.Messages"], remote, versions, others: ["Akka.Remote"]);
         var names = texts.Select(p => p.Name).ToArray();
         await BuildAsync(
-            "programs", ["ActorBroker", "ActorBroker.Client", "ActorBroker.Hosting", "ActorBroker.Streams", "ActorBroker.TestKit"],
+            "programs",
+            ["ActorBroker", "ActorBroker.Amqp", "ActorBroker.Client", "ActorBroker.Hosting", "ActorBroker.Streams", "ActorBroker.TestKit"],
             [.. names.Except(clients).Except(remote)], versions);
         using var broker = _feed.Start("dotnet", "bin/Broker.dll");
         Assert.Equal("ready", await broker.StandardOutput.ReadLineAsync());

@@ -1,0 +1,76 @@
+using System.Diagnostics;
+using ActorBroker.Amqp;
+using ActorBroker.Amqp.Wire;
+using ActorBroker.Hosting;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Broker.Hosting;
+using static ActorBroker.Amqp.Wire.Method;
+using static ActorBroker.Tests.Broker.Amqp.Listener.RawAmqp;
+
+namespace ActorBroker.Tests.Broker.Amqp.Listener;
+
+public sealed class PressureTests
+{
+    [Fact]
+    public async Task A_publisher_is_blocked_while_the_disk_hangs_and_loses_no_message()
+    {
+        using var works = new ManualResetEventSlim(true);
+        var disk = new FaultyFileSystem(TimeProvider.System) { FailFlush = _ => !works.Wait(TimeSpan.FromMinutes(1)) };
+        await using var broker = await EmbeddedBroker.StartAsync(
+            Options().Load(), BrokerEnvironment.Real(disk) with { AmqpListener = AmqpListener.Bind });
+        using var client = await OpenAsync(broker);
+        await client.DeclareAsync("q");
+        works.Reset();
+        var publishing = client.PublishAsync("q", 200, 100_000);
+        await client.NextAsync<ConnectionBlocked>();
+        Assert.InRange(Metric(broker, "listener_messages_total", "published"), 0, 50);
+        Assert.Equal(1, Metric(broker, "listener_blocked_connections"));
+
+        works.Set();
+        await client.NextAsync<ConnectionUnblocked>();
+        await publishing;
+        await client.SendAsync(new QueueDeclare("q", Passive: true));
+        Assert.Equal(200, (await client.SkipToAsync<QueueDeclareOk>()).Messages);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_client_that_does_not_read_gets_few_messages_and_is_disconnected(bool consumes)
+    {
+        await using var broker = await StartAsync("connections.max.idle.ms=1000", "socket.send.buffer.bytes=65536");
+        using var client = await OpenAsync(broker);
+        await client.DeclareAsync("q");
+        await client.PublishAsync("q", 200, 100_000);
+        Method[] reads = consumes ? [new BasicConsume("q", NoAck: true)] : [.. Enumerable.Repeat(new BasicGet("q", NoAck: true), 200)];
+        await client.SendAsync(reads);
+        await UntilAsync(() => Metric(broker, Connections) == 0);
+        using var next = await OpenAsync(broker);
+        Assert.InRange((await next.DeclareAsync("q")).Messages, 100, 199);
+    }
+
+    [Theory]
+    [InlineData("producer_byte_rate", 100_000)]
+    [InlineData("consumer_byte_rate", 100_000)]
+    [InlineData("controller_mutation_rate", 10)]
+    public async Task A_quota_slows_a_channel(string key, int rate)
+    {
+        await using var broker = await StartAsync();
+        using var admin = await BrokerClient.ConnectAsync(broker);
+        await admin.AskAsync(new AlterClientQuotasRequest([new([new("user", "ANONYMOUS")], [new(key, rate, Remove: false)])]));
+        using var client = await OpenAsync(broker);
+        var (watch, count) = (Stopwatch.StartNew(), 10 * (3 + (int)ActorBroker.Security.Quotas.ClientQuotas.Burst.TotalSeconds));
+        await client.SendAsync([.. Enumerable.Range(0, count).Select(i => new QueueDeclare($"q{i}")), new BasicConsume("q0")]);
+        await client.PublishAsync("q0", count, 10_000);
+        for (var i = 0; i < count; i++) await client.SkipToAsync<BasicDeliver>();
+        Assert.True(watch.Elapsed.TotalSeconds > 2.5, $"{watch.Elapsed}");
+    }
+
+    [Fact]
+    public async Task Connections_have_the_limit_of_other_listeners()
+    {
+        await using var broker = await StartAsync("max.connections.per.ip=1");
+        using var first = await OpenAsync(broker);
+        await Assert.ThrowsAnyAsync<IOException>(() => OpenAsync(broker));
+    }
+}
