@@ -16,7 +16,8 @@ internal static class HistoryHeaders
         return FieldTable.Of(
             ("x-death", deaths.ConvertAll(death => (object)TableOf(death)).ToArray()), count,
             ("x-first-death-exchange", first.Exchange), ("x-first-death-queue", first.Queue), ("x-first-death-reason", ReasonOf(first)),
-            ("x-last-death-exchange", last.Exchange), ("x-last-death-queue", last.Queue), ("x-last-death-reason", ReasonOf(last)));
+            ("x-last-death-exchange", last.LastExchange ?? last.Exchange),
+            ("x-last-death-queue", last.Queue), ("x-last-death-reason", ReasonOf(last)));
     }
 
     private static FieldTable TableOf(Death death) => FieldTable.Of(

@@ -29,8 +29,10 @@ internal enum DeathReason
 /// <param name="Queue">The queue's label.</param>
 /// <param name="Expiration">The message's own time to live, which a dead letter loses.</param>
 /// <param name="IsFirst">True if the message had no death before.</param>
+/// <param name="LastExchange">The exchange of the last time, or null if there was only one time.</param>
 internal sealed record Death(
-    string Queue, DeathReason Reason, long Count, long TimeMs, string Exchange, string RoutingKey, string? Expiration, bool IsFirst)
+    string Queue, DeathReason Reason, long Count, long TimeMs, string Exchange, string RoutingKey, string? Expiration, bool IsFirst,
+    string? LastExchange = null)
 {
     /// <summary>A message with this many different deaths goes on only after a rejection. A longer circle would go unnoticed.</summary>
     private const int MaxDeaths = 64;
@@ -97,7 +99,8 @@ internal sealed record Death(
     {
         var same = deaths.Find(death => death.Queue == Queue && death.Reason == Reason);
         if (same is not null) deaths.Remove(same);
-        deaths.Insert(0, same is null ? this with { IsFirst = deaths.Count == 0 } : same with { Count = same.Count + 1 });
+        deaths.Insert(
+            0, same is null ? this with { IsFirst = deaths.Count == 0 } : same with { Count = same.Count + 1, LastExchange = Exchange });
         if (deaths.Count > MaxDeaths) deaths.RemoveAt(MaxDeaths);
     }
 }

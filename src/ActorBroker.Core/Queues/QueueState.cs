@@ -202,10 +202,10 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         {
             var consumer = _sessions.Next();
             var mayOverflow = consumer is null || first.Returns > 0; // As in RabbitMQ, only a new message can pass the queue.
-            if (first.ExpiresAtMs <= now.UnixMs && !(first.IsImmediate && consumer is not null && first.Offset > _dispatched))
-                backlog.GiveUp(backlog.RemoveFirst(), DeathReason.Expired);
-            else if (mayOverflow && settings is { MaxLength: >= 0, RejectsPublish: false } && backlog.Count > settings.MaxLength)
+            if (mayOverflow && settings is { MaxLength: >= 0, RejectsPublish: false } && backlog.Count > settings.MaxLength)
                 backlog.GiveUp(backlog.RemoveFirst(), DeathReason.MaxLength);
+            else if (first.ExpiresAtMs <= now.UnixMs && !(first.IsImmediate && consumer is not null && first.Offset > _dispatched))
+                backlog.GiveUp(backlog.RemoveFirst(), DeathReason.Expired);
             else if (consumer is null || !TryDeliver(consumer, first)) break;
         }
 
