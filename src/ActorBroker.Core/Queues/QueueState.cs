@@ -20,6 +20,9 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
     /// <summary>Further requests are refused, and their clients repeat them.</summary>
     private const int MaxWaiting = 10_000;
 
+    /// <summary>The queue reads the clock at least this often, because the system's clock may jump and timers do not.</summary>
+    private const int MaxExpiryWaitMs = 60_000;
+
     private readonly QueueSessions _sessions = new(backlog, settings.SingleActiveConsumer, send);
 
     /// <summary>These requests need the number of messages. The storage counts for the first <see cref="_counting"/> of them.</summary>
@@ -79,7 +82,7 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         if (IsOver(now)) Deletion = new();
         var end = MayEnd ? Lifetime.EndsAt - now.Elapsed : null;
         if (!backlog.TryPeek(out var first) || first.ExpiresAtMs == long.MaxValue) return end;
-        var expiry = TimeSpan.FromMilliseconds(Math.Min(first.ExpiresAtMs - now.UnixMs, int.MaxValue));
+        var expiry = TimeSpan.FromMilliseconds(Math.Min(first.ExpiresAtMs - now.UnixMs, MaxExpiryWaitMs));
         return end < expiry ? end : expiry;
     }
 
