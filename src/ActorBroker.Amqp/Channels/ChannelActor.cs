@@ -17,6 +17,8 @@ namespace ActorBroker.Amqp.Channels;
 /// method waits until the earlier publishes are stored, so that a client sees its own messages.</summary>
 internal sealed class ChannelActor : UntypedActor
 {
+    private static readonly TimeSpan LeaseRetryDelay = TimeSpan.FromMilliseconds(50);
+
     private readonly ushort _number;
     private readonly ChannelState _channel;
     private readonly Publishing _publishing;
@@ -142,6 +144,8 @@ internal sealed class ChannelActor : UntypedActor
         if (!_isCharged && command.Id == BasicPublish.Number) _throttle.Pause(_channel.Client.Quotas?.Produced(command.Length));
         if (!_isCharged && command.Id is BasicGet.Number or BasicConsume.Number) _throttle.Pause(_channel.Client.Quotas?.Fetched(0));
         _isCharged = true;
+        // Without the lease, this broker may lack a new binding, and would confirm a message that a bound queue does not have.
+        if (_hasClient && !_throttle.IsPaused && !_channel.Server.Parts.Metadata.Lease.IsHeld) _throttle.Pause(LeaseRetryDelay);
         return !_throttle.IsPaused && (command.Id == BasicPublish.Number ? !_publishing.IsFull : _publishing.IsIdle);
     }
 

@@ -74,6 +74,14 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void A_queue_with_a_distant_expiry_reads_the_clock_each_minute()
+    {
+        var queue = new TestQueue(new(MessageTtlMs: 3_600_000));
+        queue.Publish();
+        Assert.Equal(TimeSpan.FromMinutes(1), queue.Advance(0));
+    }
+
+    [Fact]
     public void A_queue_expires_only_after_its_dead_letters_have_left()
     {
         var queue = new TestQueue(new(ExpiresMs: 101, MessageTtlMs: 100, DeadLetterExchange: "x"));
