@@ -33,7 +33,7 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
     private Session? _session;
     private TimeSpan? _deadline; // The deadline is set when the connection begins to end.
     private long _ticks, _unsentOwnBytes;
-    private bool _isOpened, _isBlocked, _cannotWrite, _deletesQueues, _hasFinished;
+    private bool _isOpened, _isBlocked, _cannotWrite, _hasFreedQueues, _deletesQueues, _hasFinished;
 
     public ConnectionActor(AmqpServer server, ListenerActor.Serve serve)
     {
@@ -250,6 +250,11 @@ internal sealed class ConnectionActor : UntypedActor, IConnectionEffects
             if (_machine.Error is { Code: not (ReplyCode.ConnectionForced or ReplyCode.AccessRefused) } error)
                 _server.Log.Closed(_client, error.Message);
         }
+
+        // Messages for a queue without a leader keep a channel for long, but the client needs its exclusive queues to reconnect.
+        if (_channels.Count > 0 && _session is { OwnsQueues: true } && !_hasFreedQueues
+            && _deadline - Now < Liveness.FinishLimit - Liveness.CloseLimit)
+            (_hasFreedQueues, _) = (true, _server.DeleteQueuesAsync(_session.Owner.Equals));
 
         if (_channels.Count == 0 && !_deletesQueues)
         {

@@ -9,7 +9,7 @@ internal sealed record Session(AmqpServer Server, ClientConnection Client, User 
     private int _consumers;
     private long _heldBytes;
 
-    /// <summary>True if a channel has declared an exclusive queue. The connection reads this after its channels have ended.</summary>
+    /// <summary>True if a channel has declared an exclusive queue. It is final when the channels have ended.</summary>
     public bool OwnsQueues { get; set; }
 
     /// <returns>The number of the connection's consumers.</returns>

@@ -109,7 +109,12 @@ internal sealed class Declarations(VirtualHost host, BrokerId self, string user,
             (false, true) => QueueOperation.DeleteIfEmpty,
             _ => QueueOperation.Delete,
         };
-        return new Step.Ask(queue, operation, $"deletion of {host.Describe(resource)}", answer =>
+        var what = $"deletion of {host.Describe(resource)}";
+        // A queue without a leader holds up its publishers, so an operator must be able to remove it.
+        if (operation is QueueOperation.Delete && QueuePlace.Of(queue, host.Image) is { Address.Broker.IsNone: true })
+            return new Step.Change(
+                new ControllerCommand.DeleteQueue(queue.Name, queue.Id), what, () => new Step.Answer(new QueueDeleteOk(0)));
+        return new Step.Ask(queue, operation, what, answer =>
             new Step.Answer(new QueueDeleteOk(answer.Error == QueueError.NotFound ? 0 : MessagesOf(queue, answer))));
     }
 

@@ -52,8 +52,10 @@ internal static class QueueTopics
         return topics.Select(topic => new InternalReplication(topic, replicas, Majority(replicas)));
     }
 
+    /// <summary>Compaction would remove waiting messages, because their key is the routing key.</summary>
     public static Verdict Check(MetadataImage image, string topic, ImmutableSortedDictionary<string, string?> changes) =>
-        changes.Keys.FirstOrDefault(key => Exchange.IsConfig(key) || key == TopicConfigs.DeliveryDelay) is { } fixedKey
+        changes.Keys.FirstOrDefault(key => Exchange.IsConfig(key) || key == TopicConfigs.DeliveryDelay || key == TopicConfigs.CleanupPolicy)
+            is { } fixedKey
         && OwnerOf(image, topic) is { } owner
             ? new(ErrorCode.InvalidConfig, $"'{topic}' belongs to {owner}, so its {fixedKey} can't change.")
             : Verdict.Ok;

@@ -36,6 +36,9 @@ internal sealed class BindingIndex(ImmutableSortedSet<BindingImage> bindings)
 /// <summary>The memory that a router reuses for its searches, so that the shared indexes never change.</summary>
 internal sealed class BindingSearch
 {
+    /// <summary>The work that the record may still cause. Below zero, the search ends, and its result is incomplete.</summary>
+    public long StepsLeft { get; set; }
+
     public List<Target> Found { get; } = [];
 
     /// <summary>The nodes of patterns that the words so far have reached.</summary>

@@ -10,6 +10,9 @@ namespace ActorBroker.Core.Exchanges;
 /// enters another such topic only by that exchange's configs, in which the controller refuses circles.</remarks>
 internal sealed class ExchangeRouter
 {
+    /// <summary>Many wildcards and many keys multiply the work, so a small message could hold a thread for minutes.</summary>
+    private const int MaxSteps = 500_000;
+
     private readonly BindingSearch _search = new();
     private readonly List<ExchangeImage> _exchanges = [];
     private readonly HashSet<Target> _seen = [];
@@ -21,6 +24,10 @@ internal sealed class ExchangeRouter
         OwnTopic,
         DelayTopic,
     }
+
+    /// <summary>True if the last <see cref="Route"/> has given up and returned no targets. The caller must refuse the record.
+    /// <see cref="Forward"/> never gives up, because its records are acknowledged already.</summary>
+    public bool WasTooCostly => _search.StepsLeft < 0;
 
     /// <summary>The routing key: the header <see cref="Exchange.RoutingKeyHeader"/>, or else the record's key.</summary>
     public static ReadOnlySpan<byte> KeyOf(scoped in RecordView record)
@@ -48,9 +55,10 @@ internal sealed class ExchangeRouter
     {
         _targets.Clear();
         _seen.Clear();
+        _search.StepsLeft = source == Source.Publisher ? MaxSteps : long.MaxValue;
         _seen.Add(new(TargetKind.Exchange, first.Name));
         _exchanges.Add(first);
-        for (var i = 0; i < _exchanges.Count; i++)
+        for (var i = 0; i < _exchanges.Count && !WasTooCostly; i++)
         {
             var exchange = _exchanges[i];
             if (exchange.Delays && source != Source.DelayTopic && HasDelay(record))
@@ -68,6 +76,7 @@ internal sealed class ExchangeRouter
             foreach (var target in found) Add(image, Resolve(image, target, entersInboxes));
         }
         _exchanges.Clear(); // An idle router must not keep old bindings in memory.
+        if (WasTooCostly) _targets.Clear();
         return _targets;
     }
 
@@ -84,6 +93,7 @@ internal sealed class ExchangeRouter
             {
                 var count = found.Count;
                 exchange.Index.Find(exchange.Type, other, record, _search);
+                if ((_search.StepsLeft -= found.Count - count + 1) < 0) break;
                 for (var i = count; i < found.Count; i++)
                     if (distinct.Add(found[i])) found[count++] = found[i];
                 found.RemoveRange(count, found.Count - count);

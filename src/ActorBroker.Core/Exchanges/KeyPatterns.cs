@@ -30,6 +30,7 @@ internal sealed class KeyPatterns
         foreach (var range in Words(key))
         {
             var count = reached.Count;
+            if ((search.StepsLeft -= count + 1) < 0) break;
             search.Visited.Clear();
             for (var i = 0; i < count; i++)
             {

@@ -10,7 +10,7 @@ namespace ActorBroker.Core.Queues;
 /// <param name="ExpiresAtMs">The end of the time to live, in milliseconds since 1970.</param>
 /// <param name="IsImmediate">True if the time to live is 0: the message goes only to a consumer that is ready when it arrives.</param>
 internal readonly record struct QueueEntry(
-    Offset Offset, RecordCopy? Record, long ExpiresAtMs, bool IsImmediate, bool IsRedelivered, int Returns = 0);
+    Offset Offset, RecordCopy? Record, int Bytes, long ExpiresAtMs, bool IsImmediate, bool IsRedelivered, int Returns = 0);
 
 /// <summary>The messages of a queue that no consumer holds, in the order of their offsets.</summary>
 /// <remarks>A durable queue has only its next records in memory. It forgets a record when it delivers it, and reads it from the log again
@@ -48,12 +48,14 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     /// <summary>True if the queue has given up messages that their dead-letter targets don't have yet.</summary>
     public bool HasDeadLetters => _dead.Count + _publishing > 0;
 
-    public void Add(Offset offset, RecordCopy record, bool isRedelivered = false)
+    /// <param name="maxKeptBytes">A larger record is read again for its delivery, so that a waiting queue needs little memory.</param>
+    public void Add(Offset offset, RecordCopy record, bool isRedelivered = false, long maxKeptBytes = long.MaxValue)
     {
         var view = record.View;
         var ttlMs = Math.Min(TimeToLive.Of(view), settings.MessageTtlMs < 0 ? long.MaxValue : settings.MessageTtlMs);
         var expiresAtMs = view.TimestampMs < 0 ? long.MaxValue : view.TimestampMs + Math.Min(ttlMs, long.MaxValue - view.TimestampMs);
-        _new.Enqueue(new(offset, record, ttlMs == 0 ? 0 : expiresAtMs, IsImmediate: ttlMs == 0, isRedelivered));
+        var kept = record.MaxBytes <= maxKeptBytes || ttlMs == 0 ? record : null;
+        _new.Enqueue(new(offset, kept, record.MaxBytes, ttlMs == 0 ? 0 : expiresAtMs, IsImmediate: ttlMs == 0, isRedelivered));
         NewBytes += record.MaxBytes;
         Last = offset;
     }
@@ -64,7 +66,7 @@ internal sealed class Backlog(QueueSettings settings, bool isDurable)
     {
         if (_returned.TryDequeue(out var entry, out _)) return entry;
         entry = _new.Dequeue();
-        NewBytes -= entry.Record!.MaxBytes;
+        NewBytes -= entry.Bytes;
         return isDurable ? entry with { Record = null } : entry;
     }
 

@@ -18,6 +18,9 @@ internal interface IQueueStorage : IDisposable
     /// <summary>An estimate of the messages that the last count has not reached, because the backlog is very long.</summary>
     long Uncounted { get; }
 
+    /// <summary>The offsets from the first open transaction on, at the last count. No consumer gets these messages yet.</summary>
+    long Undecided { get; }
+
     /// <summary>True if the storage is about to add messages to an empty backlog.</summary>
     bool HasMore { get; }
 

@@ -47,6 +47,8 @@ internal sealed class MemoryStorage(Backlog backlog, QueueMemory memory, string 
 
     public long Uncounted => 0;
 
+    public long Undecided => 0;
+
     public bool HasMore => false;
 
     public void BeginCount()
@@ -77,7 +79,7 @@ internal sealed class MemoryStorage(Backlog backlog, QueueMemory memory, string 
     public void Continue(bool hasConsumers)
     {
         var bytes = 0L;
-        foreach (var entry in backlog.Finished) bytes += entry.Record!.MaxBytes + OverheadBytes;
+        foreach (var entry in backlog.Finished) bytes += entry.Bytes + OverheadBytes;
         backlog.Finished.Clear();
         if (bytes > 0) Use(-bytes);
     }

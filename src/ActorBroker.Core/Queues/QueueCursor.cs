@@ -44,7 +44,7 @@ internal sealed class QueueCursor(SharePartition partition, Backlog backlog, Off
             _acquired.Clear();
             if (partition.Acquire(Member, record.Offset, record.Offset + 1, TimeSpan.Zero, _acquired, _unlimited) > 0)
             {
-                backlog.Add(record.Offset, record.Copy(), isRedelivered: record.Offset < deliveredBelow);
+                backlog.Add(record.Offset, record.Copy(), isRedelivered: record.Offset < deliveredBelow, maxKeptBytes: maxBytes);
                 backlog.Unread = Math.Max(backlog.Unread - 1, 0);
             }
 

@@ -80,7 +80,7 @@ internal enum QueueOperation : sbyte
     DeleteIfEmpty = 4,
     DeleteIfUnusedAndEmpty = 5,
 
-    /// <summary>Counts like <see cref="Count"/>, but is no use of the queue.</summary>
+    /// <summary>Counts the messages for a publisher, also those behind an open transaction. It is no use of the queue.</summary>
     Inspect = 6,
     Consume = 7,
     ConsumeExclusively = 8,

@@ -15,6 +15,9 @@ internal sealed class QueueRoutes
     /// <summary>A name may need a hash, and a publisher mostly repeats its key.</summary>
     private (string? Host, string? Label, string Name) _last;
 
+    /// <summary>Why the last search in an exchange has given up, or null.</summary>
+    public string? Problem => _router.WasTooCostly ? "the routing keys and the wildcards of the bindings need too many steps" : null;
+
     /// <param name="exchange">The exchange, or null for the default exchange, whose routing keys are the labels of queues.</param>
     /// <returns>Each target once. The list is valid until the next call.</returns>
     public List<Target> Find(MetadataImage image, string host, ExchangeImage? exchange, ReadOnlySpan<string> keys, in RecordView record)

@@ -156,13 +156,14 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
                 storage.Purge();
                 storage.WhenStored(() => send(client, answer));
                 break;
-            case QueueOperation.DeleteIfEmpty or QueueOperation.DeleteIfUnusedAndEmpty when Messages > 0:
+            case QueueOperation.DeleteIfEmpty or QueueOperation.DeleteIfUnusedAndEmpty when Messages + storage.Undecided > 0:
                 Reply(client, request, QueueError.NotEmpty);
                 break;
             case QueueOperation.DeleteIfUnused or QueueOperation.DeleteIfUnusedAndEmpty when Consumers > 0:
                 Reply(client, request, QueueError.InUse);
                 break;
             case >= QueueOperation.Delete and <= QueueOperation.DeleteIfUnusedAndEmpty: Deletion = new(client, answer); break;
+            case QueueOperation.Inspect: send(client, answer with { Result = new(QueueError.None, Messages + storage.Undecided) }); break;
             default: send(client, answer); break;
         }
 

@@ -19,6 +19,7 @@ using ActorBroker.Replicas.Fetching;
 using ActorBroker.Replicas.Regions;
 using ActorBroker.Retention;
 using ActorBroker.Scheduling;
+using ActorBroker.Security.Quotas;
 using ActorBroker.Shares;
 using ActorBroker.Sinks;
 using ActorBroker.Threads;
@@ -297,6 +298,8 @@ internal sealed record BrokerParts(
 
     /// <summary>The limits for throttled replicas.</summary>
     public ReplicationQuotas Quotas { get; } = new(Options.Id, Options.Settings);
+
+    public ClientQuotas ClientQuotas { get; } = new(Metadata, Environment.ClientTime);
 
     /// <summary>The coordinators of transactions.</summary>
     public LocalCoordinators Transactions { get; } = new(TopicImage.TransactionState);

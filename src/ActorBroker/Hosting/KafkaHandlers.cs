@@ -14,7 +14,6 @@ using ActorBroker.Replicas.Handlers;
 using ActorBroker.Security;
 using ActorBroker.Security.Acls;
 using ActorBroker.Security.Handlers;
-using ActorBroker.Security.Quotas;
 using ActorBroker.Shares.Handlers;
 using ActorBroker.Transactions.Handlers;
 
@@ -55,7 +54,7 @@ internal static class KafkaHandlers
             Authorizer = Authorizer.From(options.Settings, metadata),
             Refusals = new RefusalLines(environment.ClientTime),
             Audit = environment.Logging.CreateLogger(AuditLog.Category),
-            Quotas = new ClientQuotas(metadata, environment.ClientTime),
+            Quotas = parts.ClientQuotas,
         };
     }
 

@@ -3,14 +3,17 @@ using System.Text;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Exchanges;
 using ActorBroker.Core.Queues;
+using ActorBroker.Core.Security;
 using ActorBroker.Hosting;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Security.Quotas;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
 
 /// <summary>Publishes the messages that a queue gives up to its dead-letter exchange. A message stays in the queue's log until the targets
 /// have its letter. The queue serves its other messages meanwhile.</summary>
+/// <remarks>Letters count for the produce quota of the queue's user, because queues that feed each other can multiply a message.</remarks>
 internal sealed class DeadLetterSender : IDisposable
 {
     private const int MaxPendingBytes = 1 << 20;
@@ -21,6 +24,9 @@ internal sealed class DeadLetterSender : IDisposable
     private readonly QueueGauges.OfQueue _gauges;
     private readonly QueuePublisher _publisher;
     private readonly QueueRoutes _routes = new();
+    private readonly ConnectionQuotas _quotas;
+    private readonly KafkaPrincipal _user;
+    private readonly Throttle _throttle;
     private readonly RepeatedEvent _drops;
     private readonly Dictionary<long, QueueEntry> _pending = [];
 
@@ -30,15 +36,21 @@ internal sealed class DeadLetterSender : IDisposable
     public DeadLetterSender(QueueImage queue, Backlog backlog, LocalQueues queues, QueueGauges.OfQueue gauges, IActorRef owner)
     {
         (_queue, _backlog, _queues, _gauges, _publisher) = (queue, backlog, queues, gauges, new(queues, owner, Published));
+        (_quotas, _user) = (new(queues.Parts.ClientQuotas), new(KafkaPrincipal.User, queue.User));
+        _throttle = new(queues.Parts.Environment.ClientTime, owner);
         _drops = new(queues.Parts.Environment.ClientTime, TimeSpan.FromMinutes(1));
         _exchange = queue.Settings.DeadLetterExchange is [_, ..] label ? QueueNames.Of(queue.VirtualHost, label) : null;
     }
 
-    public void Receive(IQueueSignal signal) => _publisher.Receive(signal);
+    public void Receive(IQueueSignal signal)
+    {
+        _publisher.Receive(signal);
+        _throttle.Receive(signal);
+    }
 
     public void Continue(long nowMs)
     {
-        while (_publisher.PendingBytes < MaxPendingBytes && _backlog.TryTakeDead(out var dead, out var record))
+        while (!_throttle.IsPaused && _publisher.PendingBytes < MaxPendingBytes && _backlog.TryTakeDead(out var dead, out var record))
         {
             var letter = Death.LetterOf(record.View, _queue, dead.Reason, nowMs, out var deaths);
             _pending.Add(dead.Entry.Offset.Value, dead.Entry);
@@ -48,7 +60,11 @@ internal sealed class DeadLetterSender : IDisposable
         _publisher.Flush();
     }
 
-    public void Dispose() => _publisher.Dispose();
+    public void Dispose()
+    {
+        _publisher.Dispose();
+        _throttle.Dispose();
+    }
 
     /// <returns>Null, or why the letter has no target.</returns>
     private string? TryPublish(RecordCopy letter, List<Death> deaths, long ticket)
@@ -58,10 +74,12 @@ internal sealed class DeadLetterSender : IDisposable
         if (exchange is null && _exchange is not null) return $"there is no exchange {_exchange}";
         var key = Encoding.UTF8.GetString(ExchangeRouter.KeyOf(letter.View));
         var targets = _routes.Find(image, _queue.VirtualHost, exchange, [key], letter.View);
-        if (targets.Count == 0) return "no binding matches";
+        if (targets.Count == 0) return _routes.Problem ?? "no binding matches";
         targets.RemoveAll(target => image.Queue(target.Name) is { } queue && Death.ClosesCircle(deaths, queue.Label));
         if (targets.Count == 0) return "they would circulate forever";
         _publisher.Publish(CollectionsMarshal.AsSpan(targets), letter, ticket);
+        _quotas.Identify(_user, "");
+        _throttle.Pause(_quotas.Produced(letter.MaxBytes));
         return null;
     }
 

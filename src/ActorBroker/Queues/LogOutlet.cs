@@ -61,7 +61,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
         var unfinished = writer.Unfinished.First();
         var stored = 0;
         while (Batch[stored].Record != unfinished) stored++;
-        if (++_failures > QuietFailures && Queues.Stalls.Occurred(out _)) Log.PublishWaits(Queues.Log, append.Problem);
+        Failed(append.Problem);
         if (outcome is RecordWriter.Outcome.Retriable || IsDeleted) End(stored, pauses: true);
         else Refuse(stored, new(append.Error, append.Problem));
     }
@@ -78,12 +78,24 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
             return;
         }
 
+        if (Queues.Image.Partition(partition) is { IsUnwritable: true })
+        {
+            Failed($"{partition} has no leader, or too few replicas in sync");
+            End(0, pauses: true);
+            return;
+        }
+
         var rules = Publisher.Rules.Of(partition.Topic);
         _writer ??= new(Queues.Parts.Appender, this, Queues.Parts.Environment.Time, AppendTimeout, Refused);
         _writer.Begin();
         foreach (var publication in Batch[..(_writing = count)]) _writer.Add(partition, rules, publication.Record, CompressionCodec.None);
         _writer.Send();
         if (_writer.IsDone) End(count);
+    }
+
+    private void Failed(string problem)
+    {
+        if (++_failures > QuietFailures && Queues.Stalls.Occurred(out _)) Log.PublishWaits(Queues.Log, problem);
     }
 
     private void Refused(string name, RecordCopy record, string why)

@@ -52,6 +52,8 @@ internal sealed class LogStorage : IQueueStorage
     /// <remarks>A new leader may not know yet that the previous leader's records are committed, but the queue is not empty.</remarks>
     public long Uncounted => _leader.Partition.CountUnfinished(_reads!.Cursor.Counted, Offset.Max(_reads.End, _previous.End));
 
+    public long Undecided => _reads!.Undecided;
+
     public bool HasMore => _reads!.Cursor.Next < _reads.End && _reads.Cursor.HasRoom;
 
     /// <summary>Any thread may call this method.</summary>

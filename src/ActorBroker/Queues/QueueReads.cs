@@ -34,6 +34,9 @@ internal sealed class QueueReads(
     /// <summary>The end of the committed records at the last count.</summary>
     public Offset End { get; private set; }
 
+    /// <inheritdoc cref="IQueueStorage.Undecided"/>
+    public long Undecided { get; private set; }
+
     public bool IsCounted => _readsLeft == 0;
 
     public void BeginCount()
@@ -123,6 +126,7 @@ internal sealed class QueueReads(
     private void Count()
     {
         End = _counter.Answer.LastStable;
+        Undecided = _counter.Answer.HighWatermark - End;
         // Loading also counts, and lets the new messages expire or reach their consumers before the request is answered.
         if (cursor.Next == cursor.Counted && _counter.Position <= cursor.Next && WantsRecords) Load(_counter);
         // A read that began after the counted records is useless: a deletion has reset the count meanwhile.

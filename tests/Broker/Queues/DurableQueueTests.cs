@@ -2,8 +2,10 @@ using ActorBroker.Amqp;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 using Microsoft.Extensions.Time.Testing;
 using RabbitMQ.Client;
+using RabbitMQ.Client.Exceptions;
 using static ActorBroker.Tests.Broker.Queues.QueueUser;
 
 namespace ActorBroker.Tests.Broker.Queues;
@@ -78,9 +80,7 @@ public sealed class DurableQueueTests : IDisposable
         await using var broker = await StartAsync();
         await using var user = await ConnectAsync(broker);
         await user.DeclareAsync("q", ("x-max-length", 3));
-        using var producer = new ProducerBuilder<Null, string>(
-            new ProducerConfig { BootstrapServers = broker.BootstrapServers, TransactionalId = "t" }).Build();
-        producer.InitTransactions(BrokerCluster.Patience);
+        using var producer = TransactionalProducerOf(broker);
         foreach (var name in "aXbXc")
         {
             producer.BeginTransaction();
@@ -123,6 +123,57 @@ public sealed class DurableQueueTests : IDisposable
         await kafka.DeleteRecordsAsync("q", 0, before: 2);
         await user.Channel.BasicRejectAsync(held!.DeliveryTag, requeue: true);
         Assert.Equal(["2"], await user.DrainAsync("q"));
+    }
+
+    [Fact]
+    public async Task A_queue_with_messages_behind_an_open_transaction_is_not_empty_and_can_be_full()
+    {
+        await using var broker = await StartAsync();
+        await using var user = await ConnectAsync(broker);
+        await user.DeclareAsync("q", ("x-max-length", 2), ("x-overflow", "reject-publish"));
+        using var producer = TransactionalProducerOf(broker);
+        producer.BeginTransaction();
+        await producer.ProduceAsync("q", new() { Value = "open" });
+        await user.PublishAsync("q", "confirmed");
+        await Assert.ThrowsAsync<PublishException>(() => user.PublishAsync("q", "too many"));
+        var refusal = await Assert.ThrowsAsync<OperationInterruptedException>(() => user.Channel.QueueDeleteAsync("q", ifEmpty: true));
+        Assert.Equal(406, refusal.ShutdownReason!.ReplyCode);
+    }
+
+    [Fact]
+    public async Task The_topic_of_a_queue_is_never_compacted()
+    {
+        await using var broker = await StartAsync();
+        await using var user = await ConnectAsync(broker);
+        await user.DeclareAsync("q");
+        using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.BootstrapServers }).Build();
+        await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => admin.IncrementalAlterConfigsAsync(new()
+        {
+            [new() { Type = ResourceType.Topic, Name = "q" }] = [new() { Name = "cleanup.policy", Value = "compact" }],
+        }));
+    }
+
+    [Fact]
+    public async Task A_message_whose_routing_would_take_long_is_refused()
+    {
+        await using var broker = await StartAsync();
+        await using var user = await ConnectAsync(broker);
+        await user.DeclareAsync("q");
+        await user.Channel.QueueBindAsync("q", "amq.topic", string.Join('.', Enumerable.Repeat("#.a", 60)));
+        var key = string.Join('.', Enumerable.Repeat("a", 120));
+        List<object> keys = [.. Numbers(200).Select(number => $"{key}.{number}")];
+        var many = new BasicProperties { Headers = new Dictionary<string, object?> { ["CC"] = keys } };
+        await Assert.ThrowsAsync<PublishException>(() => user.Channel.BasicPublishAsync("amq.topic", key, false, many, default).AsTask());
+        await user.Channel.BasicPublishAsync("amq.topic", key, "one"u8.ToArray());
+        Assert.Equal(["one"], await user.DrainAsync("q"));
+    }
+
+    private static IProducer<Null, string> TransactionalProducerOf(EmbeddedBroker broker)
+    {
+        var producer = new ProducerBuilder<Null, string>(
+            new ProducerConfig { BootstrapServers = broker.BootstrapServers, TransactionalId = "t" }).Build();
+        producer.InitTransactions(BrokerCluster.Patience);
+        return producer;
     }
 
     private static Task<EmbeddedBroker> StartAsync(string? data = null, TimeProvider? time = null)

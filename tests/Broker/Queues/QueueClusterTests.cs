@@ -1,3 +1,4 @@
+using ActorBroker.Amqp;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 using RabbitMQ.Client;
@@ -50,10 +51,32 @@ public sealed class QueueClusterTests
         await server.Channel.QueueDeclareAsync("q", durable: false, exclusive: true, autoDelete: false);
     }
 
-    private static async Task<BrokerCluster> StartAsync()
+    [Fact]
+    public async Task A_queue_without_a_leader_keeps_no_exclusive_queue_of_its_publisher_and_can_be_deleted()
+    {
+        await using var cluster = await StartAsync(replicas: 1);
+        await using (var first = await ConnectAsync(cluster[1])) await first.DeclareAsync("q");
+        var leader = cluster[1].Host.Metadata.Current.Partition(new("q", 0))!.Leader.Value;
+        await cluster.StopAsync(leader);
+        await cluster.UntilAsync(image => image.Partition(new("q", 0))!.Leader.IsNone);
+        var other = cluster[(leader % 3) + 1];
+        await using var connection = await new ConnectionFactory { Uri = other.AmqpUri() }.CreateConnectionAsync();
+        var channel = await connection.CreateChannelAsync();
+        await channel.QueueDeclareAsync("mine");
+        await channel.BasicPublishAsync("", "q", new byte[1]);
+
+        var closing = connection.AbortAsync();
+        await cluster.UntilAsync(image => image.Queue("mine") is null).WaitAsync(TimeSpan.FromSeconds(45));
+        await using var admin = await ConnectAsync(other);
+        await admin.Channel.QueueDeleteAsync("q");
+        await closing;
+    }
+
+    private static async Task<BrokerCluster> StartAsync(int replicas = 3)
     {
         var cluster = await BrokerCluster.StartAsync(
-            3, ("listeners", "PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0"), ("share.coordinator.state.topic.num.partitions", "3"));
+            3, ("listeners", "PLAINTEXT://127.0.0.1:0,AMQP://127.0.0.1:0"), ("share.coordinator.state.topic.num.partitions", "3"),
+            ("queue.replication.factor", $"{replicas}"));
         await cluster.UntilAsync(image => ThreeBrokers.Ids.All(id => image.IsServing(new(id))));
         return cluster;
     }

@@ -1,9 +1,8 @@
-using ActorBroker.Queues;
 using Akka.Actor;
 
-namespace ActorBroker.Amqp.Channels;
+namespace ActorBroker.Queues;
 
-/// <summary>Pauses a part of a channel for a quota. AMQP can't tell a client to wait, so the broker waits.</summary>
+/// <summary>Pauses a part of an actor for a quota, where the broker can't tell a client to wait.</summary>
 internal sealed class Throttle(TimeProvider time, IActorRef owner) : IDisposable
 {
     private readonly Alarm _end = new(time, owner);
