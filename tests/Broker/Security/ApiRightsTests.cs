@@ -113,6 +113,18 @@ public sealed class ApiRightsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Exchanges_and_queues_are_hidden_without_their_rights()
+    {
+        await _client.AskAsync(new CreateTopicsRequest([new() { Name = "x", Configs = [new("exchange.type", "fanout")] }]));
+        await _broker.Host.Controller.AskAsync(
+            new ControllerCommand.DeclareQueue(new("q", new(10), "/", "q", BrokerId.None, "", "", new(), "")), Patience);
+        await UntilAsync(async () => await _client.AskAsync(new DescribeExchangesRequest(null)) is { Exchanges: [_], Queues: [_] });
+        await ChangeAsync(AclPermission.Deny, AclOperation.DescribeConfigs, AclResourceType.Topic, exists: true, "x");
+        await ChangeAsync(AclPermission.Deny, AclOperation.Describe, AclResourceType.Topic, exists: true, "q");
+        Assert.True(await _client.AskAsync(new DescribeExchangesRequest(null)) is { Exchanges: [], Queues: [] });
+    }
+
+    [Fact]
     public async Task Records_that_wait_need_the_right_to_read_their_topic()
     {
         await _client.AskAsync(new CreateTopicsRequest([new() { Name = "secret", Configs = [new("delivery.delay.ms", "0")] }]));
