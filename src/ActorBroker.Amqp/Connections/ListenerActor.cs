@@ -27,6 +27,7 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
     private TimeSpan _sweptAt, _leasedAt = server.Time.MonotonicNow();
     private TimeSpan? _stopAt;
     private long _count;
+    private int _lostQueues;
 
     public sealed record Serve(ClientSocket Socket, ClientConnection Client, Promise<bool> Done);
 
@@ -45,6 +46,7 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
         switch (message)
         {
             case Serve serve:
+                CloseAfterLoss();
                 var name = $"{_prefix}{++_count}";
                 _connections[name] = Context.Watch(Context.ActorOf(Props.Create<ConnectionActor>(server, serve), name));
                 break;
@@ -58,6 +60,7 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
             case Tick:
                 if (server.Parts.Metadata.Lease.IsHeld) _leasedAt = now;
                 if (now - _leasedAt > LeaseLimit) TellAll(new ConnectionActor.Force("the broker can't reach its cluster"));
+                CloseAfterLoss();
                 TellAll(message);
                 if (_count > 0 && _sweep.IsCompleted && now - _sweptAt >= SweepPeriod)
                     (_sweptAt, _sweep) = (now, server.DeleteQueuesAsync(HasEnded));
@@ -65,6 +68,13 @@ internal sealed class ListenerActor(AmqpServer server) : UntypedActor
         }
 
         if (_stopAt is { } limit && (_connections.Count == 0 || now >= limit)) Context.Stop(Self);
+    }
+
+    private void CloseAfterLoss()
+    {
+        var lost = server.Parts.Queues.LostQueues;
+        if (lost != _lostQueues) TellAll(new ConnectionActor.Force("the broker was fenced, and has lost its temporary queues"));
+        _lostQueues = lost;
     }
 
     private bool HasEnded(string owner) => owner.StartsWith(_prefix, StringComparison.Ordinal) && !_connections.ContainsKey(owner);

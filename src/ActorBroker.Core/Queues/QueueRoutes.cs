@@ -15,19 +15,30 @@ internal sealed class QueueRoutes
     /// <summary>A name may need a hash, and a publisher mostly repeats its key.</summary>
     private (string? Host, string? Label, string Name) _last;
 
-    /// <summary>Why the last search in an exchange has given up, or null.</summary>
-    public string? Problem => _router.WasTooCostly ? "the routing keys and the wildcards of the bindings need too many steps" : null;
+    /// <summary>Why the last message must be refused, or null. Such a message has no targets.</summary>
+    public string? Problem { get; private set; }
 
     /// <param name="exchange">The exchange, or null for the default exchange, whose routing keys are the labels of queues.</param>
     /// <returns>Each target once. The list is valid until the next call.</returns>
     public List<Target> Find(MetadataImage image, string host, ExchangeImage? exchange, ReadOnlySpan<string> keys, in RecordView record)
     {
-        if (exchange is not null) return _router.Route(image, exchange, keys[0], record, keys[1..]);
+        Problem = null;
+        if (exchange is not null) return Checked(_router.Route(image, exchange, keys[0], record, keys[1..]), image, keys.Length);
         _targets.Clear();
         _seen.Clear();
         foreach (var key in keys)
             if (image.Queue(NameOf(host, key)) is { } queue && _seen.Add(queue.Id)) _targets.Add(new(TargetKind.Queue, queue.Name));
         return _targets;
+    }
+
+    private List<Target> Checked(List<Target> targets, MetadataImage image, int keys)
+    {
+        if (_router.WasTooCostly) Problem = "the routing keys and the wildcards of the bindings need too many steps";
+        for (var i = 0; keys > 1 && i < targets.Count; i++)
+            if (targets[i].Kind is TargetKind.Topic && image.Routes.OfInbox(targets[i].Name) is not null)
+                Problem = "a message that waits in an exchange can have only one routing key";
+        if (Problem is not null) targets.Clear();
+        return targets;
     }
 
     private string NameOf(string host, string label) =>

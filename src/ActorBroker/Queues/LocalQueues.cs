@@ -21,7 +21,11 @@ internal sealed class LocalQueues(BrokerParts parts, IController controller, Int
     private static readonly TimeSpan SpreadTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<TopicId, IActorRef> _receivers = new();
+
+    /// <summary>The temporary queues that this process has declared, and has not asked to delete.</summary>
+    private readonly ConcurrentDictionary<TopicId, bool> _wanted = new();
     private volatile QueueActors? _actors;
+    private int _lostQueues;
 
     public BrokerParts Parts => parts;
 
@@ -38,6 +42,10 @@ internal sealed class LocalQueues(BrokerParts parts, IController controller, Int
     /// <summary>Limits the log lines of all publishers about targets that accept no messages.</summary>
     public RepeatedEvent Stalls { get; } = new(parts.Environment.ClientTime);
 
+    /// <summary>The temporary queues that the controller has deleted because it has fenced this broker. When the number grows, a listener
+    /// must close its connections, because clients declare their queues again only after they have reconnected.</summary>
+    public int LostQueues => Volatile.Read(ref _lostQueues);
+
     /// <summary>The guardian sets the actors when it starts them.</summary>
     public void Use(QueueActors actors) => _actors = actors;
 
@@ -46,6 +54,9 @@ internal sealed class LocalQueues(BrokerParts parts, IController controller, Int
     /// <returns><see cref="ErrorCode.RequestTimedOut"/> if the outcome is unknown.</returns>
     public async Task<Verdict> ChangeAsync(ControllerCommand.ChangeRoutes command, TimeSpan? timeout = null)
     {
+        var temporary = command is ControllerCommand.DeclareQueue { Queue: { IsDurable: false } queue } ? queue : null;
+        if (temporary is not null) _wanted[temporary.Id] = true;
+        if (command is ControllerCommand.DeleteQueue deletion) _wanted.TryRemove(deletion.Id, out _);
         try
         {
             if (command is ControllerCommand.DeclareQueue { Queue.IsDurable: true })
@@ -63,6 +74,16 @@ internal sealed class LocalQueues(BrokerParts parts, IController controller, Int
         {
             return new(ErrorCode.RequestTimedOut, e.Message);
         }
+        finally
+        {
+            if (temporary is not null && QueuePlace.Of(temporary, Image) is null) _wanted.TryRemove(temporary.Id, out _);
+        }
+    }
+
+    /// <summary>A temporary queue of this broker has left the metadata.</summary>
+    public void Removed(TopicId queue)
+    {
+        if (_wanted.TryRemove(queue, out _)) Interlocked.Increment(ref _lostQueues);
     }
 
     public QueueAddress Register(TopicId id, IActorRef receiver)

@@ -62,7 +62,7 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
 
         var targets = _routes.Find(queues.Image, virtualHost, exchange, keys, record.View);
         if (targets.Count > 0) Publish(CollectionsMarshal.AsSpan(targets), record, ticket);
-        if (exchange is null || _routes.Problem is not { } problem) return targets.Count > 0;
+        if (_routes.Problem is not { } problem) return targets.Count > 0;
         var refused = Begin(record, ticket, targets: 1);
         refused.Verdict = new(ErrorCode.InvalidRecord, $"The message is refused: {problem}.");
         Complete(refused);

@@ -113,8 +113,7 @@ internal sealed class QueueReads(
         try
         {
             using var records = Open(batch);
-            // A compressed batch is read again for each part, so its parts are larger.
-            return cursor.TryLoad(records, batch.Header.Attributes.Codec is CompressionCodec.None ? 2 * _loader.MaxBytes : 2 * ReadBytes);
+            return cursor.TryLoad(records, PartOf(batch, 2 * _loader.MaxBytes));
         }
         catch (RecordFormatException e)
         {
@@ -152,7 +151,7 @@ internal sealed class QueueReads(
             {
                 if (record.Offset < missing) continue;
                 // The neighbours often return together with the missing message.
-                if ((bytes += record.Length + RecordCopy.OverheadBytes) > IdleBytes && record.Offset > missing) break;
+                if ((bytes += record.Length + RecordCopy.OverheadBytes) > PartOf(batch, IdleBytes) && record.Offset > missing) break;
                 backlog.Reloaded[record.Offset] = record.Copy();
             }
         }
@@ -160,6 +159,10 @@ internal sealed class QueueReads(
         if (_reloader.Position > missing) backlog.Reloaded.TryAdd(missing, null);
         backlog.Missing = Offset.None;
     }
+
+    /// <summary>A compressed batch is decompressed again for each part, so its parts are larger.</summary>
+    private static int PartOf(in RecordBatchSlice batch, int bytes) =>
+        batch.Header.Attributes.Codec is CompressionCodec.None ? bytes : 2 * ReadBytes;
 
     private static RecordBatchReader Open(in RecordBatchSlice batch) =>
         RecordBatchReader.Open(batch.Bytes, TopicRecordRules.Default.MaxDecompressedBytes);

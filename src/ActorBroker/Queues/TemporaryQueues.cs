@@ -45,7 +45,10 @@ internal sealed class TemporaryQueues : ReceiveActor
         foreach (var (id, (queue, actor)) in _running)
         {
             if (_running.Count == own) break;
-            if (image.Queue(queue.Name)?.Id != id && _running.Remove(id)) Context.Stop(actor);
+            if (image.Queue(queue.Name)?.Id == id) continue;
+            _running.Remove(id);
+            _queues.Removed(id);
+            Context.Stop(actor);
         }
     }
 

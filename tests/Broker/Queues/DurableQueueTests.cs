@@ -168,6 +168,17 @@ public sealed class DurableQueueTests : IDisposable
         Assert.Equal(["one"], await user.DrainAsync("q"));
     }
 
+    [Fact]
+    public async Task A_delayed_message_is_refused_rather_than_losing_its_further_routing_keys()
+    {
+        await using var broker = await StartAsync();
+        await using var user = await ConnectAsync(broker);
+        await user.Channel.ExchangeDeclareAsync(
+            "x", "x-delayed-message", arguments: new Dictionary<string, object?> { ["x-delayed-type"] = "direct" });
+        var late = new BasicProperties { Headers = new Dictionary<string, object?> { ["x-delay"] = 5, ["CC"] = new List<object> { "b" } } };
+        await Assert.ThrowsAsync<PublishException>(() => user.Channel.BasicPublishAsync("x", "a", false, late, default).AsTask());
+    }
+
     private static IProducer<Null, string> TransactionalProducerOf(EmbeddedBroker broker)
     {
         var producer = new ProducerBuilder<Null, string>(

@@ -1,4 +1,5 @@
 using ActorBroker.Amqp;
+using ActorBroker.Core.Controller;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 using RabbitMQ.Client;
@@ -70,6 +71,18 @@ public sealed class QueueClusterTests
         await using var admin = await ConnectAsync(other);
         await admin.Channel.QueueDeleteAsync("q");
         await closing;
+    }
+
+    /// <summary>The controller deletes the queue in the same way when it fences a broker that has only paused.</summary>
+    [Fact]
+    public async Task Clients_must_reconnect_when_their_broker_loses_a_temporary_queue()
+    {
+        await using var broker = await EmbeddedBroker.StartAsync(new EmbeddedBrokerOptions().WithAmqp());
+        await using var user = await ConnectAsync(broker);
+        await user.ConsumeAsync(await user.Channel.QueueDeclareAsync("mine"));
+        var deletion = new ControllerCommand.DeleteQueue("mine", broker.Host.Metadata.Current.Queue("mine")!.Id);
+        await broker.Host.Controller.AskAsync(deletion, BrokerCluster.Patience);
+        await UntilAsync(() => user.Channel.CloseReason?.ReplyCode == 320);
     }
 
     private static async Task<BrokerCluster> StartAsync(int replicas = 3)

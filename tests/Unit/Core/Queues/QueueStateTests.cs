@@ -1,4 +1,5 @@
 using ActorBroker.Core.Queues;
+using ActorBroker.Protocol.Records;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -154,6 +155,16 @@ public sealed class QueueStateTests
         Assert.InRange(Fill("alice"), 30, 35);
         while (Fill("alice") > 0) Assert.InRange(memory.UsedBytes, 0, 1_500_000);
         Assert.InRange(Fill("bob"), 45, 55);
+    }
+
+    [Fact]
+    public void A_large_message_of_a_durable_queue_waits_only_in_the_log()
+    {
+        var backlog = new Backlog(new(), isDurable: true);
+        backlog.Add(new(7), RecordCopy.Of(default, 0, OptionalBytes.Null, new byte[1000], []), maxKeptBytes: 999);
+        Assert.True(backlog.TryPeek(out var first));
+        Assert.False(backlog.TryLoad(first, out _));
+        Assert.Equal(7, backlog.Missing.Value);
     }
 
     [Fact]
