@@ -19,7 +19,8 @@ internal enum Phase
     Closing,
 
     /// <summary>The broker has sent <c>connection.close</c>. It discards the input until the answer, because closing a socket with unread
-    /// bytes resets the connection, and the client might never see the reason.</summary>
+    /// bytes resets the connection, and the client might never see the reason. After its own <c>close-ok</c> the broker waits in the
+    /// same way until the client closes the socket, because amqplib still writes acknowledgements then.</summary>
     CloseOk,
     Ended,
 }
@@ -128,7 +129,7 @@ internal sealed class ConnectionMachine(ConnectionLimits limits, IConnectionEffe
     /// <summary>All channels have ended, and the exclusive queues are deleted.</summary>
     public void Finished()
     {
-        if (Phase == Phase.Closing) Enter(Phase.Ended, new ConnectionCloseOk());
+        if (Phase == Phase.Closing) Enter(Phase.CloseOk, new ConnectionCloseOk());
     }
 
     public void End() => Phase = Phase.Ended;
