@@ -65,9 +65,10 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
     {
         if (VersionGate.Refusal(Image, command) is { } refusal) return new Decision([], refusal);
         policy = SharedSettings.Apply(policy, Image);
-        var decision = ScheduledTopicRules.After(Image, RouteRules.After(Image, Decide(command, policy)), FirstEpoch);
-        decision = ScheduledTopicRules.WithReplicas(Image, decision, policy);
-        decision = ThrottleRules.AfterMoves(Image, InternalTopicRules.After(Image, decision, policy));
+        // The topics of waiting records come after the growth of other topics, because they inherit its replicas and configs.
+        var decision = InternalTopicRules.After(Image, RouteRules.After(Image, Decide(command, policy)), policy);
+        decision = ScheduledTopicRules.WithReplicas(Image, ScheduledTopicRules.After(Image, decision, FirstEpoch), policy);
+        decision = ThrottleRules.AfterMoves(Image, decision);
         var level = Image.MetadataVersion;
         foreach (var change in decision.Events)
         {

@@ -37,9 +37,6 @@ internal sealed record ExchangeImage(
     /// <summary>The inbox in which delayed records wait, or null if the exchange delays none.</summary>
     public string? DelayTopic => Delays ? DelayPrefix + Name : null;
 
-    /// <summary>An inbox of the exchange, or null if it has none.</summary>
-    public string? Topic => HasOwnTopic ? Name : DelayTopic;
-
     /// <summary>The exchange as its declaration has created it.</summary>
     public ExchangeImage AsDeclared() => this with { _index = BindingIndex.Empty, _origins = ExchangeOrigins.Declaration };
 

@@ -10,6 +10,8 @@ namespace ActorBroker.Core.Exchanges;
 /// enters another such topic only by that exchange's configs, in which the controller refuses circles.</remarks>
 internal sealed class ExchangeRouter
 {
+    public const string TooCostly = "the routing keys and the wildcards of the bindings need too many steps";
+
     /// <summary>Many wildcards and many keys multiply the work, so a small message could hold a thread for minutes.</summary>
     private const int MaxSteps = 500_000;
 
@@ -25,8 +27,10 @@ internal sealed class ExchangeRouter
         DelayTopic,
     }
 
-    /// <summary>True if the last <see cref="Route"/> has given up and returned no targets. The caller must refuse the record.
-    /// <see cref="Forward"/> never gives up, because its records are acknowledged already.</summary>
+    /// <summary>The work of the last search.</summary>
+    public long Steps => MaxSteps - _search.StepsLeft;
+
+    /// <summary>True if the last search has given up and returned no targets. The caller must refuse the record.</summary>
     public bool WasTooCostly => _search.StepsLeft < 0;
 
     /// <summary>The routing key: the header <see cref="Exchange.RoutingKeyHeader"/>, or else the record's key.</summary>
@@ -55,7 +59,7 @@ internal sealed class ExchangeRouter
     {
         _targets.Clear();
         _seen.Clear();
-        _search.StepsLeft = source == Source.Publisher ? MaxSteps : long.MaxValue;
+        _search.StepsLeft = MaxSteps;
         _seen.Add(new(TargetKind.Exchange, first.Name));
         _exchanges.Add(first);
         for (var i = 0; i < _exchanges.Count && !WasTooCostly; i++)

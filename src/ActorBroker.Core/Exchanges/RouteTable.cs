@@ -33,10 +33,11 @@ internal sealed record RouteTable
     public RouteUsage UsageOf(string user) => Usage.GetValueOrDefault(user);
 
     /// <summary>A binding counts for the user of its target, because many users bind their queues to one exchange.</summary>
+    /// <remarks>A missing target must not throw, because no broker could read a snapshot with that binding.</remarks>
     public string UserOf(Target target) => target.Kind switch
     {
-        TargetKind.Queue => Queues[target.Name].User,
-        TargetKind.Exchange => Exchanges[target.Name].User,
+        TargetKind.Queue => Queues.GetValueOrDefault(target.Name)?.User ?? "",
+        TargetKind.Exchange => Exchanges.GetValueOrDefault(target.Name)?.User ?? "",
         _ => "",
     };
 

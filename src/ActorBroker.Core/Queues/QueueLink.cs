@@ -54,6 +54,9 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
     /// <summary>The delivery of a get whose answer has not arrived yet.</summary>
     public (QueueDelivery Delivery, RecordCopy Record)? Got { get; set; }
 
+    /// <summary>Both sides must count alike, so the size does not depend on how the record's lengths are encoded.</summary>
+    public static int WindowBytesOf(RecordCopy record) => record.View.Length + RecordCopy.OverheadBytes;
+
     public void Begin(long session)
     {
         (Session, Place, Silence, _flows, _messages, _count, _bytes) = (session, null, 0, 0, 0, 0, 0);
@@ -70,8 +73,9 @@ internal sealed class QueueLink(QueueImage queue, QueueOperation operation, int 
 
     public QueueDelivery Add(in Delivered item, RecordCopy record)
     {
-        (_count, _bytes, _unsentBytes, Unsettled) = (_count + 1, _bytes + record.MaxBytes, _unsentBytes + record.MaxBytes, Unsettled + 1);
-        return new(this, Session, item.Offset, record.MaxBytes, item.IsRedelivered, item.Returns);
+        var bytes = WindowBytesOf(record);
+        (_count, _bytes, _unsentBytes, Unsettled) = (_count + 1, _bytes + bytes, _unsentBytes + bytes, Unsettled + 1);
+        return new(this, Session, item.Offset, bytes, item.IsRedelivered, item.Returns);
     }
 
     public void Sent(in QueueDelivery delivery) => _unsentBytes -= delivery.Bytes;

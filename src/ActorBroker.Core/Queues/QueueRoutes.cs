@@ -33,7 +33,7 @@ internal sealed class QueueRoutes
 
     private List<Target> Checked(List<Target> targets, MetadataImage image, int keys)
     {
-        if (_router.WasTooCostly) Problem = "the routing keys and the wildcards of the bindings need too many steps";
+        if (_router.WasTooCostly) Problem = ExchangeRouter.TooCostly;
         for (var i = 0; keys > 1 && i < targets.Count; i++)
             if (targets[i].Kind is TargetKind.Topic && image.Routes.OfInbox(targets[i].Name) is not null)
                 Problem = "a message that waits in an exchange can have only one routing key";

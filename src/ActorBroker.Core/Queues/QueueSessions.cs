@@ -90,7 +90,7 @@ internal sealed class QueueSessions(Backlog backlog, bool hasOneActive, Action<Q
         if (session.Items.Count == 0) _unsent.Add(session);
         session.Items.Add(new(entry.Offset, entry.IsRedelivered, entry.Returns));
         session.Records.Add(record);
-        (session.Count, session.Bytes) = (session.Count + 1, session.Bytes + record.MaxBytes);
+        (session.Count, session.Bytes) = (session.Count + 1, session.Bytes + QueueLink.WindowBytesOf(record));
         if (!session.IsInLine) return;
         _ready.Dequeue().IsInLine = false;
         Line(session);

@@ -54,6 +54,8 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
                 if (!_sessions.TryApply(session, flow)) Lose(session, now);
                 break;
             case SessionLost lost when _sessions.Find(client, lost.Session) is { } session: Lose(session, now); break;
+            // A client that leaves may not repeat its request, and its session would keep its messages.
+            case Request { Operation: QueueOperation.Cancel or QueueOperation.Detach } leave when _isOpen: Begin(client, leave, now); break;
             case Request request when serves && _waiting.Count < MaxWaiting: Begin(client, request, now); break;
             case Enqueue { IsReply: false } enqueue when serves: Add(client, enqueue, now); break;
             case var _ when message.Refusal() is { } refusal: send(client, refusal); break;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Text;
 
 namespace ActorBroker.Protocol.Exchanges;
@@ -76,7 +75,7 @@ public sealed record Binding(string Target, string Key, ImmutableArray<HeaderCon
     {
         var escaped = new StringBuilder();
         foreach (var c in text)
-            if (c is '%' or ',' or '&' or '=' || (c <= ' ')) escaped.Append(CultureInfo.InvariantCulture, $"%{(int)c:X2}");
+            if (c is '%' or ',' or '&' or '=' || c < ' ' || char.IsWhiteSpace(c)) escaped.Append(Uri.EscapeDataString(c.ToString()));
             else escaped.Append(c);
         return escaped.ToString();
     }

@@ -222,7 +222,8 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
         }
         _writer.Begin((_transactionalId, _producer));
         var round = new ExchangeRound(
-            _source, image, _routes, _rules, _writer, _turn++, (offset, why) => Log.Unreadable(_environment.Log, offset, _source, why));
+            _source, image, _routes, _rules, _writer, _turn++, (offset, why) => Log.Unreadable(_environment.Log, offset, _source, why),
+            Refused);
         _position = round.Route(_reader);
         if (round.Records == 0)
         {

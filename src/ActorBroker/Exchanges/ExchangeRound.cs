@@ -15,9 +15,10 @@ namespace ActorBroker.Exchanges;
 /// actors go to <see cref="ForActors"/>.</summary>
 /// <param name="turn">Selects the partition for records without a key. It differs from one transaction to the next.</param>
 /// <param name="unreadable">Receives the first offset of a malformed batch, which an earlier version has stored without validation.</param>
+/// <param name="refused">Receives the exchange, the offset and the reason for a record that can't be routed.</param>
 internal sealed class ExchangeRound(
     TopicPartition source, MetadataImage image, RecordRoutes routes, KnownRules rules, RecordWriter writer, uint turn,
-    Action<Offset, string> unreadable)
+    Action<Offset, string> unreadable, Action<string, Offset, string> refused)
 {
     /// <summary>A transaction with this many bytes gets no further records, because it must end within its timeouts.</summary>
     private const int MaxBytes = 4 << 20;
@@ -77,7 +78,13 @@ internal sealed class ExchangeRound(
     {
         Records++;
         var targets = routes.Find(image, _exchange, record);
-        if (targets.Count == 0) Unrouted++;
+        _bytes += routes.Router.Steps; // Costly patterns end the round too, because other exchanges need its thread.
+        if (routes.Router.WasTooCostly)
+        {
+            Routed++;
+            refused(_exchange.Name, record.Offset, ExchangeRouter.TooCostly);
+        }
+        else if (targets.Count == 0) Unrouted++;
         RecordCopy? copy = null, forQueues = null;
         foreach (var target in targets)
         {

@@ -10,11 +10,12 @@ namespace ActorBroker.Exchanges;
 internal sealed class RecordRoutes(string inbox)
 {
     private readonly char[] _key = new char[Exchange.MaxKeyBytes];
-    private readonly ExchangeRouter _router = new();
+
+    public ExchangeRouter Router { get; } = new();
 
     /// <returns>The queues, topics and actors, valid until the next call.</returns>
     public List<Target> Find(MetadataImage image, ExchangeImage exchange, in RecordView record) =>
-        _router.Forward(image, exchange, inbox, _key.AsSpan(0, Encoding.UTF8.GetChars(ExchangeRouter.KeyOf(record), _key)), record);
+        Router.Forward(image, exchange, inbox, _key.AsSpan(0, Encoding.UTF8.GetChars(ExchangeRouter.KeyOf(record), _key)), record);
 
     public static RecordHeader[] HeadersOf(in RecordView record)
     {

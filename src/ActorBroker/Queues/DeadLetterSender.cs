@@ -18,6 +18,8 @@ internal sealed class DeadLetterSender : IDisposable
 {
     private const int MaxPendingBytes = 1 << 20;
 
+    private static readonly TimeSpan LeaseCheck = TimeSpan.FromMilliseconds(200);
+
     private readonly QueueImage _queue;
     private readonly Backlog _backlog;
     private readonly LocalQueues _queues;
@@ -50,6 +52,8 @@ internal sealed class DeadLetterSender : IDisposable
 
     public void Continue(long nowMs)
     {
+        // Without the lease, the broker may not know the newest bindings.
+        if (_backlog.HasDeadLetters && !_queues.Parts.Metadata.Lease.IsHeld) _throttle.Pause(LeaseCheck);
         while (!_throttle.IsPaused && _publisher.PendingBytes < MaxPendingBytes && _backlog.TryTakeDead(out var dead, out var record))
         {
             var letter = Death.LetterOf(record.View, _queue, dead.Reason, nowMs, out var deaths);
@@ -75,7 +79,8 @@ internal sealed class DeadLetterSender : IDisposable
         var key = Encoding.UTF8.GetString(ExchangeRouter.KeyOf(letter.View));
         var targets = _routes.Find(image, _queue.VirtualHost, exchange, [key], letter.View);
         if (targets.Count == 0) return _routes.Problem ?? "no binding matches";
-        targets.RemoveAll(target => image.Queue(target.Name) is { } queue && Death.ClosesCircle(deaths, queue.Label));
+        targets.RemoveAll(target =>
+            target.Kind is TargetKind.Queue && image.Queue(target.Name) is { } queue && Death.ClosesCircle(deaths, queue.Label));
         if (targets.Count == 0) return "they would circulate forever";
         _publisher.Publish(CollectionsMarshal.AsSpan(targets), letter, ticket);
         _quotas.Identify(_user, "");

@@ -167,7 +167,7 @@ internal sealed class QueueClient(LocalQueues queues, IActorRef owner, IQueueEve
     /// <summary>Each repetition has a new session, so that late messages of an earlier attempt don't count.</summary>
     private void Attach(QueueLink link, Action<QueueAnswer> answered)
     {
-        if (link.Session == 0) Renew(link);
+        if (link.Session == 0 || (link.Place is not null && link.Place != QueuePlace.Of(link.Queue, queues.Image))) Renew(link);
         var session = 0L;
         Ask(link, Attempt, RequestTimeout, (answer, place) =>
         {

@@ -55,7 +55,7 @@ public sealed class ExchangeRouterProperties
         Prop.ForAll(
             (from type in Gen.Elements(Enum.GetValues<ExchangeType>())
              from binding in AnyBinding
-             from special in Gen.Elements("", ",", "%", "&=", " a ", "%2C", "?")
+             from special in Gen.Elements("", ",", "%", "&=", " a ", "%2C", "?", "\u00A0", "\u2003")
              select (type, binding, special)).ToArbitrary(),
             c =>
             {

@@ -168,6 +168,16 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void A_consumer_can_leave_during_a_deletion_that_may_fail()
+    {
+        var queue = new TestQueue(new());
+        var consumer = queue.Consume();
+        queue.Publish();
+        queue.Ask(QueueOperation.Delete);
+        Assert.Equal(new QueueAnswer(QueueError.None, Messages: 1, Consumers: 0), queue.Ask(QueueOperation.Detach, consumer));
+    }
+
+    [Fact]
     public void A_forged_address_for_replies_does_not_reach_a_queue() =>
         Assert.Equal(QueueError.Unavailable, new TestQueue(new()).Send(new QueueMessage.Enqueue(1, IsReply: true, []))!.Value.Error);
 }

@@ -21,7 +21,8 @@ public sealed class JournalRecoveryTests
         cluster.Alter("behind", 1);
         cluster.CreateOn("gone", 1, 2);
         using var wire = new WireWriter();
-        MetadataEvent.Codec.WriteAll(wire, [.. cluster.Events]);
+        var temporary = new MetadataEvent.QueueDeclared(new("q", new(77), "/", "q", Home: new(1), "", "", new(), ""));
+        MetadataEvent.Codec.WriteAll(wire, [.. cluster.Events, temporary]);
         _old = _quorum.Candidate(0, 1, 2);
         _quorum.Win(_old);
         _old.Append([wire.WrittenSpan.ToArray()], _quorum.Now);
@@ -36,6 +37,14 @@ public sealed class JournalRecoveryTests
         Assert.Equal(("behind", "gone"), (Assert.Single(recovery.Behind).Topic, Assert.Single(recovery.Gone).Topic));
         recovery = new JournalRecovery(new(0), _quorum.Nodes[0].Voter, intact: [new(1)]);
         Assert.Empty(recovery.Behind.Concat(recovery.Gone));
+    }
+
+    [Fact]
+    public void The_temporary_queues_of_lost_brokers_are_deleted()
+    {
+        _quorum.Nodes[0].Recover(5);
+        var wire = new WireReader(_quorum.Nodes[0].Snapshot!.State.Span);
+        Assert.Empty(ClusterSnapshot.Read(ref wire).Restore().Image.Queues);
     }
 
     [Theory]
