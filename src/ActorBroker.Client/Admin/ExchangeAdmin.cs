@@ -41,15 +41,27 @@ internal sealed class ExchangeAdmin(KafkaClient client)
     public async Task<Dictionary<string, Exchange>> ListAsync(CancellationToken cancellation) =>
         (await RoutesAsync(null, cancellation)).Exchanges.ToDictionary(each => each.Name, ExchangeOf);
 
-    /// <exception cref="InvalidDataException">There is no such exchange, or the user may not describe it.</exception>
+    /// <exception cref="InvalidDataException">There is no such exchange.</exception>
     public async Task<Exchange> DescribeAsync(string name, CancellationToken cancellation) =>
         ExchangeOf(await FindAsync(name, cancellation));
 
     /// <inheritdoc cref="DescribeAsync"/>
-    public async Task<DescribeExchangesResponse.Exchange> FindAsync(string name, CancellationToken cancellation) =>
-        (await RoutesAsync(name, cancellation)).Exchanges is [var found]
-            ? found
-            : throw new InvalidDataException($"There is no exchange {name}, or the user lacks the right DescribeConfigs for it");
+    public async Task<DescribeExchangesResponse.Exchange> FindAsync(string name, CancellationToken cancellation)
+    {
+        if ((await RoutesAsync(name, cancellation)).Exchanges is [var found]) return found;
+        try
+        {
+            // The list omits an exchange that the user may not describe. This request needs the same right, and reports its lack.
+            await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Topic, name, cancellation);
+        }
+        catch (TopicNotFoundException e)
+        {
+            throw Missing(e);
+        }
+        throw Missing(null);
+
+        InvalidDataException Missing(Exception? cause) => new($"There is no exchange {name}", cause);
+    }
 
     /// <summary>Adds or removes one binding, so that concurrent changes of other clients are kept.</summary>
     /// <param name="found">The exchange, from <see cref="DescribeAsync"/>.</param>

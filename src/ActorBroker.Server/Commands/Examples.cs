@@ -51,6 +51,7 @@ internal static class Examples
             ["exchanges bind orders invoices --key '*.paid'", "exchanges bind files reports --header format=pdf --header type=report"],
         ["exchanges unbind"] = ["exchanges unbind orders invoices --key '*.paid'"],
         ["exchanges delete"] = ["exchanges delete orders"],
+        ["queues list"] = ["queues list"],
         ["sinks create"] =
         [
             "sinks create archive --topic orders --format parquet",
