@@ -12,9 +12,9 @@ public abstract class ClientTest(AmqpBroker broker) : IClassFixture<AmqpBroker>,
 
     protected AmqpBroker Broker => broker;
 
-    protected IChannel Sender { get; private set; } = null!;
+    protected IChannel Sender { get; private set; } = null!; // InitializeAsync sets it before each test.
 
-    protected IChannel Receiver { get; private set; } = null!;
+    protected IChannel Receiver { get; private set; } = null!; // InitializeAsync sets it before each test.
 
     public async Task InitializeAsync() => (Sender, Receiver) = (await ConnectAsync(), await ConnectAsync());
 

@@ -8,8 +8,8 @@ namespace ActorBroker.Tests.Broker.Amqp.Listener;
 
 public sealed class ChannelTests : IAsyncLifetime
 {
-    private EmbeddedBroker _broker = null!;
-    private RawAmqp _client = null!;
+    private EmbeddedBroker _broker = null!; // InitializeAsync sets it before each test.
+    private RawAmqp _client = null!; // InitializeAsync sets it before each test.
 
     public async Task InitializeAsync()
     {

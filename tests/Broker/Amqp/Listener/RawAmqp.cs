@@ -16,7 +16,7 @@ internal sealed class RawAmqp : IDisposable
     public const string Connections = "connection_count";
 
     private readonly TcpClient _tcp = new() { NoDelay = true };
-    private NetworkStream _stream = null!;
+    private NetworkStream _stream = null!; // The factory method sets it when the socket has connected.
 
     /// <summary>The body of the last received message.</summary>
     public string Body { get; private set; } = "";

@@ -3,6 +3,7 @@ namespace ActorBroker.Tests.Interop.Amqp.Differential;
 /// <summary>What a client knows about its channel, which has at most one consumer.</summary>
 internal sealed class ChannelView
 {
+    private readonly HashSet<long> _gotten = [];
     private long _published;
     private bool _consumerAcknowledges;
 
@@ -13,6 +14,9 @@ internal sealed class ChannelView
     public List<long> Unconfirmed { get; } = [];
 
     public List<long> Unsettled { get; } = [];
+
+    /// <summary>True if the channel holds messages of gets and of a consumer, which RabbitMQ recovers out of order.</summary>
+    public bool HoldsBothKinds => Unsettled.Exists(_gotten.Contains) && !Unsettled.TrueForAll(_gotten.Contains);
 
     public void Sent(Step step)
     {
@@ -48,6 +52,7 @@ internal sealed class ChannelView
         {
             var tag = fields.Number(8);
             if (acknowledges) Unsettled.Add(tag);
+            if (method == Method.BasicGetOk) _gotten.Add(tag);
             return $"tag={tag} redelivered={fields.Flag()} {Message()}";
         }
     }

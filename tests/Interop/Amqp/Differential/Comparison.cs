@@ -4,7 +4,7 @@ using System.Text;
 namespace ActorBroker.Tests.Interop.Amqp.Differential;
 
 /// <summary>Sends each step to both brokers, and observes them until they agree and nothing changes any more.</summary>
-/// <param name="pause">The time between two observations.</param>
+/// <param name="pause">How long the observations must stay the same before the next step.</param>
 /// <param name="patience">How long the brokers may disagree after a step.</param>
 internal sealed class Comparison(Uri rabbit, Uri ours, TimeSpan pause, TimeSpan patience) : IDisposable
 {
@@ -49,13 +49,14 @@ internal sealed class Comparison(Uri rabbit, Uri ours, TimeSpan pause, TimeSpan 
     private (string Expected, string Actual) Settle()
     {
         var (started, seen) = (Stopwatch.GetTimestamp(), (Expected: "", Actual: ""));
+        var changedAt = TimeSpan.Zero;
         while (true)
         {
             var (before, waited) = (seen, Stopwatch.GetElapsedTime(started));
             seen = (Rabbit.Observe(), _ours.Observe());
             var agree = seen.Expected == seen.Actual && !Rabbit.AwaitsConfirms;
-            if (seen == before && (agree || waited > patience)) return seen;
-            Thread.Sleep(agree ? pause : waited / 4);
+            if (seen != before) changedAt = Stopwatch.GetElapsedTime(started);
+            else if (agree ? waited - changedAt >= pause : waited > patience) return seen;
         }
     }
 }

@@ -9,7 +9,7 @@ namespace ActorBroker.Tests.Interop.Amqp.Frameworks;
 public abstract class FrameworkTests(AmqpBroker broker) : IClassFixture<AmqpBroker>, IAsyncLifetime
 {
     private readonly string _id = AmqpBroker.NewName("order");
-    private IHost _host = null!;
+    private IHost _host = null!; // InitializeAsync sets it before each test.
 
     protected Shop Shop { get; } = new();
 
