@@ -46,13 +46,14 @@ internal static class BrokerRules
                 Incarnation = command.Incarnation,
                 Versions = command.Versions,
                 Settings = command.Settings,
+                Directories = command.Directories,
                 IsFenced = command.IsFenced,
                 // The controller removes a decommissioned broker without replicas when the broker stops, so that broker returns as a new
                 // one.
                 IsDraining = before is { IsDraining: true } && image.HasReplicas(id),
             }));
-        var isClean = before is not null && command.PreviousEpoch == before.Epoch;
-        sweep.All(p => p.Replicas.Contains(id) ? Returned(p, id, isClean, command.IsFenced) : null);
+        var isClean = before is not null && command.PreviousEpoch == before.Epoch && HasAllDirectories(before, command);
+        sweep.All(p => p.Replicas.Contains(id) ? Returned(image, p, id, isClean, command.IsFenced) : null);
         return new Decision(sweep.Events, new ControllerCommand.RegisterBroker.Answer(clusterId, epoch));
     }
 
@@ -68,16 +69,27 @@ internal static class BrokerRules
 
     /// <summary>Gives a new leader epoch to a partition whose leader registers again. The broker may have lost records that it had not
     /// flushed, and readers must be able to distinguish these records from the new ones at the same offsets.</summary>
-    /// <remarks>A broker that may have lost records is neither in sync nor eligible, unless no other replica is. It then copies the records
-    /// of the other replicas. Its replicas count as online again; if the storage still fails, the broker reports that.</remarks>
-    private static PartitionEdit Returned(PartitionImage p, BrokerId id, bool isClean, bool isFenced)
+    /// <remarks>A broker that may have lost records is neither in sync nor eligible. It copies the records of the other replicas, or
+    /// takes part in a log comparison. Its replicas count as online again; if the storage still fails, the broker reports that.</remarks>
+    private static PartitionEdit Returned(MetadataImage image, PartitionImage p, BrokerId id, bool isClean, bool isFenced)
     {
-        var edit = PartitionEdit.Of(p) with { NewLeaderEpoch = p.Leader == id, Offline = p.Offline.Remove(id) };
+        var edit = PartitionEdit.Of(p) with
+        {
+            NewLeaderEpoch = p.Leader == id,
+            Offline = p.Offline.Remove(id),
+            Health = p.Health.IsHealthy ? null : p.Health.WithoutPosition(id).WithoutFaults(id, ReplicaFaultKind.OfProcess),
+        };
         if (isFenced) edit = edit with { Isr = p.Isr.Remove(id) };
         if (isClean) return edit;
-        var othersAreComplete = p.Isr.Any(r => r != id) || p.Elr.Any(r => r != id);
-        return edit with { Isr = othersAreComplete ? edit.Isr.Remove(id) : edit.Isr, Incomplete = id };
+        var othersMayBeBetter = image.Allows(MetadataVersion.V5)
+            ? p.Replicas.Length > 1
+            : p.Isr.Any(r => r != id) || p.Elr.Any(r => r != id);
+        return edit with { Isr = othersMayBeBetter ? edit.Isr.Remove(id) : edit.Isr, Incomplete = [id] };
     }
+
+    /// <summary>A clean stop vouches only for the directories that are still there. An earlier release reports none.</summary>
+    private static bool HasAllDirectories(BrokerImage before, ControllerCommand.RegisterBroker command) =>
+        command.Directories.IsEmpty || before.Directories.All(known => command.Directories.Any(found => found.Id == known.Id));
 
     public static Decision Change(MetadataImage image, ControllerCommand.ChangeBroker command, ControllerPolicy policy)
     {

@@ -97,6 +97,8 @@ internal sealed record ClusterState(MetadataImage Image, long NextProducerId, Ep
         ControllerCommand.DeleteAcls c => AclRules.Delete(Image, c),
         ControllerCommand.AlterPartition c => IsrRules.Alter(Image, c, policy),
         ControllerCommand.ReportReplicas c => OfflineRules.Report(Image, c, policy),
+        ControllerCommand.AcceptDataLoss c => HealthRules.Accept(Image, c, policy),
+        ControllerCommand.EndLogComparisons => HealthRules.EndComparisons(Image, policy),
         ControllerCommand.ElectLeaders c => ElectionRules.Elect(Image, c, policy),
         ControllerCommand.AlterReassignments c => ReassignmentRules.Alter(Image, c, policy),
         ControllerCommand.Balance c => BalanceRules.Balance(Image, c, policy),

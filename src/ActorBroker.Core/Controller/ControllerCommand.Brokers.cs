@@ -29,6 +29,10 @@ internal abstract partial record ControllerCommand
         /// <inheritdoc cref="BrokerImage.Settings"/>
         [Tag(1)] public ImmutableArray<KeyValuePair<string, string>> Settings { get; init; } = [];
 
+        /// <inheritdoc cref="BrokerImage.Directories"/>
+        [Tag(2)]
+        public ImmutableArray<DirectoryImage> Directories { get; init; } = [];
+
         [Message("register-broker")]
         public sealed record Answer(string ClusterId, long BrokerEpoch, Verdict Verdict = default) : ControllerAnswer;
     }

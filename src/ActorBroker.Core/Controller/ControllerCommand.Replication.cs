@@ -19,15 +19,39 @@ internal abstract partial record ControllerCommand
     }
 
     /// <summary>A broker reports replicas whose storage has failed, or works again. (Kafka's brokers report the directory in a heartbeat,
-    /// KIP-858; here the controller need not know the directories.)</summary>
+    /// KIP-858; here the controller does not know which directory has a replica.)</summary>
     /// <param name="Losses">The records that the broker's replicas have truncated after unclean elections.</param>
     [Message("report-replicas")]
     public sealed record ReportReplicas(
         BrokerId Broker, long BrokerEpoch, ImmutableArray<ReplicaStorage> Replicas, ImmutableArray<LostRange> Losses)
         : ControllerCommand
     {
+        [Tag(0)]
+        public ImmutableArray<FaultReport> Faults { get; init; } = [];
+
+        [Tag(1)]
+        public ImmutableArray<PositionReport> Positions { get; init; } = [];
+
         [Message("report-replicas")]
         public sealed record Answer(ErrorCode Error) : ControllerAnswer;
+    }
+
+    /// <summary>An operator accepts data loss: recorded losses are cleared, unrepairable offsets are skipped, and diverged replicas
+    /// truncate their logs.</summary>
+    [Message("accept-data-loss")]
+    public sealed record AcceptDataLoss(ImmutableArray<TopicPartition> Partitions) : ControllerCommand
+    {
+        [Message("accept-data-loss")]
+        public sealed record Answer(ImmutableArray<PartitionResult> Partitions) : ControllerAnswer;
+    }
+
+    /// <summary>Elects leaders without the log positions that are late and not required. Only the controller itself issues this
+    /// command.</summary>
+    [NotSent]
+    public sealed record EndLogComparisons : ControllerCommand
+    {
+        [NotSent]
+        public sealed record Answer : ControllerAnswer;
     }
 
     /// <param name="Partitions">The partitions, or default for all. With default, the answer has only the partitions that changed or
@@ -121,6 +145,12 @@ internal readonly record struct ReplicaStorage(TopicId Topic, int Partition, boo
 internal readonly record struct LostRange(
     TopicId Topic, int Partition, Epoch LeaderEpoch, Offset From, Offset To, Offset HighWatermark);
 
+/// <summary>Replaces the faults of these kinds that the controller has recorded for the sender's replica.</summary>
+internal sealed record FaultReport(TopicId Topic, int Partition, ReplicaFaultKind Kinds, ImmutableArray<ReplicaFault> Faults);
+
+/// <param name="LeaderEpoch">The leader epoch without a leader in which the log has this position.</param>
+internal sealed record PositionReport(TopicId Topic, int Partition, Epoch LeaderEpoch, LogPosition Position);
+
 internal sealed record PartitionResult(TopicPartition Partition, Verdict Verdict);
 
 /// <param name="Replicas">The new replicas, the preferred leader first. The default value cancels the current move.</param>
@@ -131,6 +161,6 @@ internal enum ElectionType : byte
     /// <summary>Elects the first replica, if it is in sync.</summary>
     Preferred,
 
-    /// <summary>Elects any active replica for a partition without a leader. The replica may lack records.</summary>
+    /// <summary>Elects the best available log for a partition without a leader. The replica may lack records.</summary>
     Unclean,
 }

@@ -65,7 +65,7 @@ internal static class ElectionRules
                 ? Verdict.Ok
                 : new Verdict(
                     ErrorCode.PreferredLeaderNotAvailable,
-                    $"Broker {before.Replicas[0]} is not in sync, or not active, for {partition}.");
+                    $"Broker {before.Replicas[0]} is not in sync, not active, or has a storage fault for {partition}.");
         return !leader.IsNone
             ? Verdict.Ok
             : new Verdict(
@@ -84,7 +84,7 @@ internal static class ElectionRules
             e => e.Changes.ContainsKey(TopicPolicy.MinInSyncKey) || e.Changes.ContainsKey(TopicPolicy.UncleanKey));
         if (!concerns) return decision;
         var sweep = new PartitionSweep(decision.Events.Aggregate(image, (i, e) => i.Apply(e)), policy);
-        sweep.All(p => p.Leader.IsNone || !p.Elr.IsEmpty ? PartitionEdit.Of(p) : null);
+        sweep.All(p => p.Leader.IsNone || !p.Elr.IsEmpty || !p.Health.LastKnownElr.IsEmpty ? PartitionEdit.Of(p) : null);
         return decision with { Events = [.. sweep.Events, .. decision.Events] };
     }
 }

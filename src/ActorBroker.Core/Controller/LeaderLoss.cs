@@ -31,6 +31,6 @@ internal sealed record LeaderLoss(int Count, TopicPartition First, ImmutableArra
     private static ImmutableArray<BrokerId> CompleteOf(PartitionImage partition)
     {
         ImmutableArray<BrokerId> known = [.. partition.Isr, .. partition.Elr];
-        return known.IsEmpty ? [partition.LastLeader] : known;
+        return known.IsEmpty ? partition.LastKnownElr : known;
     }
 }

@@ -25,6 +25,7 @@ internal static class OfflineRules
                 ? With(p, broker.Id, report.IsOffline && !(report.IsOnlyFull && p.DependsOn(broker.Id)))
                 : null);
         }
+        HealthRules.Record(sweep, command);
         foreach (var lost in command.Losses)
             sweep.Add(new MetadataEvent.RecordsLost(
                 lost.Topic, lost.Partition, broker.Id, lost.LeaderEpoch, lost.From, lost.To, lost.HighWatermark));

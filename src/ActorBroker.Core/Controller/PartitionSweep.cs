@@ -53,7 +53,10 @@ internal sealed class PartitionSweep(MetadataImage image, ControllerPolicy polic
             if (election is not null) unclean.Add(election);
         }
         foreach (var election in unclean) Add(election);
-        if (changed.Count > 0) Add(new MetadataEvent.PartitionsChanged(topic.Id, changed.DrainToImmutable()));
+        // Partitions with log positions are several times as large as others, so one event may not fit into a message.
+        var all = changed.DrainToImmutable();
+        foreach (var some in all.Any(p => !p.Health.IsHealthy) ? MetadataEvents.Chunks(all) : all.IsEmpty ? [] : [all])
+            Add(new MetadataEvent.PartitionsChanged(topic.Id, some));
         // An unclean election can put a replica into the ISR that a move was adding, so the move may be done.
         if (unclean.Count > 0)
             Topic(Image.Topic(topic.Id)!, p => p.IsMoving && unclean.Exists(e => e.Partition == p.Index) ? PartitionEdit.Of(p) : null);

@@ -13,9 +13,7 @@ namespace ActorBroker.Core.Controller;
 /// <listheader><term>state of the partition</term><description>transitions</description></listheader>
 /// <item><term>has a leader</term><description>the leader leaves the ISR, or its broker stops or is fenced → the first other active
 /// replica of the ISR leads, else <b>no leader</b></description></item>
-/// <item><term>no leader</term><description>becomes active: a replica of the ISR; an eligible leader replica; the last leader, if the ISR
-/// and the eligible replicas are empty, as no other replica can have more records; any replica, if an unclean election is allowed → <b>has
-/// a leader</b></description></item>
+/// <item><term>no leader</term><description><see cref="LeaderElection"/> finds a replica → <b>has a leader</b></description></item>
 /// <item><term>moving</term><description>all added replicas are in sync → the removed replicas go, and the move is done. Cancelled → the
 /// added replicas go</description></item>
 /// </list>
@@ -24,6 +22,8 @@ namespace ActorBroker.Core.Controller;
 /// </remarks>
 internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage topic, TopicPolicy policy)
 {
+    private const ReplicaFaultKind EndedByIsr = ReplicaFaultKind.AnyIncomplete | ReplicaFaultKind.Diverged;
+
     private readonly MetadataImage _image = image;
     private readonly TopicImage _topic = topic;
     private readonly TopicPolicy _policy = policy;
@@ -42,11 +42,14 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         var offline = edit.Offline.RemoveAll(r => !replicas.Contains(r));
         isr = isr.RemoveAll(offline.Contains);
         var least = _policy.MinInSyncOf(replicas.RemoveRange(adding));
-        var elr = Eligible(before.Elr.Union(before.Isr).Where(r => r != edit.Incomplete), isr, replicas, least);
-        var leader = Elect(before, edit with { Offline = offline }, replicas, isr, elr, out var isUnclean);
+        var elr = Eligible(before.Elr.Union(before.Isr).Except(edit.Incomplete), isr, replicas, least);
+        var health = HealthOf(before, edit, replicas, isr.Length >= least);
+        var candidate = before with { Replicas = replicas, Isr = isr, Elr = elr, Offline = offline, Health = health };
+        if (!before.Leader.IsNone) candidate = candidate with { LastLeader = before.Leader };
+        var (leader, isUnclean, loss) = new LeaderElection(_image, candidate, edit, _policy).Run();
         if (isUnclean)
         {
-            var lost = isr.IsEmpty ? elr.IsEmpty ? [before.LastLeader.IsNone ? before.Leader : before.LastLeader] : elr : isr;
+            var lost = isr.IsEmpty ? elr.IsEmpty ? candidate.LastKnownElr : elr : isr;
             unclean = new MetadataEvent.UncleanElection(_topic.Id, before.Index, leader, before.LeaderEpoch.Next(), lost);
             (isr, elr) = ([leader], []);
         }
@@ -56,6 +59,8 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
             elr = Eligible(elr.Remove(leader), [leader], replicas, least);
             isr = [leader];
         }
+        if (loss is { } lostRecords) health = health.WithLoss(lostRecords);
+
         var lastLeader = !leader.IsNone ? BrokerId.None : before.Leader.IsNone ? before.LastLeader : before.Leader;
         var isNewEpoch = edit.NewLeaderEpoch || leader != before.Leader || before.Replicas.Except(replicas).Any();
         var after = new PartitionImage(
@@ -68,6 +73,13 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
             LastLeader = lastLeader,
             Offline = offline,
             UncleanEpoch = isUnclean ? before.LeaderEpoch.Next() : before.UncleanEpoch,
+            Health = health.IsHealthy ? PartitionHealth.Healthy : health with
+            {
+                LastKnownElr = isUnclean || isr.Length >= least ? [] : health.LastKnownElr.RemoveAll(isr.Contains),
+                // A replica that is in sync again has all committed records, and its log agrees with the leader's.
+                Faults = health.Faults.RemoveAll(fault => isr.Contains(fault.Replica) && (fault.Kind & EndedByIsr) != 0),
+                Positions = leader.IsNone && !isNewEpoch ? health.Positions : [],
+            },
         };
         return IsSame(before, after) ? before : after;
     }
@@ -87,42 +99,27 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         IEnumerable<BrokerId> complete, ImmutableArray<BrokerId> isr, ImmutableArray<BrokerId> replicas, int least) =>
         isr.Length >= least ? [] : [.. replicas.Intersect(complete).Where(r => !isr.Contains(r))];
 
-    private BrokerId Elect(
-        PartitionImage before, PartitionEdit edit, ImmutableArray<BrokerId> replicas, ImmutableArray<BrokerId> isr,
-        ImmutableArray<BrokerId> elr, out bool isUnclean)
+    /// <summary>Returns the health before the election: replicas that lose their eligibility are remembered, and removed replicas are
+    /// forgotten.</summary>
+    private PartitionHealth HealthOf(PartitionImage before, PartitionEdit edit, ImmutableArray<BrokerId> replicas, bool commits)
     {
-        isUnclean = false;
-        if (edit.Preferred && isr.Contains(replicas[0]) && CanLead(replicas[0], edit)) return replicas[0];
-        if (isr.Contains(before.Leader) && CanLead(before.Leader, edit)) return before.Leader;
-        foreach (var replica in replicas)
-            if (isr.Contains(replica) && CanLead(replica, edit)) return replica;
-        // A broker that is about to stop leads until another broker can lead, or until it is fenced.
-        if (isr.Contains(before.Leader) && _image.IsServing(before.Leader)) return before.Leader;
-        foreach (var replica in replicas)
-            if (isr.Contains(replica) && _image.IsServing(replica)) return replica;
-        foreach (var replica in replicas)
-            if (elr.Contains(replica) && CanLead(replica, edit)) return replica;
-        if (isr.IsEmpty && elr.IsEmpty)
+        if (!_image.Allows(MetadataVersion.V5)) return PartitionHealth.Healthy;
+        var health = edit.Health ?? before.Health;
+        if (health.IsHealthy && edit.Incomplete.IsEmpty) return health;
+        var demoted = edit.Incomplete.Where(r => before.Isr.Contains(r) || before.Elr.Contains(r));
+        return health with
         {
-            var last = before.Leader.IsNone ? before.LastLeader : before.Leader;
-            if (replicas.Contains(last) && CanLead(last, edit)) return last;
-        }
-        if (!edit.Unclean && !_policy.UncleanElection) return BrokerId.None;
-        foreach (var replica in replicas)
-        {
-            if (!CanLead(replica, edit)) continue;
-            isUnclean = true;
-            return replica;
-        }
-        return BrokerId.None;
+            LastKnownElr = commits ? [] : [.. replicas.Intersect(health.LastKnownElr.Union(demoted))],
+            Faults = health.Faults.RemoveAll(fault => !replicas.Contains(fault.Replica)),
+            Positions = health.Positions.RemoveAll(position => !replicas.Contains(position.Replica)),
+        };
     }
-
-    private bool CanLead(BrokerId replica, PartitionEdit edit) => _image.IsActive(replica) && !edit.Offline.Contains(replica);
 
     private static bool IsSame(PartitionImage a, PartitionImage b) =>
         a.Leader == b.Leader && a.LeaderEpoch == b.LeaderEpoch && a.LastLeader == b.LastLeader
         && a.Replicas.SequenceEqual(b.Replicas) && a.Isr.SequenceEqual(b.Isr) && a.Elr.SequenceEqual(b.Elr)
-        && a.Adding.SequenceEqual(b.Adding) && a.Removing.SequenceEqual(b.Removing) && a.Offline.SequenceEqual(b.Offline);
+        && a.Adding.SequenceEqual(b.Adding) && a.Removing.SequenceEqual(b.Removing) && a.Offline.SequenceEqual(b.Offline)
+        && a.Health == b.Health;
 }
 
 /// <summary>A requested change of a partition. <see cref="PartitionTransition"/> adds what follows from it.</summary>
@@ -133,8 +130,14 @@ internal sealed record PartitionEdit(
     /// <summary>Replicas whose storage has failed.</summary>
     public ImmutableArray<BrokerId> Offline { get; init; } = [];
 
-    /// <summary>A replica that may have lost committed records, or none.</summary>
-    public BrokerId Incomplete { get; init; } = BrokerId.None;
+    /// <summary>Replicas that may have lost committed records.</summary>
+    public ImmutableArray<BrokerId> Incomplete { get; init; } = [];
+
+    /// <summary>The new health, or null if it changes only by what follows from the rest of the edit.</summary>
+    public PartitionHealth? Health { get; init; }
+
+    /// <summary>The election no longer waits for positions that it can do without.</summary>
+    public bool IsOverdue { get; init; }
 
     /// <summary>The leader gets a new epoch, even if it stays the same.</summary>
     public bool NewLeaderEpoch { get; init; }

@@ -26,6 +26,7 @@ internal static class Refusals
         ControllerCommand.CreateAcls.Answer a => a.Verdicts.Select(v => ("creation of an ACL", v)),
         ControllerCommand.DeleteAcls.Answer a => a.Results.Select(r => ("deletion of ACLs", r.Verdict)),
         ControllerCommand.AlterReassignments.Answer a => a.Partitions.Select(p => ($"reassignment of {p.Partition}", p.Verdict)),
+        ControllerCommand.AcceptDataLoss.Answer a => a.Partitions.Select(p => ($"acceptance of data loss in {p.Partition}", p.Verdict)),
         // If the preferred replica leads already, nothing is refused.
         ControllerCommand.ElectLeaders.Answer a => a.Partitions.Where(p => p.Verdict.Error != ErrorCode.ElectionNotNeeded)
             .Select(p => ($"election for {p.Partition}", p.Verdict)),

@@ -32,6 +32,10 @@ internal static class VersionGate
             or ChangeConfigs or AlterCredentials or CreateAcls or DeleteAcls or AlterPartition or ReportReplicas or ElectLeaders
             or AlterReassignments or AllocateProducerIds => null,
         RecordVersions => null, // Only the controller itself issues this command.
+        AcceptDataLoss c => Needs(image, MetadataVersion.V5, "Accepting data loss") is { IsOk: false } no
+            ? new AcceptDataLoss.Answer([.. c.Partitions.Select(partition => new PartitionResult(partition, no))])
+            : null,
+        EndLogComparisons => null, // Only the controller itself issues this command.
         Balance => null, // Only the controller itself issues this command.
         ReportSizes => Needs(image, MetadataVersion.V2, "Balancing by bytes") is { IsOk: false } no ? new ReportSizes.Answer(no) : null,
         RaiseMetadataVersion c => VersionRules.Check(image, c.Level) is { IsOk: false } no ? new RaiseMetadataVersion.Answer(no) : null,

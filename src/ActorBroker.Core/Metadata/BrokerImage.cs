@@ -8,6 +8,12 @@ namespace ActorBroker.Core.Metadata;
 /// <param name="Listener">The name of the listener, for example <c>PLAINTEXT</c>.</param>
 internal sealed record BrokerEndpoint(string Listener, string Host, int Port);
 
+/// <summary>The identity of a data directory.</summary>
+/// <param name="Id">The <c>directory.id</c> of its <c>meta.properties</c>. A new disk gets another id.</param>
+/// <param name="Generation">A number that the broker raises in the directory before each registration. A directory with a lower number
+/// than the recorded one is an older copy.</param>
+internal readonly record struct DirectoryImage(TopicId Id, long Generation);
+
 /// <summary>One registered broker.</summary>
 /// <param name="Epoch">The number of this registration. A broker that restarts gets a higher number.</param>
 /// <param name="Endpoints">Advertised addresses, one for each listener.</param>
@@ -22,6 +28,10 @@ internal sealed record BrokerImage(BrokerId Id, long Epoch, ImmutableArray<Broke
 
     /// <summary>The broker's settings that the controller applies, see <see cref="Controller.SharedSettings"/>.</summary>
     [Tag(1)] public ImmutableArray<KeyValuePair<string, string>> Settings { get; init; } = [];
+
+    /// <summary>The broker's data directories (KIP-858). The list is empty if the broker's release does not report them.</summary>
+    [Tag(2)]
+    public ImmutableArray<DirectoryImage> Directories { get; init; } = [];
 
     /// <summary>True if the broker is unreachable. It is then in no ISR and leads no partition.</summary>
     [Bit(0)] public bool IsFenced { get; init; }

@@ -45,14 +45,38 @@ internal abstract partial record MetadataEvent
     public sealed record VotersRecorded(RecordedVoters Voters) : MetadataEvent;
 
     [Message("topic-created")]
-    public sealed record TopicCreated(TopicImage Topic) : MetadataEvent;
+    public sealed record TopicCreated(TopicImage Topic) : MetadataEvent
+    {
+        [Tag(0)]
+        public ImmutableArray<IndexedHealth> Health
+        {
+            get => IndexedHealth.Of(Topic.Partitions);
+            init => Topic = Topic with { Partitions = IndexedHealth.Merge(Topic.Partitions, value) };
+        }
+    }
 
     [Message("partitions-added")]
-    public sealed record PartitionsAdded(TopicId Topic, ImmutableArray<PartitionImage> Partitions) : MetadataEvent;
+    public sealed record PartitionsAdded(TopicId Topic, ImmutableArray<PartitionImage> Partitions) : MetadataEvent
+    {
+        [Tag(0)]
+        public ImmutableArray<IndexedHealth> Health
+        {
+            get => IndexedHealth.Of(Partitions);
+            init => Partitions = IndexedHealth.Merge(Partitions, value);
+        }
+    }
 
     /// <summary>Partitions have new leaders, epochs or in-sync sets.</summary>
     [Message("partitions-changed")]
-    public sealed record PartitionsChanged(TopicId Topic, ImmutableArray<PartitionImage> Partitions) : MetadataEvent;
+    public sealed record PartitionsChanged(TopicId Topic, ImmutableArray<PartitionImage> Partitions) : MetadataEvent
+    {
+        [Tag(0)]
+        public ImmutableArray<IndexedHealth> Health
+        {
+            get => IndexedHealth.Of(Partitions);
+            init => Partitions = IndexedHealth.Merge(Partitions, value);
+        }
+    }
 
     /// <summary>A replica that may lack committed records has become the leader. The event only records that;
     /// <see cref="PartitionsChanged"/> makes the change. The lost records become known when replicas with more records follow the leader
@@ -176,14 +200,23 @@ internal static class MetadataEvents
     public static IEnumerable<MetadataEvent> Divide(MetadataEvent change) => change switch
     {
         MetadataEvent.TopicCreated { Topic: var topic } when WeightOf(change) > MaxEventWeight =>
-            topic.Partitions.Chunk(MaxWeight).Select(MetadataEvent (some, i) => i == 0
-                ? new MetadataEvent.TopicCreated(topic with { Partitions = [.. some] })
-                : new MetadataEvent.PartitionsAdded(topic.Id, [.. some])),
+            Chunks(topic.Partitions).Select(MetadataEvent (some, i) => i == 0
+                ? new MetadataEvent.TopicCreated(topic with { Partitions = some })
+                : new MetadataEvent.PartitionsAdded(topic.Id, some)),
         MetadataEvent.ConfigChanged e when WeightOf(change) > MaxEventWeight =>
             Split([.. e.Changes.Select(one => e with { Changes = e.Changes.Clear().Add(one.Key, one.Value) })]).Select(some =>
                 e with { Changes = e.Changes.Clear().AddRange(some.Cast<MetadataEvent.ConfigChanged>().SelectMany(one => one.Changes)) }),
         _ => [change],
     };
+
+    /// <summary>Divides partitions into lists that each fit into a message.</summary>
+    public static IEnumerable<ImmutableArray<PartitionImage>> Chunks(ImmutableArray<PartitionImage> partitions) =>
+        partitions.IsEmpty
+            ? []
+            : partitions.Chunk(Math.Max(MaxWeight / partitions.Max(WeightOf), 1)).Select(some => some.ToImmutableArray());
+
+    private static int WeightOf(PartitionImage partition) =>
+        1 + partition.Health.Positions.Length + ((partition.Health.Faults.Length + partition.Health.Losses.Length) / 4);
 
     private static bool AreOneTopic(MetadataEvent before, MetadataEvent change) =>
         before is MetadataEvent.TopicCreated created && change is MetadataEvent.ConfigChanged configured
@@ -191,9 +224,9 @@ internal static class MetadataEvents
 
     private static int WeightOf(MetadataEvent change) => 1 + change switch
     {
-        MetadataEvent.TopicCreated e => e.Topic.Partitions.Length,
-        MetadataEvent.PartitionsAdded e => e.Partitions.Length,
-        MetadataEvent.PartitionsChanged e => e.Partitions.Length,
+        MetadataEvent.TopicCreated e => e.Topic.Partitions.Sum(WeightOf),
+        MetadataEvent.PartitionsAdded e => e.Partitions.Sum(WeightOf),
+        MetadataEvent.PartitionsChanged e => e.Partitions.Sum(WeightOf),
         MetadataEvent.ConfigChanged e => e.Changes.Count + WeightOfBytes(e),
         _ => WeightOfBytes(change),
     };

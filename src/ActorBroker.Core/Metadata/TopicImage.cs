@@ -55,6 +55,18 @@ internal sealed partial record PartitionImage(
     /// elected leader does not have are lost.</summary>
     public Epoch UncleanEpoch { get; init; } = Epoch.None;
 
+    /// <summary>Faults, log positions and data loss. Events carry it as <see cref="IndexedHealth"/>.</summary>
+    [NotSent]
+    public PartitionHealth Health { get; init; } = PartitionHealth.Healthy;
+
+    /// <summary>True if no replica is known to have all committed records, so that the controller must compare the logs.</summary>
+    public bool NeedsLogComparison => Isr.IsEmpty && Elr.IsEmpty;
+
+    /// <summary>The replicas that were the last to be in sync or eligible. It has a meaning only with
+    /// <see cref="NeedsLogComparison"/>.</summary>
+    public ImmutableArray<BrokerId> LastKnownElr =>
+        !Health.LastKnownElr.IsEmpty ? Health.LastKnownElr : Replicas.Contains(LastLeader) ? [LastLeader] : [];
+
     /// <summary>True if the partition refuses records with acks=all: it has no leader, or fewer in-sync replicas than
     /// <c>min.insync.replicas</c>.</summary>
     public bool IsUnwritable => Leader.IsNone || !Elr.IsEmpty;
@@ -66,7 +78,7 @@ internal sealed partial record PartitionImage(
 
     /// <summary>True if no other replica is in sync, and this replica leads or could be elected.</summary>
     public bool DependsOn(BrokerId replica) =>
-        Isr.IsEmpty ? Elr.Contains(replica) || (Elr.IsEmpty && LastLeader == replica) : Isr is [var only] && only == replica;
+        Isr.IsEmpty ? Elr.IsEmpty || Elr.Contains(replica) : Isr is [var only] && only == replica;
 }
 
 /// <summary>A replica that a leader proposes for the ISR.</summary>

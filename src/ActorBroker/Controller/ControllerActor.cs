@@ -59,6 +59,10 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
     /// brokers' leases, so the interval must not fit the less exact <see cref="Threads.SharedTicks"/>.</summary>
     private static readonly SessionsAge SessionsTick = new(TimeSpan.FromMilliseconds(250));
 
+    /// <summary>After the last change of a partition without a leader, replicas that the election can do without have this long to report
+    /// their log positions.</summary>
+    private static readonly TimeSpan LogComparisonTimeout = TimeSpan.FromSeconds(5);
+
     private readonly ControllerParts _parts;
     private readonly ILogger _log;
     private readonly RecentResponses _responses = new(RememberedResponses);
@@ -106,6 +110,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         Receive<SessionsAge>(age => ChangeSessions(sessions => sessions.Advance(age.Time)));
         Receive<Absent>(absent => ChangeSessions(sessions => sessions.Absent(absent.Brokers, absent.Ended?.ToString())));
         Receive<CheckBalance>(Balance);
+        Receive<ControllerCommand.EndLogComparisons>(command => Handle(command));
         Receive<CheckLeaders>(_ =>
         {
             if (ElectionRules.IsImbalanced(_state.Image, _policy.ImbalancePercentage))
@@ -150,6 +155,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         Log.Recovered(_log, _state.Image.Version, _state.Image.Topics.Count);
         if (_cluster is not null) Timers.StartPeriodicTimer(SessionsTick, SessionsTick, SessionsTick.Time);
         StartBalancing();
+        AwaitLogPositions();
         if (_policy.RebalanceInterval is { } interval)
             Timers.StartPeriodicTimer(new CheckLeaders(), new CheckLeaders(), interval);
         FollowVoters();
@@ -225,6 +231,7 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
             Log.Changed(_log, _state.Image.Version, change);
         }
         if (loss is not null) Log.LeadersLost(_log, loss.Count, loss.First, string.Join(" or ", loss.Complete));
+        if (events.Any(MayStartLogComparison)) AwaitLogPositions();
         Publish(new MetadataDelta(from, events));
         Respond(decided.Work, answer);
         if (_state.Image.Version / EventsPerSnapshot > from / EventsPerSnapshot)
@@ -237,6 +244,19 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         FenceMissing(); // A broker may have become unreachable while its unfencing was committed, or have lost its last replica.
         HandleWaiting();
     }
+
+    private void AwaitLogPositions()
+    {
+        var end = new ControllerCommand.EndLogComparisons();
+        Timers.StartSingleTimer(end, end, LogComparisonTimeout);
+    }
+
+    private static bool MayStartLogComparison(MetadataEvent change) => change switch
+    {
+        MetadataEvent.PartitionsChanged changed => changed.Partitions.Any(p => p.Leader.IsNone),
+        MetadataEvent.ConfigChanged config => config.Changes.ContainsKey(TopicPolicy.UncleanKey),
+        _ => change is MetadataEvent.BrokerChanged,
+    };
 
     private void Apply(MetadataEvent change)
     {

@@ -90,7 +90,12 @@ internal sealed class JournalRecovery
     /// leader, it could lead, and the remaining replicas would truncate all their records.</summary>
     private PartitionImage Recovered(PartitionImage p)
     {
-        var next = p with { LeaderEpoch = Jumped(p.LeaderEpoch), PartitionEpoch = p.PartitionEpoch + 1 };
+        var next = p with
+        {
+            LeaderEpoch = Jumped(p.LeaderEpoch),
+            PartitionEpoch = p.PartitionEpoch + 1,
+            Health = p.Health with { LastKnownElr = Remaining(p.Health.LastKnownElr), Positions = [] },
+        };
         if (!p.Replicas.Any(Lost.Contains)) return next;
         var last = p.Leader.IsNone ? p.LastLeader : p.Leader;
         if (Remaining(p.Replicas).IsEmpty)

@@ -86,8 +86,8 @@ internal sealed class DescribeTopicPartitionsHandler(MetadataCache metadata)
                 IsrNodes = [.. partition.Isr],
                 EligibleLeaderReplicas = [.. partition.Elr],
                 // If no replica is in sync or eligible, only the last leader can be elected without a loss of records.
-                LastKnownElr = partition is { Isr.IsEmpty: true, Elr.IsEmpty: true, LastLeader.IsNone: false }
-                    ? [partition.LastLeader]
+                LastKnownElr = partition.NeedsLogComparison
+                    ? [.. partition.LastKnownElr]
                     : [],
                 OfflineReplicas = BrokerAddresses.Offline(partition, image),
             };
