@@ -12,6 +12,7 @@ internal sealed class PendingFlush
     private readonly ILogFileSystem _files;
     private readonly string _directory;
     private readonly List<SharedFile> _written = [];
+    private Action? _progressed;
 
     internal PendingFlush(ILogFileSystem files, string directory, Offset upTo)
     {
@@ -41,13 +42,18 @@ internal sealed class PendingFlush
     public void Run() => RunAll([this]);
 
     /// <summary>Flushes several logs together, which takes the disk less time than one after the other.</summary>
+    /// <param name="progressed">Runs after each call to the disk, so that a long series of calls is not mistaken for a stall.</param>
     /// <exception cref="LogStorageException">
     /// A flush failed and has its <see cref="Failure"/> set; flushes without one are done.
     /// </exception>
-    public static void RunAll(IReadOnlyList<PendingFlush> flushes)
+    public static void RunAll(IReadOnlyList<PendingFlush> flushes, Action? progressed = null)
     {
         LogStorageException? failure = null;
-        foreach (var flush in flushes) flush.StartAll();
+        foreach (var flush in flushes)
+        {
+            flush._progressed = progressed;
+            flush.StartAll();
+        }
         foreach (var flush in flushes)
         {
             try
@@ -83,7 +89,9 @@ internal sealed class PendingFlush
         if (Step is { File.IsOpen: true } step) WriteInPieces(step);
         foreach (var file in _written) Do(file, static (shared, _) => shared.Sync(static opened => opened.Flush()));
         Epochs?.Flush();
+        _progressed?.Invoke();
         if (FlushesNames) _files.FlushDirectory(_directory);
+        _progressed?.Invoke();
         IsDone = true;
     }
 
@@ -92,7 +100,10 @@ internal sealed class PendingFlush
         Do(step.File, (shared, _) => shared.Sync(opened =>
         {
             for (var at = step.From; at < step.To; at += WriteBack.PieceBytes)
+            {
                 opened.WriteBack(at, Math.Min(WriteBack.PieceBytes, step.To - at));
+                _progressed?.Invoke();
+            }
         }));
         // On ext4, each flush empties the disk's cache. Unlike a flush of the segment, that of its folder sends no further records.
         try
@@ -105,7 +116,7 @@ internal sealed class PendingFlush
         }
     }
 
-    private static void Do(SharedFile file, Action<SharedFile, ILogFile> action)
+    private void Do(SharedFile file, Action<SharedFile, ILogFile> action)
     {
         if (file.IsDeleted) return;
         ILogFile opened;
@@ -120,6 +131,7 @@ internal sealed class PendingFlush
         try
         {
             action(file, opened);
+            _progressed?.Invoke();
         }
         finally
         {

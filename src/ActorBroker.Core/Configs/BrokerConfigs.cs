@@ -170,6 +170,7 @@ internal static class BrokerConfigs
     public static readonly BrokerKey<TimeSpan> ReplicaFetchWaitMax = new(Time("replica.fetch.wait.max.ms", AtLeast(1)));
     public static readonly BrokerKey<TimeSpan> ReplicaHighWatermarkCheckpointInterval =
         new(LongTime("replica.high.watermark.checkpoint.interval.ms", AtLeast(1)));
+    public static readonly BrokerKey<TimeSpan> LogStallThreshold = new(Time("log.stall.threshold.ms", AtLeast(1)));
     public static readonly BrokerKey<TimeSpan> ReplicaLagTimeMax = new(LongTime("replica.lag.time.max.ms", AtLeast(1)));
     public static readonly BrokerKey<TimeSpan> ReplicaRebalanceCheckInterval =
         new(Time("replica.rebalance.check.interval.ms", AtLeast(100)));

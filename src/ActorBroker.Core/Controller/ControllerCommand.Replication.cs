@@ -146,7 +146,13 @@ internal readonly record struct LostRange(
     TopicId Topic, int Partition, Epoch LeaderEpoch, Offset From, Offset To, Offset HighWatermark);
 
 /// <summary>Replaces the faults of these kinds that the controller has recorded for the sender's replica.</summary>
-internal sealed record FaultReport(TopicId Topic, int Partition, ReplicaFaultKind Kinds, ImmutableArray<ReplicaFault> Faults);
+internal sealed record FaultReport(TopicId Topic, int Partition, ReplicaFaultKind Kinds, ImmutableArray<ReplicaFault> Faults)
+{
+    /// <summary>Creates the report of a fault that has no offsets.</summary>
+    /// <param name="fault">One of <paramref name="kinds"/>, or none to clear them.</param>
+    public static FaultReport Of(TopicId topic, int partition, BrokerId replica, ReplicaFaultKind kinds, ReplicaFaultKind fault) =>
+        new(topic, partition, kinds, fault == ReplicaFaultKind.None ? [] : [new(replica, fault, Offset.None, Offset.None)]);
+}
 
 /// <param name="LeaderEpoch">The leader epoch without a leader in which the log has this position.</param>
 internal sealed record PositionReport(TopicId Topic, int Partition, Epoch LeaderEpoch, LogPosition Position);

@@ -42,6 +42,9 @@ internal static class IsrRules
             var now = partitions.ElementAtOrDefault(changes[i].Partition);
             // The leader changes here only if the new ISR completes a move that removes the leader.
             var error = errors[i] == ErrorCode.None && now!.Leader != leader ? ErrorCode.NewLeaderElected : errors[i];
+            // The transition has left out a stalled replica. Without a new partition epoch, the leader would wait for it forever.
+            if (error == ErrorCode.None && now!.PartitionEpoch == changes[i].PartitionEpoch && now.Isr.Length < changes[i].Isr.Length)
+                error = ErrorCode.IneligibleReplica;
             results.Add(new IsrResult(changes[i].Topic, changes[i].Partition, error, now));
         }
     }

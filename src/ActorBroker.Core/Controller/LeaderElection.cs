@@ -29,8 +29,15 @@ internal sealed class LeaderElection(MetadataImage image, PartitionImage partiti
     private BrokerId FromCompleteReplicas()
     {
         var (replicas, isr) = (partition.Replicas, partition.Isr);
-        if (edit.Preferred && isr.Contains(replicas[0]) && IsFit(replicas[0])) return replicas[0];
-        if (First(isr, IsFit) is { IsNone: false } fit) return fit;
+        if (edit.Preferred && isr.Contains(replicas[0]) && CanTakeOver(replicas[0])) return replicas[0];
+        if (First(isr, replica => replica == partition.Leader ? IsFit(replica) : CanTakeOver(replica)) is { IsNone: false } healthy)
+            return healthy;
+        // Followers that can't reach the leader will never rejoin its ISR, but it may be able to fetch from one of them.
+        if (isr.Contains(partition.Leader) && partition.Health.Has(partition.Leader, ReplicaFaultKind.Unreachable)
+            && First(partition.Elr, CanTakeOver) is { IsNone: false } reachable)
+            return reachable;
+        // If no replica is healthy, for example because every disk is slow, the leader stays.
+        if (First(isr, replica => replica == partition.Leader ? CanLead(replica) : IsFit(replica)) is { IsNone: false } fit) return fit;
         if (First(isr, CanLead) is { IsNone: false } impaired) return impaired;
         // A broker that is about to stop leads until another broker can lead, or until it is fenced.
         if (First(isr, image.IsServing) is { IsNone: false } stopping) return stopping;
@@ -75,4 +82,6 @@ internal sealed class LeaderElection(MetadataImage image, PartitionImage partiti
     private bool CanLead(BrokerId replica) => image.IsActive(replica) && !partition.Offline.Contains(replica);
 
     private bool IsFit(BrokerId replica) => CanLead(replica) && !partition.Health.Has(replica, ReplicaFaultKind.UnfitToLead);
+
+    private bool CanTakeOver(BrokerId replica) => IsFit(replica) && !partition.Health.HasSlowDisk(replica);
 }

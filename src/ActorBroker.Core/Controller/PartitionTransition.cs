@@ -56,9 +56,10 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         else if (!leader.IsNone && !isr.Contains(leader))
         {
             // The other replicas stay eligible, because the leader commits nothing before the ISR has grown again.
-            elr = Eligible(elr.Remove(leader), [leader], replicas, least);
+            elr = Eligible(elr.Union(isr.Except(edit.Incomplete)), [leader], replicas, least);
             isr = [leader];
         }
+        if (!leader.IsNone && !health.Faults.IsEmpty) isr = WithoutStragglers(isr, health, leader, before.Leader, least);
         if (loss is { } lostRecords) health = health.WithLoss(lostRecords);
 
         var lastLeader = !leader.IsNone ? BrokerId.None : before.Leader.IsNone ? before.LastLeader : before.Leader;
@@ -82,6 +83,18 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
             },
         };
         return IsSame(before, after) ? before : after;
+    }
+
+    /// <summary>Removes the followers that would delay every commit, as far as <c>min.insync.replicas</c> allows: those with a stalled
+    /// disk, and a leader that was just replaced as unreachable. The latter rejoins as soon as it fetches from its successor.</summary>
+    private static ImmutableArray<BrokerId> WithoutStragglers(
+        ImmutableArray<BrokerId> isr, PartitionHealth health, BrokerId leader, BrokerId formerLeader, int least)
+    {
+        var stragglers = isr.Remove(leader).Where(
+            replica => health.HoldsUp(replica, leader) || (replica == formerLeader && health.Has(replica, ReplicaFaultKind.Unreachable)));
+        var remaining = isr.RemoveRange(stragglers.Take(isr.Length - least));
+        Invariant.Holds(remaining.Contains(leader) && remaining.Length >= Math.Min(least, isr.Length));
+        return remaining;
     }
 
     /// <summary>True if all added replicas are in sync, and enough replicas are in sync without the removed ones.</summary>

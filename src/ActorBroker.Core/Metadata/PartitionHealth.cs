@@ -26,6 +26,13 @@ internal sealed record PartitionHealth(
     /// <summary>Returns whether the replica has a fault of any of these kinds.</summary>
     public bool Has(BrokerId replica, ReplicaFaultKind kinds) => Faults.Any(fault => fault.Is(replica, kinds));
 
+    public bool HasSlowDisk(BrokerId replica) => Has(replica, ReplicaFaultKind.AnySlowDisk);
+
+    /// <summary>Returns whether the follower's disk has stalled while the leader's is fast. Such a follower is in the ISR only if
+    /// <c>min.insync.replicas</c> requires it.</summary>
+    public bool HoldsUp(BrokerId follower, BrokerId leader) =>
+        !Faults.IsEmpty && Has(follower, ReplicaFaultKind.Stalled) && !HasSlowDisk(leader);
+
     public LogPosition? PositionOf(BrokerId replica) => Positions.FirstOrDefault(position => position.Replica == replica);
 
     public PartitionHealth WithoutFaults(BrokerId replica, ReplicaFaultKind kinds) =>

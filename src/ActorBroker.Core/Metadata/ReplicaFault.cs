@@ -50,6 +50,12 @@ internal enum ReplicaFaultKind : short
     /// <summary>The replica's broker is alive, but no follower can fetch from it.</summary>
     Unreachable = 256,
 
+    /// <summary>The replica's disk is about to be reported as stalled, or is recovering from a stall. The replica keeps its role, but does
+    /// not take over from another leader.</summary>
+    Slow = 512,
+
+    AnySlowDisk = Slow | Stalled,
+
     /// <summary>The log has a hole. The replica stays in the ISR, because it still stores new records.</summary>
     AnyCorruption = Corrupt | Unrepairable,
 
@@ -63,5 +69,5 @@ internal enum ReplicaFaultKind : short
     UnfitToLead = AnyCorruption | Stalled | Unreachable,
 
     /// <summary>The fault ends with the broker's process. The next process reports it again if it still exists.</summary>
-    OfProcess = Stalled | Unreachable,
+    OfProcess = AnySlowDisk | Unreachable,
 }

@@ -20,6 +20,9 @@ internal sealed class FollowerProgress(BrokerId id, TimeSpan now)
     /// <summary>True if the controller would refuse this follower for the ISR, because its disk has failed or is full.</summary>
     public bool IsOffline { get; set; }
 
+    /// <summary>True if the follower's disk has stalled and the leader's has not. It joins only an ISR that is too small.</summary>
+    public bool IsStalled { get; set; }
+
     /// <summary>The broker epoch of the newest fetch, or -1 if it is unknown.</summary>
     public long BrokerEpoch { get; private set; } = -1;
 

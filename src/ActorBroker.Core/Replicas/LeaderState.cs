@@ -156,7 +156,7 @@ internal sealed class LeaderState : ReplicaState
         var isOther = false;
         foreach (var follower in _followers)
         {
-            follower.IsProposed = follower is { InSync: false, IsOffline: false }
+            follower.IsProposed = follower is { InSync: false, IsOffline: false } && !(follower.IsStalled && HasMinInSync)
                 && follower.HasCaughtUp(HighWatermark, EpochStart) && isActive(follower.Id);
             isOther |= follower.IsProposed || (follower.InSync && Lags(follower));
         }
@@ -238,6 +238,7 @@ internal sealed class LeaderState : ReplicaState
         {
             follower.SetInSync(image.Isr.Contains(follower.Id));
             follower.IsOffline = image.Offline.Contains(follower.Id);
+            follower.IsStalled = image.Health.HoldsUp(follower.Id, Self);
             if (follower.InSync) IsrCount++;
         }
         (PartitionEpoch, PendingProposal) = (image.PartitionEpoch, null);

@@ -21,6 +21,7 @@ internal static class HealthEndpoints
         health.MapMethods("/ready", _methods, async (IServiceProvider services, CancellationToken cancellation) =>
         {
             if (broker.Host.HasFullDisk) return NotNow("A disk of the broker is full.");
+            if (broker.Host.HasStalledDisk) return NotNow("A disk of the broker has stalled: writes or flushes do not complete in time.");
             var (controller, ready) = broker.Host.Options.IsOnlyController
                 ? (broker.Host.Metadata.Controller, "The node has a controller.")
                 : ((await new ClusterAdmin(services.GetRequiredService<KafkaClient>()).DescribeAsync(cancellation)).ControllerId,

@@ -55,7 +55,8 @@ internal sealed class BrokerGuardian : ReceiveActor
     public BrokerGuardian(BrokerParts parts, IActorRef controller, CoordinatorGateways gateways)
     {
         _log = parts.LogOf<BrokerGuardian>();
-        var fetchers = Start(FetchersOf(parts), "fetchers");
+        var fetching = FetchingOf(parts);
+        var fetchers = Start(ReplicaFetchers.Props(fetching), "fetchers");
         var alterPartition = Start(AlterPartitionOf(parts), "alter-partition");
         var offline = Start(OfflineReplicas.Props(parts.Options.Id, parts.LogOf<OfflineReplicas>()), "offline");
         var transactions = Start(TransactionsOf(parts), TransactionsName);
@@ -67,7 +68,12 @@ internal sealed class BrokerGuardian : ReceiveActor
             Transactions = transactions,
         };
         Start(UndeliveredRequests.Props(), "undelivered");
-        if (parts.Options.Cluster.IsClustered) Start(SilentFollowersOf(parts), "silent-followers");
+        Start(DiskWatcherOf(parts, offline), "disk-watcher");
+        if (parts.Options.Cluster.IsClustered)
+        {
+            Start(SilentFollowersOf(parts, offline), "silent-followers");
+            Start(LeaderProbes.Props(fetching, parts.Metadata), "leader-probes");
+        }
         IReplicaRegion region = parts.Options.Cluster.IsClustered
             ? ShardedReplicaRegion.Start(Context.System, replicas)
             : new LocalReplicaRegion(Start(LocalReplicaRegion.Props(replicas), "replicas"));
@@ -174,19 +180,23 @@ internal sealed class BrokerGuardian : ReceiveActor
         parts.Options.Id, MaxLagOf(parts), parts.Replicas, parts.LogOf<AlterPartitionManager>());
 
     /// <summary>The limit is longer than a session, so that the controller fences a broker that is dead.</summary>
-    private static Props SilentFollowersOf(BrokerParts parts) => SilentFollowers.Props(
+    private static Props SilentFollowersOf(BrokerParts parts, IActorRef offline) => SilentFollowers.Props(
         parts.Options.Id, parts.Options.Cluster.SessionTimeout + BrokerConfigs.ReplicaFetchWaitMax.Of(parts.Options.Settings),
-        parts.Replicas);
+        parts.Replicas, offline, parts.LogOf<SilentFollowers>());
 
-    private static Props FetchersOf(BrokerParts parts)
+    private static Props DiskWatcherOf(BrokerParts parts, IActorRef offline) => DiskWatcher.Props(new DiskWatcherParts(
+        parts.Options.Id, BrokerConfigs.LogStallThreshold.Of(parts.Options.Settings), parts.Directories, parts.Disks,
+        parts.Environment.Files, parts.Metadata, offline, parts.LogOf<DiskWatcher>()));
+
+    private static FetcherEnvironment FetchingOf(BrokerParts parts)
     {
         var options = FetchOptions.From(parts.Options.Settings, parts.Options.InterBroker);
-        return ReplicaFetchers.Props(new FetcherEnvironment(
+        return new FetcherEnvironment(
             parts.Options.Id, options, parts.Environment.FetchSources(options, parts.Environment.Time), parts.Environment.Time,
             parts.LogOf<ReplicaFetcher>())
         {
             Quotas = parts.Quotas,
-        });
+        };
     }
 
     private static MetadataParts MetadataPartsOf(BrokerParts parts, IReplicaRegion region) => new(
@@ -290,7 +300,7 @@ internal sealed record BrokerParts(
     public ILogger LogOf<T>() => Environment.Logging.CreateLogger<T>();
 
     public DiskQueues Disks { get; } = new(
-        System.ActorSystem.Dispatchers.Lookup(ReplicaDispatchers.Log), Options.Logs.ThreadsPerDirectory, Environment.Time);
+        System.ActorSystem.Dispatchers.Lookup(ReplicaDispatchers.Log), Options.Logs.ThreadsPerDirectory, Environment.ClientTime);
 
     /// <summary>The voters that this broker knows. A broker without a cluster is its only voter.</summary>
     public KnownVoters Voters { get; } = new(

@@ -62,6 +62,17 @@ internal static partial class Log
     [LoggerMessage(6030, LogLevel.Information, "{Partition} with {Bytes} bytes moves to data directory {Directory}")]
     public static partial void Moves(ILogger log, TopicPartition partition, long bytes, string directory);
 
+    [LoggerMessage(6090, LogLevel.Warning, "Writes or flushes in data directory {Directory} are slow")]
+    public static partial void DiskSlow(ILogger log, string directory);
+
+    [LoggerMessage(6091, LogLevel.Error,
+        "Data directory {Directory} has stalled: writes or flushes take longer than {Threshold} (log.stall.threshold.ms). "
+        + "Replicas with faster disks take over its leaders. Check the disk")]
+    public static partial void DiskStalled(ILogger log, string directory, TimeSpan threshold);
+
+    [LoggerMessage(6092, LogLevel.Information, "Data directory {Directory} is responsive again")]
+    public static partial void DiskRecovered(ILogger log, string directory);
+
     [LoggerMessage(6031, LogLevel.Error, "{Partition} could not be moved to {Directory}. The move is not repeated")]
     public static partial void MoveFailed(ILogger log, Exception cause, TopicPartition partition, string directory);
 

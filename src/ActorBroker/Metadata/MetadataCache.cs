@@ -13,6 +13,7 @@ internal sealed class MetadataCache(WorkPool? pool = null)
     private long _waiters;
     private volatile MetadataImage _current = MetadataImage.Empty;
     private volatile MetadataImage _shown = MetadataImage.Empty;
+    private volatile MetadataImage _newest = MetadataImage.Empty;
     private volatile int _controller = BrokerId.None.Value;
     private BrokerId _lastController = BrokerId.None;
     private int _controllerChanges;
@@ -22,6 +23,9 @@ internal sealed class MetadataCache(WorkPool? pool = null)
     /// <summary>The image for clients: <see cref="Current"/> with the newest leaders and brokers, even if this broker's replicas have not
     /// applied all changes yet. So no client is sent to a broker that has stopped.</summary>
     public MetadataImage Shown => _shown;
+
+    /// <summary>The newest image, which this broker's replicas may not have applied. It does not wait for a stalled disk.</summary>
+    public MetadataImage Newest => _newest;
 
     /// <summary>Is raised after each change of <see cref="Shown"/>, on the thread that publishes it.</summary>
     public event Action? ShownChanged;
@@ -62,6 +66,7 @@ internal sealed class MetadataCache(WorkPool? pool = null)
     /// <summary>Shows the leaders of a newer image, which this broker's replicas have not applied yet.</summary>
     public void ShowLeadersOf(MetadataImage newest)
     {
+        _newest = newest;
         _shown = _current.WithLeadersOf(newest);
         ShownChanged?.Invoke();
     }
@@ -75,6 +80,7 @@ internal sealed class MetadataCache(WorkPool? pool = null)
         {
             Invariant.Holds(image.Version >= _current.Version);
             _current = image;
+            _newest = newest ?? image;
             _shown = newest is null ? image : image.WithLeadersOf(newest);
             while (_waiting.Count > 0 && _waiting.First() is var (place, waiter) && place.Version <= image.Version)
             {

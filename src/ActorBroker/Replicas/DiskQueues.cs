@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Metrics;
 using Akka.Dispatch;
 
@@ -24,8 +25,11 @@ internal sealed class DiskQueues(MessageDispatcher dispatcher, int threadsPerDir
 /// <summary>The work that waits for one data directory.</summary>
 internal sealed class DiskQueue
 {
-    /// <summary>The threads of <see cref="Flushes"/> and <see cref="BulkFlushes"/>, which are not part of the queue's limit.</summary>
-    public const int FlushThreads = 2;
+    /// <summary>The threads of <see cref="Flushes"/>, <see cref="BulkFlushes"/> and <see cref="Probe"/>, which are not part of the queue's
+    /// limit.</summary>
+    public const int FlushThreads = 3;
+
+    private const int MaxMeasuredCalls = 32;
 
     private readonly MessageDispatcher _dispatcher;
     private readonly int _maxThreads;
@@ -33,14 +37,34 @@ internal sealed class DiskQueue
     private readonly Queue<Action> _waiting = new();
     private readonly Queue<Action> _writes = new();
     private readonly Action _run;
+    private readonly DiskCalls _bulkCalls;
     private int _threads;
     private bool _hasTakenWrite;
+
+    /// <summary>True if writes were waiting at the last <see cref="Sample"/>, and no thread has taken any work since.</summary>
+    private bool _isBlocked;
+    private volatile DiskState _state;
 
     public DiskQueue(MessageDispatcher dispatcher, int maxThreads, TimeProvider time)
     {
         (_dispatcher, _maxThreads, _run) = (dispatcher, maxThreads, Run);
-        Flushes = new FlushGroup(dispatcher, FlushDurations, time);
-        BulkFlushes = new FlushGroup(dispatcher, FlushDurations, time);
+        Calls = new DiskCalls(time, MaxMeasuredCalls);
+        _bulkCalls = new DiskCalls(time, maxConcurrent: 1);
+        Flushes = new FlushGroup(dispatcher, FlushDurations, Calls, time);
+        BulkFlushes = new FlushGroup(dispatcher, FlushDurations, _bulkCalls, time);
+        Probe = new DiskProbe(dispatcher, time);
+    }
+
+    /// <summary>The writes and flushes that producers wait for.</summary>
+    public DiskCalls Calls { get; }
+
+    public DiskProbe Probe { get; }
+
+    /// <summary>Any thread reads the state. Only <see cref="Logs.DiskWatcher"/> writes it.</summary>
+    public DiskState State
+    {
+        get => _state;
+        set => _state = value;
     }
 
     /// <summary>The flushes of topics that ask for them. Producers may wait for these.</summary>
@@ -72,6 +96,28 @@ internal sealed class DiskQueue
         _dispatcher.Schedule(_run);
     }
 
+    /// <summary>Returns what the disk has done since the last call.</summary>
+    public DiskSample Sample()
+    {
+        bool hasBlockedWrites;
+        lock (_gate)
+        {
+            hasBlockedWrites = _isBlocked;
+            _isBlocked = _writes.Count > 0;
+        }
+        var bulk = _bulkCalls.Sample();
+        var probe = Probe.Calls.Sample();
+        return new DiskSample
+        {
+            LongestCall = Calls.Sample().Longest,
+            LongestProbe = probe.Longest,
+            LongestBulkFlush = bulk.Longest,
+            HasProbed = probe.HasCompleted,
+            HasWrittenBack = bulk.HasCompleted,
+            HasBlockedWrites = hasBlockedWrites,
+        };
+    }
+
     private void Run()
     {
         try
@@ -89,6 +135,7 @@ internal sealed class DiskQueue
     {
         lock (_gate)
         {
+            _isBlocked = false;
             _hasTakenWrite = _writes.Count > 0 && (!_hasTakenWrite || _waiting.Count == 0);
             if ((_hasTakenWrite ? _writes : _waiting).TryDequeue(out work!)) return true;
             _threads--;

@@ -12,10 +12,15 @@ namespace ActorBroker.Replicas;
 /// flush never waits behind reads or maintenance.
 /// </summary>
 /// <param name="durations">Counts the durations of the flushes. A group counts as one flush, and write-back as none.</param>
-internal sealed class FlushGroup(MessageDispatcher dispatcher, DurationCounts durations, TimeProvider time)
+/// <param name="calls">Measures each call to the disk.</param>
+internal sealed class FlushGroup(MessageDispatcher dispatcher, DurationCounts durations, DiskCalls calls, TimeProvider time)
 {
     private readonly ConcurrentQueue<(PendingFlush Flush, IActorRef Replica)> _waiting = new();
     private int _running;
+
+    /// <summary>The call to the disk that the group's thread is making.</summary>
+    private int _call;
+    private Action? _progressed;
 
     /// <summary>Flushes, then sends <see cref="Flushed"/> to the replica.</summary>
     public void Submit(PendingFlush flush, IActorRef replica)
@@ -48,16 +53,27 @@ internal sealed class FlushGroup(MessageDispatcher dispatcher, DurationCounts du
     private void Flush(List<PendingFlush> flushes, List<IActorRef> replicas)
     {
         var started = time.GetTimestamp();
+        _call = calls.Begin();
         try
         {
-            PendingFlush.RunAll(flushes);
+            PendingFlush.RunAll(flushes, _progressed ??= BeginNextCall);
         }
         catch (LogStorageException)
         {
             // PendingFlush.Failure has the error, and the replica takes its log offline.
         }
+        finally
+        {
+            calls.End(_call);
+        }
         if (flushes.Exists(static flush => flush.Step is null)) durations.Add(time.GetElapsedTime(started));
         for (var i = 0; i < flushes.Count; i++) replicas[i].Tell(new Flushed(flushes[i]), ActorRefs.NoSender);
+    }
+
+    private void BeginNextCall()
+    {
+        calls.End(_call);
+        _call = calls.Begin();
     }
 
     /// <param name="Flush">The flush, which shows whether it has failed.</param>

@@ -22,7 +22,8 @@ internal sealed class IsrProposer(ReplicaEnvironment environment, LocalReplica r
     public void Propose()
     {
         if (environment.Now < _notBefore) return;
-        if (leader.ProposeIsr(environment.Now, environment.MaxLag, environment.IsActive, environment.IsSilent) is not { } proposal) return;
+        var isSilent = replica.DropsSilentFollowers ? environment.IsSilent : null;
+        if (leader.ProposeIsr(environment.Now, environment.MaxLag, environment.IsActive, isSilent) is not { } proposal) return;
         Log.ProposesIsr(environment.Log, replica.Partition, leader.IsrCount, proposal.Isr.Length, leader.HighWatermark, leader.LogEnd);
         Send(proposal);
     }

@@ -61,6 +61,10 @@ internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IAct
     /// <see cref="Replica.CheckInSync"/>.</summary>
     public bool NeedsIsrCheck { get; set; }
 
+    /// <summary>True if the leader removes silent followers from the ISR. Only <see cref="SilentFollowers"/> writes this property; it is
+    /// false while one of them may take over instead.</summary>
+    public bool DropsSilentFollowers { get; set; }
+
     public PartitionTraffic Traffic { get; } = new();
 
     /// <summary>Requests that wait on purpose: for followers, for records, or for the disk that uses the log.</summary>

@@ -32,7 +32,8 @@ internal sealed class LocalReplicas
 
     public IsrChanges IsrChanges { get; } = new();
 
-    public FollowerContacts Followers { get; } = new();
+    /// <summary>The fetches and probes that other brokers send to this one.</summary>
+    public BrokerContacts Followers { get; } = new();
 
     public IEnumerable<LocalReplica> All =>
         _byId.Values.SelectMany(static topic => topic.ByPartition).OfType<LocalReplica>().Where(static replica => !replica.IsStuck);

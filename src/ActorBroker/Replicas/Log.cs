@@ -121,6 +121,14 @@ internal static partial class Log
     [LoggerMessage(2103, LogLevel.Information, "Fetching from broker {Leader} succeeds again")]
     public static partial void FetchesAgain(ILogger log, BrokerId leader);
 
+    [LoggerMessage(2110, LogLevel.Error,
+        "No follower of {Partition} can reach this broker, so it gives up leadership where it safely can. "
+        + "Check the firewall, and the advertised address of the inter-broker listener")]
+    public static partial void Unreachable(ILogger log, TopicPartition partition);
+
+    [LoggerMessage(2111, LogLevel.Information, "This broker is no longer reported as unreachable")]
+    public static partial void Reachable(ILogger log);
+
     [LoggerMessage(2104, LogLevel.Debug, "{Partition}: broker {Leader} refused a fetch in leader epoch {Epoch}: {Error}")]
     public static partial void FetchRefused(ILogger log, TopicPartition partition, ErrorCode error, BrokerId leader, Epoch epoch);
 

@@ -71,6 +71,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private bool IsThrottled =>
         _assigned!.Throttle.HasFlag(ReplicaThrottle.Follower) && !_assigned.Image.Isr.Contains(_environment.Broker);
 
+    /// <summary>True if another broker leads, but this replica has not taken its new role yet.</summary>
+    private bool IsDeposed => _state is LeaderState && _assigned!.Image.Leader != _environment.Broker;
+
     protected override void OnReceive(object message)
     {
         try
@@ -164,7 +167,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     /// <summary>While the log is lent, only reads of an open log are handled.</summary>
     private bool MustDefer(object message) =>
-        _disk is { IsBusy: true } && message is not ReplicaDisk.WorkDone
+        _disk is { IsBusy: true } && message is not ReplicaDisk.WorkDone && !(message is AppendRequest && IsDeposed)
             && (_state is null || _disk.IsMoving
                 || message is not (ReadRequest or ReadRequest.DelayFetch or ReadRequest.EndFetchDelay or Expire));
 
@@ -184,7 +187,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         var error = append.Refusal != ErrorCode.None ? append.Refusal
             : _state is null ? ErrorCode.KafkaStorageError
             // New appends could start one flush after another, and the replica would never stop.
-            : _stop is not null ? ErrorCode.NotLeaderOrFollower
+            : _stop is not null || IsDeposed ? ErrorCode.NotLeaderOrFollower
             : _state.CheckAppend(append.Acks) is not ErrorCode.None and var refusal ? refusal
             : _state.CheckEpoch(append.KnownEpoch);
         var isFull = error == ErrorCode.None && _disk!.IsFull;
@@ -294,6 +297,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             AnswerAssign(asker);
             return;
         }
+        // The disk may have stalled, and clients must not wait for it before they look for the new leader.
+        _leaderAppends?.RefuseUnflushed(ErrorCode.NotLeaderOrFollower);
+        if (IsDeposed) state.EndDelayedRequests(ErrorCode.NotLeaderOrFollower);
         _disk.Run("flushing", () => log.Flush(_environment.NowMs), failure =>
         {
             if (failure is null) TakeRole(state);

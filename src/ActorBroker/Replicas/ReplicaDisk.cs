@@ -287,7 +287,16 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     private void WriteStaged(PartitionLog log)
     {
         var started = environment.Time.GetTimestamp();
-        log.WriteStaged(environment.NowMs);
+        var calls = _queue.Calls;
+        var call = calls.Begin();
+        try
+        {
+            log.WriteStaged(environment.NowMs);
+        }
+        finally
+        {
+            calls.End(call);
+        }
         replica.Traffic.Written(environment.Time.GetElapsedTime(started));
     }
 

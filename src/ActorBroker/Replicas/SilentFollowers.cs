@@ -1,63 +1,86 @@
+using ActorBroker.Core.Controller;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Protocol;
 using Akka.Actor;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Replicas;
 
-/// <summary><c>/user/broker/silent-followers</c>: makes leaders check their ISR when a follower's broker sends no fetches at all. The
-/// controller still receives that broker's heartbeats, so the link between the two brokers is cut, and writes need not wait for
+/// <summary><c>/user/broker/silent-followers</c>: runs <see cref="ReachabilityRules"/> when a follower's broker sends no fetches at all.
+/// The controller still receives that broker's heartbeats, so the link between the two brokers is cut, and writes need not wait for
 /// <c>replica.lag.time.max.ms</c> as they do in Kafka.</summary>
 internal sealed class SilentFollowers : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
-
     private readonly BrokerId _self;
+    private readonly LocalReplicas _replicas;
+    private readonly IActorRef _reports;
+    private readonly ILogger _log;
+    private readonly int _silentChecks;
+    private readonly ReplicationPeers _peers;
+    private readonly ReachabilityRules _rules;
 
-    /// <summary>For each other broker, the number of partitions that it follows in sync from this broker in <see cref="_image"/>.</summary>
-    private readonly Dictionary<BrokerId, int> _inSync = [];
-    private MetadataImage _image = MetadataImage.Empty;
+    /// <summary>The partitions for which the metadata show this broker as unreachable.</summary>
+    private List<(TopicImage Topic, PartitionImage Partition)> _unreachable = [];
+
+    /// <summary>The active brokers that fetch from this one, or probe it because it is unreachable.</summary>
+    private HashSet<BrokerId> _expected = [];
 
     private sealed record Check;
 
     /// <param name="limit">How long a broker may send no fetch.</param>
-    public static Props Props(BrokerId self, TimeSpan limit, LocalReplicas replicas) =>
-        Akka.Actor.Props.Create(() => new SilentFollowers(self, limit, replicas));
+    /// <param name="reports">The <see cref="OfflineReplicas"/> actor.</param>
+    public static Props Props(BrokerId self, TimeSpan limit, LocalReplicas replicas, IActorRef reports, ILogger log) =>
+        Akka.Actor.Props.Create(() => new SilentFollowers(self, limit, replicas, reports, log));
 
-    public SilentFollowers(BrokerId self, TimeSpan limit, LocalReplicas replicas)
+    public SilentFollowers(BrokerId self, TimeSpan limit, LocalReplicas replicas, IActorRef reports, ILogger log)
     {
         _self = self;
-        var checks = (int)Math.Min(Math.Ceiling(limit / Interval), int.MaxValue);
-        Receive<Check>(_ =>
-        {
-            // Without a controller, this broker itself may be cut off.
-            var image = replicas.Metadata.Current;
-            if (!replicas.Followers.Check(replicas.Metadata.Controller.IsNone ? [] : InSyncIn(image), checks)) return;
-            foreach (var replica in replicas.All)
-                if (replica.NeedsIsrCheck && image.Partition(replica.Partition) is { } partition && partition.Leader == self
-                    && partition.Isr.Any(replicas.Followers.IsSilent))
-                    replica.Actor.Tell(Replica.CheckInSync.Instance);
-        });
+        _replicas = replicas;
+        _reports = reports;
+        _log = log;
+        _silentChecks = (int)Math.Min(Math.Ceiling(limit / ReachabilityRules.CheckInterval), int.MaxValue);
+        _peers = new ReplicationPeers(self);
+        _rules = new ReachabilityRules(self, _silentChecks, replicas.Followers.Of);
+        Receive<Check>(_ => CheckFollowers());
     }
 
     public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(new Check(), new Check(), Interval);
+    protected override void PreStart() => Timers.StartPeriodicTimer(new Check(), new Check(), ReachabilityRules.CheckInterval);
 
-    private HashSet<BrokerId> InSyncIn(MetadataImage image)
+    private void CheckFollowers()
     {
-        foreach (var (_, before, now) in image.TopicsChangedSince(_image))
-        {
-            Count(before, -1);
-            Count(now, 1);
-        }
-        _image = image;
-        return [.. _inSync.Where(broker => broker.Value > 0).Select(broker => broker.Key)];
+        var image = _replicas.Metadata.Current;
+        if (_peers.Update(image)) FindExpected(image);
+        // Without a controller, this broker itself may be cut off.
+        var isAnySilent = _replicas.Followers.Check(_replicas.Metadata.Controller.IsNone ? [] : _expected, _silentChecks);
+        foreach (var (topic, partition) in _unreachable)
+            if (_rules.IsReachableAgain(image, partition))
+                _reports.Tell(FaultReport.Of(topic.Id, partition.Index, _self, ReplicaFaultKind.Unreachable, ReplicaFaultKind.None));
+        if (!isAnySilent) return;
+        foreach (var replica in _replicas.All)
+            if (image.Partition(replica.Partition) is { } partition && partition.Leader == _self)
+                Respond(replica, _rules.Decide(image, partition, replica.MinInSync));
     }
 
-    private void Count(TopicImage? topic, int step)
+    private void FindExpected(MetadataImage image)
     {
-        foreach (var partition in topic?.Partitions ?? [])
-            foreach (var broker in partition.Leader == _self ? partition.Isr : [])
-                if (broker != _self) _inSync[broker] = _inSync.GetValueOrDefault(broker) + step;
+        var wasUnreachable = _unreachable.Count > 0;
+        _unreachable = [.. _peers.Faulty.Where(each => each.Partition.Health.Has(_self, ReplicaFaultKind.Unreachable))];
+        var probing = _unreachable.SelectMany(each => each.Partition.Replicas);
+        _expected = [.. _peers.Followers.Concat(probing).Where(broker => broker != _self && image.IsActive(broker))];
+        if (wasUnreachable && _unreachable.Count == 0) Log.Reachable(_log);
+        else if (!wasUnreachable && _unreachable is [var (topic, partition), ..])
+            Log.Unreachable(_log, new TopicPartition(topic.Name, partition.Index));
+    }
+
+    private void Respond(LocalReplica replica, SilenceResponse response)
+    {
+        const ReplicaFaultKind Unreachable = ReplicaFaultKind.Unreachable;
+        replica.DropsSilentFollowers = response == SilenceResponse.ShrinkIsr;
+        if (response == SilenceResponse.ShrinkIsr && replica.NeedsIsrCheck) replica.Actor.Tell(Replica.CheckInSync.Instance);
+        if (response == SilenceResponse.ReportUnreachable)
+            _reports.Tell(FaultReport.Of(replica.Topic, replica.Partition.Partition, _self, Unreachable, Unreachable));
     }
 }

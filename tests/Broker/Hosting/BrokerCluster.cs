@@ -57,6 +57,12 @@ internal sealed class BrokerCluster : IAsyncDisposable
     /// <summary>Limits the bytes that the running process of this broker can still write.</summary>
     public void SetFreeBytes(int id, long bytes) => _files[id].FreeBytes = bytes;
 
+    /// <summary>The disk of this broker's running process.</summary>
+    public FaultyFileSystem FilesOf(int id) => _files[id];
+
+    /// <summary>No broker can fetch from this port. Zero blocks none.</summary>
+    public int BlockedPort { get; set; }
+
     public EmbeddedBroker this[int id] => _running[id];
 
     public IEnumerable<EmbeddedBroker> Running => _running.Values;
@@ -154,6 +160,11 @@ internal sealed class BrokerCluster : IAsyncDisposable
                     : null,
         };
         var environment = BrokerEnvironment.Real(files, _logs[id]) with { Time = _times[id], AmqpListener = AmqpListener.Bind };
+        var sources = environment.FetchSources;
+        environment = environment with
+        {
+            FetchSources = (options, time) => new FirewalledSources(sources(options, time), leader => leader.Port == BlockedPort),
+        };
         return EmbeddedBroker.StartAsync(BrokerOptions.Load(null, keys), environment);
     }
 }

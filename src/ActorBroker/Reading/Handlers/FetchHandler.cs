@@ -5,6 +5,7 @@ using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas;
+using ActorBroker.Replicas.Fetching;
 using ActorBroker.Security.Acls;
 using ActorBroker.Threads;
 
@@ -43,7 +44,11 @@ internal sealed class FetchHandler(
             context.Respond(new FetchResponse { ErrorCode = Follow.Error });
             return;
         }
-        if (!request.ReplicaId.IsNone) replicas.Followers.Fetches(request.ReplicaId);
+        if (!request.ReplicaId.IsNone)
+        {
+            if (LeaderProbes.IsProbe(request)) replicas.Followers.Probes(request.ReplicaId);
+            else replicas.Followers.Fetches(request.ReplicaId);
+        }
         var error = sessions.Begin(request, context.Version >= FetchTerms.FirstVersionWithTopicIds, context.Tenant, out var session);
         if (error != ErrorCode.None)
         {

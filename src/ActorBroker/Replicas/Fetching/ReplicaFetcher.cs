@@ -216,6 +216,7 @@ internal sealed class ReplicaFetcher : UntypedActor, IWithTimers
                 : $"Broker {_leader} refused the request: {response.ErrorCode}"));
             return;
         }
+        _environment.Leaders.Fetches(_leader);
         _session.Responded(response.SessionId);
         if (_failures > 0) Log.FetchesAgain(_environment.Log, _leader);
         _failures = 0;

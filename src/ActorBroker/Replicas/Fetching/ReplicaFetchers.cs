@@ -112,4 +112,7 @@ internal sealed record FetcherEnvironment(
 {
     /// <summary>The replication quotas, or null if nothing is throttled.</summary>
     public ReplicationQuotas? Quotas { get; init; }
+
+    /// <summary>The responses that leaders send to this broker's fetches.</summary>
+    public BrokerContacts Leaders { get; } = new();
 }

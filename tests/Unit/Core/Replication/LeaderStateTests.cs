@@ -29,6 +29,17 @@ public sealed class LeaderStateTests
         Assert.Equal([One, Two], leader.ProposeIsr(MuchLater, MaxLag, static _ => true)!.Isr.Select(replica => replica.Broker));
     }
 
+    [Theory]
+    [InlineData(2, false)]
+    [InlineData(3, true)]
+    public void A_stalled_follower_is_proposed_only_for_an_ISR_that_is_too_small(int minInSync, bool isProposed)
+    {
+        var health = PartitionHealth.Healthy with { Faults = [new(Three, ReplicaFaultKind.Stalled, Offset.None, Offset.None)] };
+        var leader = Leader(Image(One, Two, Three) with { Isr = [One, Two], Health = health }, minInSync);
+        leader.FollowerFetched(Three, Offset.Zero, Offset.Zero, Start);
+        Assert.Equal(isProposed, leader.ProposeIsr(Start, MaxLag, static _ => true) is not null);
+    }
+
     [Fact]
     public void A_new_leader_without_followers_commits_its_whole_log()
     {
