@@ -57,6 +57,81 @@ tests:
           - exp_labels: { severity: warning, instance: kafka, consumergroup: slow, topic: t }
             exp_annotations: { summary: "Group slow falls further behind in topic t, by 1 records/s." }
 
+  - name: Storage faults, and a broker without any
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_disk_stalled{instance="kafka", broker="b3", directory="/d"}', values: "1x10" }
+      - { series: 'actorbroker_faulty_replicas{instance="kafka", broker="b1", broker_id="3", fault="unreachable"}', values: "2x10" }
+      - { series: 'actorbroker_faulty_replicas{instance="kafka", broker="b1", broker_id="3", fault="corrupt"}', values: "2x10" }
+      - { series: 'actorbroker_faulty_replicas{instance="kafka", broker="b1", broker_id="3", fault="unrepairable"}', values: "2x10" }
+      - { series: 'actorbroker_faulty_replicas{instance="kafka", broker="b1", broker_id="3", fault="rolled_back"}', values: "2x10" }
+      - { series: 'actorbroker_faulty_replicas{instance="kafka", broker="b1", broker_id="3", fault="diverged"}', values: "2x10" }
+      - { series: 'actorbroker_log_comparison_partitions{instance="kafka", broker="b1"}', values: "2x10" }
+      - { series: 'actorbroker_data_loss_partitions{instance="kafka", broker="b1"}', values: "2x10" }
+      - { series: 'actorbroker_faulty_replicas{instance="kafka", broker="b1", broker_id="2", fault="corrupt"}', values: "0x10" }
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: KafkaDiskStalled
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: kafka, broker: b3, directory: /d }
+            exp_annotations:
+              summary: >-
+                Writes or flushes to /d on broker b3 have stalled. Check the disk and its load.
+      - eval_time: 5m
+        alertname: KafkaLeaderUnreachable
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: kafka, broker_id: "3" }
+            exp_annotations:
+              summary: >-
+                Followers can't reach broker 3. Check firewalls and the advertised address of its inter-broker listener.
+      - eval_time: 5m
+        alertname: KafkaReplicaCorrupt
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: kafka, broker_id: "3" }
+            exp_annotations:
+              summary: >-
+                Broker 3 is repairing 2 corrupt replicas from other brokers. Check its disk.
+      - eval_time: 5m
+        alertname: KafkaRecordsUnrepairable
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: kafka, broker_id: "3" }
+            exp_annotations:
+              summary: >-
+                2 replicas on broker 3 have corrupt records that no running replica has. Start brokers that are down, or let consumers
+                continue with "actorbroker log accept-loss".
+      - eval_time: 5m
+        alertname: KafkaReplicaIncomplete
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: kafka, broker_id: "3" }
+            exp_annotations:
+              summary: >-
+                2 replicas on broker 3 were truncated, replaced or rolled back, and are catching up. Check its disk, and stop no other
+                broker meanwhile.
+      - eval_time: 5m
+        alertname: KafkaReplicaDiverged
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: kafka, broker_id: "3" }
+            exp_annotations:
+              summary: >-
+                2 replicas on broker 3 keep committed records that their leaders lack. "actorbroker log accept-loss" moves these records
+                to quarantine.
+      - eval_time: 5m
+        alertname: KafkaLogComparisonWaiting
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: kafka }
+            exp_annotations:
+              summary: >-
+                2 partitions have no leader until their logs can be compared. Start the brokers that "actorbroker cluster status" names,
+                or run an unclean election.
+      - eval_time: 5m
+        alertname: KafkaDataLoss
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: kafka }
+            exp_annotations:
+              summary: >-
+                2 partitions have lost records. "actorbroker cluster status" names the offsets, and "actorbroker log accept-loss"
+                acknowledges the loss.
+
   - name: A disk that fills by 1 GB an hour, with 50 GB left
     interval: 10m
     input_series:

@@ -67,6 +67,70 @@ groups:
         annotations:
           summary: Broker {{ $labels.broker }} can't use {{ $value }} of its data directories. Repair the disk and restart the broker.
 
+      - alert: KafkaDiskStalled
+        expr: actorbroker_disk_stalled > 0
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Writes or flushes to {{ $labels.directory }} on broker {{ $labels.broker }} have stalled. Check the disk and its load.
+
+      - alert: KafkaLeaderUnreachable
+        expr: sum by (instance, broker_id) (actorbroker_faulty_replicas{fault="unreachable"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            Followers can't reach broker {{ $labels.broker_id }}. Check firewalls and the advertised address of its inter-broker listener.
+
+      - alert: KafkaReplicaCorrupt
+        expr: sum by (instance, broker_id) (actorbroker_faulty_replicas{fault="corrupt"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Broker {{ $labels.broker_id }} is repairing {{ $value }} corrupt replicas from other brokers. Check its disk.
+
+      - alert: KafkaRecordsUnrepairable
+        expr: sum by (instance, broker_id) (actorbroker_faulty_replicas{fault="unrepairable"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ $value }} replicas on broker {{ $labels.broker_id }} have corrupt records that no running replica has. Start brokers that
+            are down, or let consumers continue with "actorbroker log accept-loss".
+
+      - alert: KafkaReplicaIncomplete
+        expr: sum by (instance, broker_id) (actorbroker_faulty_replicas{fault=~"truncated|disk_replaced|rolled_back"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            {{ $value }} replicas on broker {{ $labels.broker_id }} were truncated, replaced or rolled back, and are catching up. Check
+            its disk, and stop no other broker meanwhile.
+
+      - alert: KafkaReplicaDiverged
+        expr: sum by (instance, broker_id) (actorbroker_faulty_replicas{fault="diverged"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ $value }} replicas on broker {{ $labels.broker_id }} keep committed records that their leaders lack. "actorbroker log
+            accept-loss" moves these records to quarantine.
+
+      - alert: KafkaLogComparisonWaiting
+        expr: sum by (instance) (actorbroker_log_comparison_partitions) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ $value }} partitions have no leader until their logs can be compared. Start the brokers that "actorbroker cluster status"
+            names, or run an unclean election.
+
+      - alert: KafkaDataLoss
+        expr: sum by (instance) (actorbroker_data_loss_partitions) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: >-
+            {{ $value }} partitions have lost records. "actorbroker cluster status" names the offsets, and "actorbroker log accept-loss"
+            acknowledges the loss.
+
       - alert: KafkaRecordsLost
         expr: increase(actorbroker_lost_records_total[1h]) > 0
         labels: { severity: critical }

@@ -18,6 +18,8 @@ internal sealed class ClusterAdmin(KafkaClient client)
 
     public QuorumAdmin Quorum => new(client);
 
+    public HealthAdmin Health => new(client);
+
     private int TimeoutMs => (int)client.Options.RequestTimeout.TotalMilliseconds;
 
     /// <summary>Returns all brokers, including fenced brokers if the answering broker supports that.</summary>

@@ -23,6 +23,12 @@ internal sealed class LogComparison(PartitionImage partition)
     public ImmutableArray<BrokerId> Missing =>
         (partition.LastKnownElr.Any(IsTrusted) ? partition.LastKnownElr : partition.Replicas).RemoveAll(HasReported);
 
+    /// <summary>Returns the replicas that a partition's election is waiting for. It is empty if no comparison is pending.</summary>
+    public static ImmutableArray<BrokerId> AwaitedBy(MetadataImage image, PartitionImage partition) =>
+        partition is { Leader.IsNone: true, NeedsLogComparison: true } && image.Allows(MetadataVersion.V5)
+            ? new LogComparison(partition).Missing
+            : [];
+
     public bool HasReported(BrokerId replica) => _health.PositionOf(replica) is not null;
 
     /// <summary>Returns the replicas that share the best log, with those that are fit to lead first.</summary>

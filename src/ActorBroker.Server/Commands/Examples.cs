@@ -107,6 +107,7 @@ internal static class Examples
         ["log-dirs describe"] = ["log-dirs describe --topic-list orders"],
         ["log-dirs move"] = ["log-dirs move orders --partition 0 --broker 1 --to /disk2/actorbroker --wait"],
         ["log dump"] = ["log dump data/orders-0/00000000000000000000.log --print-data-log"],
+        ["log accept-loss"] = ["log accept-loss --all", "log accept-loss orders --partition 0 --execute"],
         ["completion"] = ["completion bash >> ~/.bashrc"],
     };
 

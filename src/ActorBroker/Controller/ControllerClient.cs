@@ -32,6 +32,8 @@ internal sealed class ControllerClient(
     {
         var started = time.GetTimestamp();
         var response = await SendAsync(command, timeout).ConfigureAwait(false);
+        // A replica on a stalled disk delays this broker's next image, and must not delay the next report about that disk.
+        if (command is ControllerCommand.ReportReplicas) return response.Answer;
         var left = timeout - time.GetElapsedTime(started);
         await metadata.WhenAtLeastAsync(response.Version).WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time)
             .ConfigureAwait(false);

@@ -6,6 +6,7 @@ using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Exchanges;
 using ActorBroker.Groups;
 using ActorBroker.Hosting.Options;
@@ -301,6 +302,10 @@ internal sealed record BrokerParts(
 
     public DiskQueues Disks { get; } = new(
         System.ActorSystem.Dispatchers.Lookup(ReplicaDispatchers.Log), Options.Logs.ThreadsPerDirectory, Environment.ClientTime);
+
+    /// <summary>The full paths of the data directories that have stalled, except those that have failed since.</summary>
+    public IEnumerable<string> StalledDirectories =>
+        Directories.Healthy.Where(d => Disks.Of(d.Path).State == DiskState.Stalled).Select(d => Path.GetFullPath(d.Path));
 
     /// <summary>The voters that this broker knows. A broker without a cluster is its only voter.</summary>
     public KnownVoters Voters { get; } = new(

@@ -99,8 +99,7 @@ internal sealed class BrokerHost : IAsyncDisposable
 
     public bool HasFullDisk => _parts.Directories.Healthy.Any(directory => directory.Reserve.IsFull);
 
-    public bool HasStalledDisk =>
-        _parts.Directories.Healthy.Any(directory => _parts.Disks.Of(directory.Path).State == Core.Replicas.DiskState.Stalled);
+    public bool HasStalledDisk => _parts.StalledDirectories.Any();
 
     /// <summary>Connects clients in this process.</summary>
     public IActorRef Gateway => _listeners.Gateway;

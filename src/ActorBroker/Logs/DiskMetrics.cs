@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
 using ActorBroker.Metrics;
@@ -18,6 +19,10 @@ internal static class DiskMetrics
         DurationCounts.AddTo(
             meter, "actorbroker_flush_seconds", "Flushes",
             () => disks.All.Select(each => (Directory(each.Directory), each.Queue.FlushDurations)));
+        meter.CreateObservableGauge(
+            "actorbroker_disk_stalled",
+            () => disks.All.Select(each => new Measurement<int>(each.Queue.State == DiskState.Stalled ? 1 : 0, Directory(each.Directory))),
+            description: "1 if writes or flushes in this data directory keep exceeding log.stall.threshold.ms");
         meter.CreateObservableGauge(
             "kafka_log_logmanager_offlinelogdirectorycount", () => directories.FailedCount,
             description: "Data directories that have failed");

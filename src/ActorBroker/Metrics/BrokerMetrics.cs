@@ -25,6 +25,7 @@ internal sealed class BrokerMetrics : IDisposable
     {
         Meter = parts.Environment.NewMeter();
         ClusterMetrics.AddTo(Meter, parts.Metadata, parts.Options.Id);
+        HealthMetrics.AddTo(Meter, parts.Metadata, parts.Options.Id);
         PartitionMetrics.AddTo(Meter, parts.Metadata, parts.Replicas, parts.Options.Id);
         TrafficMetrics.AddTo(Meter, parts.Replicas, listeners, requests);
         DiskMetrics.AddTo(Meter, parts.Directories, parts.Disks, parts.Replicas);

@@ -58,6 +58,8 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new AlterPartitionReassignmentsRequest([new("t", [new(0, null)])], 60_000));
         await EachVersionAsync(new ListPartitionReassignmentsRequest(null, 60_000));
         await EachVersionAsync(new DecommissionBrokerRequest(new(99), 60_000));
+        await EachVersionAsync(new DescribeHealthRequest(Topics: null));
+        await EachVersionAsync(new AcceptDataLossRequest([new("t", 0)], 60_000));
         await EachVersionAsync(DescribeQuorumRequest.OfMetadata());
         await EachVersionAsync(new AddRaftVoterRequest(null, 60_000, new(99), TopicId.None, [new("CONTROLLER", "h", 40_000)]));
         await EachVersionAsync(new RemoveRaftVoterRequest(null, new(99), TopicId.None));

@@ -2,6 +2,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;
+using ActorBroker.Tests.Broker.Server.Support;
 
 namespace ActorBroker.Tests.Broker.Hosting;
 
@@ -28,6 +29,7 @@ public sealed class LeaderProgressTests
             await ProduceAsync(cluster, "during");
             Assert.True(cluster[3].Host.HasStalledDisk);
             Assert.False(cluster[1].Host.HasStalledDisk);
+            await AssertStatusAsync(cluster, "The disk of broker 3 has stalled (");
             if (call == "Flush") Assert.Equal(ErrorCode.NotLeaderOrFollower, await waiting);
         }
         finally
@@ -71,11 +73,19 @@ public sealed class LeaderProgressTests
         await ProduceAsync(cluster, "during");
         await cluster.UntilAsync(image => PartitionIn(image).Isr.Length == 3);
         Assert.True(PartitionIn(cluster[1].Host.Metadata.Current).Health.Has(Three, ReplicaFaultKind.Unreachable));
+        await AssertStatusAsync(cluster, "Followers can't reach broker 3");
 
         cluster.BlockedPort = 0;
         await cluster.UntilAsync(image => PartitionIn(image).Health.IsHealthy);
         using var client = await LeaderAsync(cluster);
         Assert.Equal(["before", "during"], await client.ReadValuesAsync("t", 0));
+    }
+
+    private static async Task AssertStatusAsync(BrokerCluster cluster, string problem)
+    {
+        var (exit, io) = await TestIo.RunAsync("", "cluster", "status", "-b", cluster[1].BootstrapServers);
+        Assert.Contains(problem, io.Out, StringComparison.Ordinal);
+        Assert.Equal(1, exit);
     }
 
     private static PartitionImage PartitionIn(MetadataImage image) => image.Topic("t")!.Partitions[0];

@@ -21,18 +21,24 @@ internal sealed record ClusterHealth(
     /// <summary>The voters that do not answer the controller, or have not caught up.</summary>
     public int[] VotersNotCounting { get; init; } = [];
 
+    /// <summary>The partitions in which a replica has a fault.</summary>
+    public int FaultyPartitions { get; init; }
+
+    /// <summary>The partitions with data loss that no operator has acknowledged.</summary>
+    public int DataLossPartitions { get; init; }
+
     /// <inheritdoc cref="Of"/>
     public static async Task<ClusterHealth> ReadAsync(
         ClusterAdmin admin, DescribeClusterResponse cluster, BrokerId[] silent, MetadataResponse.Topic[] topics,
-        Dictionary<string, int> minimum,
-        CancellationToken cancellation)
+        Dictionary<string, int> minimum, DescribeHealthResponse.BrokerState[] brokers, CancellationToken cancellation)
     {
+        var report = new HealthReport(await admin.Health.PartitionsAsync(topics: null, cancellation) ?? [], brokers);
         var (quorum, isSilent) = cluster.ControllerId.IsNone ? default : await admin.Quorum.TryDescribeAsync(cancellation);
         var leaderless = topics.Where(t => t.Partitions.Any(p => p.LeaderId.IsNone)).Select(t => t.Name!).ToList();
         return Of(
             isSilent ? cluster with { ControllerId = BrokerId.None } : cluster, silent, topics,
             await MovingAsync(admin, cancellation), minimum,
-            leaderless.Count > 0 ? await admin.PartitionsAsync(leaderless, cancellation) : [], quorum);
+            leaderless.Count > 0 ? await admin.PartitionsAsync(leaderless, cancellation) : [], quorum, report);
     }
 
     /// <summary>Returns no moves if the user may not describe the cluster, so that the user still sees the state of the permitted
@@ -54,11 +60,13 @@ internal sealed record ClusterHealth(
     /// <param name="details">The partitions of topics that lack a leader, with their eligible leader replicas. It is empty if the broker
     /// does not support DescribeTopicPartitions.</param>
     /// <param name="quorum">The metadata quorum, or null if it is unknown.</param>
+    /// <param name="report">Faults and data loss, or null if they are unknown.</param>
     public static ClusterHealth Of(
         DescribeClusterResponse cluster, BrokerId[] silent, MetadataResponse.Topic[] topics,
         ListPartitionReassignmentsResponse.Topic[] moving, Dictionary<string, int> minimum,
-        Dictionary<TopicPartition, DescribeTopicPartitionsResponse.Partition> details, Quorum? quorum = null)
+        Dictionary<TopicPartition, DescribeTopicPartitionsResponse.Partition> details, Quorum? quorum = null, HealthReport? report = null)
     {
+        report ??= HealthReport.Empty;
         var partitions = topics.SelectMany(t => t.Partitions).ToList();
         var moved = moving.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p.Index))).ToHashSet();
         var health = new ClusterHealth(
@@ -78,15 +86,18 @@ internal sealed record ClusterHealth(
         {
             Voters = [.. quorum?.Voters.Select(voter => voter.Value) ?? []],
             VotersNotCounting = [.. quorum?.NotCounting.Select(voter => voter.Value) ?? []],
+            FaultyPartitions = report.Partitions.Count(p => p.Faults.Length > 0),
+            DataLossPartitions = report.Partitions.Count(p => p.Losses.Length > 0),
         };
         // The new replicas of a partition that is being reassigned still have to catch up.
         var isBehind = topics.Any(t => t.Partitions.Any(
             p => p.IsrNodes.Length < p.ReplicaNodes.Length && !moved.Contains(new(t.Name!, p.Index))));
-        return health with { Problems = [.. health.Find(isBehind, details)] };
+        return health with { Problems = [.. health.Find(isBehind, details, [.. report.Waiting]), .. report.Problems()] };
     }
 
+    /// <param name="explained">Partitions without a leader for which the <see cref="HealthReport"/> has better advice.</param>
     private IEnumerable<string> Find(
-        bool isBehind, Dictionary<TopicPartition, DescribeTopicPartitionsResponse.Partition> details)
+        bool isBehind, Dictionary<TopicPartition, DescribeTopicPartitionsResponse.Partition> details, HashSet<TopicPartition> explained)
     {
         var missing = string.Join(", ", UnreachableBrokers);
         if (Controller is null)
@@ -103,7 +114,7 @@ internal sealed record ClusterHealth(
             yield return $"The vote of broker {string.Join(", ", behind)} does not count. Start it if it does not run; "
                 + "otherwise it is catching up with the controller's journal, or its log says why not. "
                 + "Stop no other voter meanwhile: actorbroker cluster voters";
-        foreach (var advice in LeaderAdvice.For(details)) yield return advice;
+        foreach (var advice in LeaderAdvice.For(details.Where(each => !explained.Contains(each.Key)))) yield return advice;
         if (UnavailablePartitions > 0 && details.Count == 0)
             yield return "Some partitions have no leader: actorbroker topics describe --unavailable-partitions";
         if (UnderMinIsrPartitions > 0)
@@ -138,6 +149,8 @@ internal sealed record ClusterHealth(
         yield return $"Without a leader: {UnavailablePartitions}  Under-replicated: {UnderReplicatedPartitions}  "
             + $"Being reassigned: {MovingPartitions}";
         yield return $"Below min.insync.replicas: {UnderMinIsrPartitions}  At min.insync.replicas: {AtMinIsrPartitions}";
+        if (FaultyPartitions + DataLossPartitions > 0)
+            yield return $"With faulty replicas: {FaultyPartitions}  With unacknowledged data loss: {DataLossPartitions}";
         if (MetadataVersion is { } version) yield return ClusterFeatures.StatusOf(version);
     }
 

@@ -30,8 +30,9 @@ internal static class ClusterStatus
             var minimum = await admin.MinInSyncAsync(topics.Select(t => t.Name!), cancellation);
             var described = await admin.DescribeAsync(cancellation);
             var silent = await admin.SilentAsync(described.Brokers, cancellation);
-            var health = await ClusterHealth.ReadAsync(admin, described, silent, topics, minimum, cancellation);
-            var serving = described.Brokers.Where(b => !b.IsFenced).Select(b => b.BrokerId).Except(silent);
+            var serving = described.Brokers.Where(b => !b.IsFenced).Select(b => b.BrokerId).Except(silent).ToList();
+            var brokers = await admin.Health.BrokersAsync(serving, cancellation);
+            var health = await ClusterHealth.ReadAsync(admin, described, silent, topics, minimum, brokers, cancellation);
             health = health.WithFull(await new LogDirsAdmin(client).FullAsync(serving, cancellation));
             health = health with { MetadataVersion = await new FeatureAdmin(client).MetadataVersionAsync(cancellation) };
             if (output.IsJson) output.Json(health);

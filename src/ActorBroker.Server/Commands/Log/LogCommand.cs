@@ -6,7 +6,11 @@ namespace ActorBroker.Server.Commands;
 /// <summary><c>log dump</c>, like kafka-dump-log. Reads files and needs no broker.</summary>
 internal static class LogCommand
 {
-    public static Command Create(CommandIo io) => new("log", "Show the files of a partition's log") { Dump(io) };
+    public static Command Create(CommandIo io) => new("log", "Inspect partitions' logs and deal with data loss")
+    {
+        Dump(io),
+        LogAcceptLoss.Create(io),
+    };
 
     private static Command Dump(CommandIo io)
     {

@@ -29,6 +29,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
     private Dictionary<string, int> _minInSync = [];
     private BrokerId[] _silent = [];
     private List<(BrokerId, string)> _full = [];
+    private DescribeHealthResponse.BrokerState[] _brokers = [];
     private long? _slowAt;
 
     private long NowMs => client.Options.Time.GetUtcNow().ToUnixTimeMilliseconds();
@@ -43,7 +44,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         var isSlowTurn = _slowAt is not { } last || client.Options.Time.GetElapsedTime(last) >= SlowInterval;
         if (isSlowTurn || topics.Any(t => !_minInSync.ContainsKey(t.Name!)))
             _minInSync = await _cluster.MinInSyncAsync(topics.Select(t => t.Name!), cancellation);
-        var health = await ClusterHealth.ReadAsync(_cluster, described, _silent, topics, _minInSync, cancellation);
+        var health = await ClusterHealth.ReadAsync(_cluster, described, _silent, topics, _minInSync, _brokers, cancellation);
         var groups = await listing;
         update(history =>
         {
@@ -65,8 +66,9 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
         if (isSlowTurn)
         {
             _silent = await _cluster.SilentAsync([.. described.Brokers.Where(b => !b.IsFenced)], cancellation);
-            _full = await new LogDirsAdmin(client).FullAsync(
-                described.Brokers.Where(b => !b.IsFenced).Select(b => b.BrokerId).Except(_silent), cancellation);
+            var serving = described.Brokers.Where(b => !b.IsFenced).Select(b => b.BrokerId).Except(_silent).ToList();
+            _brokers = await _cluster.Health.BrokersAsync(serving, cancellation);
+            _full = await new LogDirsAdmin(client).FullAsync(serving, cancellation);
             var starts = await OffsetsAsync(topics, ListOffsetsRequest.EarliestTimestamp, cancellation);
             var newest = await OffsetsAsync(topics, ListOffsetsRequest.MaxTimestamp, cancellation);
             update(history =>
@@ -79,7 +81,7 @@ internal sealed class ClusterReader(KafkaClient client, Action<Action<ClusterHis
             try
             {
                 List<DescribeLogDirsResponse.WaitingTopic> waiting = [];
-                foreach (var broker in described.Brokers.Where(b => !b.IsFenced && !_silent.Contains(b.BrokerId)).Select(b => b.BrokerId))
+                foreach (var broker in serving)
                 {
                     var connection = await client.BrokerAsync(broker, Purpose.General, cancellation);
                     var disks = await connection.SendAsync(new DescribeLogDirsRequest(Topics: null), cancellation);

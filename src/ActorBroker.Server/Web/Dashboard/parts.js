@@ -114,7 +114,7 @@ export function table(caption, columns, rows, query, empty = 'None.') {
 
 /** A sentence in which commands are code. */
 export function sentence(text) {
-  const [, before, command, after] = /^(.*?)(actorbroker (?:topics|groups|cluster|log-dirs)[^).]*)(.*)$/s.exec(text) ?? [null, text, null, ''];
+  const [, before, command, after] = /^(.*?)(actorbroker (?:topics|groups|cluster|log)(?:[^).]|\.(?=\S))*)(.*)$/s.exec(text) ?? [null, text, null, ''];
   return [before, command && el('code', null, command.trim()), after];
 }
 

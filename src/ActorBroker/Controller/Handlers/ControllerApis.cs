@@ -15,6 +15,8 @@ internal static class ControllerApis
         new AlterBindingHandler(parts.Metadata, controller),
         new DeleteExchangeHandler(controller),
         new ElectLeadersHandler(controller),
+        new DescribeHealthHandler(parts.Options.Id, parts.Metadata, () => parts.StalledDirectories),
+        new AcceptDataLossHandler(controller),
         new AlterPartitionReassignmentsHandler(controller),
         new ListPartitionReassignmentsHandler(parts.Metadata),
         new DecommissionBrokerHandler(parts.Metadata, controller),

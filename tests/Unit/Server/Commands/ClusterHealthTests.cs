@@ -34,8 +34,18 @@ public sealed class ClusterHealthTests
     public void A_partition_with_fewer_replicas_than_the_minimum_is_healthy_when_all_are_in_sync() =>
         Assert.Empty(Health(controller: One, silent: [], leader: One, isr: [One, Two, Three], minimum: 4).Problems);
 
+    [Fact]
+    public void A_partition_that_waits_for_a_log_comparison_gets_only_that_advice()
+    {
+        var report = new HealthReport([new("orders", 0, BrokerId.None, [One, Two, Three], [Three], [Three], [], [])], []);
+        var health = Health(controller: One, silent: [Three], leader: BrokerId.None, isr: [], report: report);
+        var advice = Assert.Single(health.Problems, problem => problem.Contains("orders-0", StringComparison.Ordinal));
+        Assert.Contains("is waiting for broker 3", advice, StringComparison.Ordinal);
+    }
+
     private static ClusterHealth Health(
-        BrokerId controller, BrokerId[] silent, BrokerId leader, BrokerId[] isr, BrokerId[]? elr = null, int minimum = 1)
+        BrokerId controller, BrokerId[] silent, BrokerId leader, BrokerId[] isr, BrokerId[]? elr = null, int minimum = 1,
+        HealthReport? report = null)
     {
         BrokerId[] replicas = [One, Two, Three];
         var cluster = new DescribeClusterResponse
@@ -58,6 +68,6 @@ public sealed class ClusterHealthTests
             OfflineReplicas = silent,
         };
         return ClusterHealth.Of(
-            cluster, silent, [topic], [], new() { ["orders"] = minimum }, new() { [new("orders", 0)] = details });
+            cluster, silent, [topic], [], new() { ["orders"] = minimum }, new() { [new("orders", 0)] = details }, report: report);
     }
 }

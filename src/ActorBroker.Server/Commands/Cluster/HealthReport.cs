@@ -1,0 +1,121 @@
+using System.Globalization;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>The responses to DescribeHealth, and the cause and remedy of each problem in them.</summary>
+internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partitions, DescribeHealthResponse.BrokerState[] Brokers)
+{
+    public static readonly HealthReport Empty = new([], []);
+
+    /// <summary>Further problems with offsets are only counted.</summary>
+    private const int MaxListed = 10;
+
+    /// <summary>The partitions that wait for a log comparison.</summary>
+    public IEnumerable<TopicPartition> Waiting => Partitions.Where(p => p.Awaited.Length > 0).Select(NameOf);
+
+    /// <summary>Returns at least one problem if there is any fault or loss. Those that need a decision come first.</summary>
+    public IEnumerable<string> Problems() => [.. Losses(), .. Comparisons(), .. Stalls(), .. Repairs(), .. OtherFaults(), .. Clocks()];
+
+    private IEnumerable<string> Losses() => Limited(
+        [
+            .. Partitions.SelectMany(LostRecords.Of).Select(lost => $"{lost.Cause} Accepting the loss {lost.Effect}: "
+                + $"actorbroker log accept-loss {lost.Partition.Topic} --partition {lost.Partition.Partition}"),
+        ],
+        "losses need a decision. To list all of them: actorbroker log accept-loss --all");
+
+    private IEnumerable<string> Comparisons() =>
+        Partitions.Where(p => p.Awaited.Length > 0).GroupBy(p => LostRecords.BrokersText(p.Awaited), (brokers, same) =>
+        {
+            var partitions = same.ToList();
+            var text = $"No leader for {ListOf(partitions)}: no replica is known to be complete, so the controller must compare the logs, "
+                + $"and is waiting for {brokers}. Start {brokers}.";
+            if (partitions.TrueForAll(p => p.Down.Length == p.Replicas.Length)) return text;
+            var command = "actorbroker topics elect-leaders --election-type unclean";
+            if (partitions.TrueForAll(p => p.Topic == partitions[0].Topic)) command += $" --topic {partitions[0].Topic}";
+            if (partitions is [var only]) command += $" --partition {only.Index}";
+            return $"{text} If that is impossible, elect the best available log, which may lose records: {command}";
+        });
+
+    /// <summary>A broker knows that its disk has stalled even if the controller, whose disk may be the same, can't record that.</summary>
+    private IEnumerable<string> Stalls()
+    {
+        var faulty = Faults().Where(each => each.Kind == ReplicaFaultKind.Stalled).ToLookup(e => e.Fault.Replica, e => e.Partition);
+        var directories = Brokers.SelectMany(b => b.StalledDirectories, (b, path) => (b.Id, path)).ToLookup(e => e.Id, e => e.path);
+        foreach (var broker in faulty.Select(each => each.Key).Union(directories.Select(each => each.Key)).OrderBy(id => id.Value))
+        {
+            var where = directories.Contains(broker) ? $" ({string.Join(", ", directories[broker])})" : "";
+            var effect = faulty.Contains(broker) ? $" {LeadershipOf(broker, [.. faulty[broker]])}" : "";
+            yield return $"The disk of broker {broker} has stalled{where}: writes or flushes do not complete in time.{effect} "
+                + "Check the disk and its load; the broker recovers by itself when the disk does.";
+        }
+    }
+
+    private IEnumerable<string> Repairs() => Limited(
+        [
+            .. Faults().Where(each => each.Kind == ReplicaFaultKind.Corrupt).Select(each =>
+                $"Repairing {NameOf(each.Partition)} on broker {each.Fault.Replica}: corrupt records are being copied from another "
+                + $"replica; remaining: {LostRecords.OffsetsText(each.Fault.From, each.Fault.To)}. Check that broker's disk."),
+        ],
+        "corrupt ranges are being repaired. The brokers' logs list them.");
+
+    private IEnumerable<string> OtherFaults() => Faults()
+        .Where(each => each.Kind switch
+        {
+            ReplicaFaultKind.Stalled or ReplicaFaultKind.Corrupt => false,
+            ReplicaFaultKind.Unrepairable or ReplicaFaultKind.Diverged => each.Fault.IsAccepted,
+            ReplicaFaultKind.Slow => !Array.Exists(Brokers, b => b.Id == each.Fault.Replica && b.StalledDirectories.Length > 0),
+            _ => true,
+        })
+        .OrderBy(each => each.Fault.Replica.Value)
+        .GroupBy(
+            each => (each.Fault.Replica, each.Kind), each => each.Partition,
+            (key, partitions) => Describe(key.Replica, key.Kind, [.. partitions.DistinctBy(NameOf)]));
+
+    private IEnumerable<string> Clocks() => Brokers.Where(broker => broker.ClockSkewMs != 0).Select(broker => string.Create(
+        CultureInfo.InvariantCulture,
+        $"Clock skew: the clock of broker {broker.Id} is {Math.Abs(broker.ClockSkewMs / 1000.0):N0} s "
+        + $"{(broker.ClockSkewMs > 0 ? "ahead of" : "behind")} the cluster's. Check its time synchronization (NTP)."));
+
+    private static string Describe(BrokerId broker, ReplicaFaultKind kind, List<DescribeHealthResponse.Partition> partitions)
+    {
+        var which = ListOf(partitions);
+        var recovery = partitions.TrueForAll(p => p.Leader.IsNone) ? "It catches up once there is a leader." : "It is catching up.";
+        return kind switch
+        {
+            ReplicaFaultKind.Slow => $"The disk of broker {broker} is slow, or is recovering from a stall. "
+                + "The broker takes over no leaders meanwhile. Check the disk and its load if this lasts.",
+            ReplicaFaultKind.Unreachable => $"Followers can't reach broker {broker}, although the controller can. "
+                + $"{LeadershipOf(broker, partitions)} Check firewalls and the advertised address of its inter-broker listener.",
+            ReplicaFaultKind.DiskReplaced => $"Broker {broker} has a replaced or empty disk, and lacks the records of {which}. {recovery}",
+            ReplicaFaultKind.RolledBack => $"The data directory of broker {broker} was rolled back to an older copy, and lacks records "
+                + $"of {which}. {recovery}",
+            ReplicaFaultKind.Truncated => $"Broker {broker} has truncated logs, which lack flushed records of {which}. {recovery} "
+                + "Check its disk.",
+            ReplicaFaultKind.UnflushedLost => $"Broker {broker} lost unflushed records of {which} in a crash or power cut. {recovery}",
+            ReplicaFaultKind.Unrepairable or ReplicaFaultKind.Diverged =>
+                $"The data loss in {which} was accepted, and broker {broker} has yet to apply that. Start it if it is down.",
+            _ => $"Broker {broker} reports a fault ({kind}) for {which}. Its log has the details.",
+        };
+    }
+
+    private static string LeadershipOf(BrokerId broker, List<DescribeHealthResponse.Partition> partitions) =>
+        partitions.FindAll(p => p.Leader == broker) is { Count: > 0 } led
+            ? $"It still leads {ListOf(led)}, because no healthy replica can take over."
+            : $"It does not lead {ListOf(partitions)} meanwhile.";
+
+    private IEnumerable<(DescribeHealthResponse.Partition Partition, DescribeHealthResponse.Fault Fault, ReplicaFaultKind Kind)> Faults() =>
+        Partitions.SelectMany(partition => partition.Faults, (partition, fault) => (partition, fault, (ReplicaFaultKind)fault.Kind));
+
+    private static IEnumerable<string> Limited(List<string> problems, string rest) =>
+        problems.Count <= MaxListed ? problems : problems.Take(MaxListed).Append($"{problems.Count - MaxListed} more {rest}");
+
+    private static TopicPartition NameOf(DescribeHealthResponse.Partition partition) => new(partition.Topic, partition.Index);
+
+    private static string ListOf(List<DescribeHealthResponse.Partition> partitions) =>
+        partitions.Count <= 3
+            ? string.Join(", ", partitions.Select(NameOf))
+            : $"{NameOf(partitions[0])} and {partitions.Count - 1} more partitions";
+}

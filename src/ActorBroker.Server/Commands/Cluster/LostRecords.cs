@@ -1,0 +1,66 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary>Records of one partition that only an operator may give up. <c>cluster status</c> reports them, and <c>log accept-loss</c>
+/// accepts them.</summary>
+/// <param name="Reason">A stable name for scripts.</param>
+/// <param name="From">The first offset, or none if it is unknown.</param>
+/// <param name="To">The offset after the last record, or none if it is unknown.</param>
+/// <param name="Cause">What has happened, in whole sentences.</param>
+/// <param name="Effect">What accepting the loss does. It completes a sentence that begins with "Accepting the loss".</param>
+internal sealed record LostRecords(TopicPartition Partition, string Reason, Offset From, Offset To, string Cause, string Effect)
+{
+    /// <summary>Returns the losses of a partition that no operator has accepted yet.</summary>
+    public static IEnumerable<LostRecords> Of(DescribeHealthResponse.Partition partition)
+    {
+        var name = new TopicPartition(partition.Topic, partition.Index);
+        var pending = partition.Faults.Where(fault => !fault.IsAccepted).ToLookup(fault => (ReplicaFaultKind)fault.Kind);
+        return partition.Losses.Select(loss => Recorded(name, loss))
+            .Concat(pending[ReplicaFaultKind.Unrepairable].GroupBy(
+                fault => (fault.From, fault.To), (_, same) => Unrepairable(name, [.. same], partition.Down)))
+            .Concat(pending[ReplicaFaultKind.Diverged].Select(fault => Diverged(name, fault)));
+    }
+
+    /// <summary>Names a range by its first and last offset, both inclusive.</summary>
+    public static string OffsetsText(Offset from, Offset to) =>
+        from.IsNone ? "an unknown range of offsets"
+        : to.IsNone ? $"offsets from {from} on"
+        : to - from == 1 ? $"offset {from}"
+        : $"offsets {from} to {to + -1}";
+
+    public static string BrokersText(IReadOnlyCollection<BrokerId> brokers) =>
+        $"{(brokers.Count == 1 ? "broker" : "brokers")} {string.Join(", ", brokers.Select(broker => broker.Value).Order())}";
+
+    private static LostRecords Recorded(TopicPartition partition, DescribeHealthResponse.Loss loss)
+    {
+        var isUnclean = (DataLossCause)loss.Cause == DataLossCause.UncleanElection;
+        var verb = loss.To.IsNone ? "may have lost" : "lost";
+        var why = isUnclean ? "in an unclean leader election" : "because no replica had a complete log";
+        return new(
+            partition, isUnclean ? "unclean-election" : "all-replicas-incomplete", loss.From, loss.To,
+            $"Data loss: {partition} {verb} {OffsetsText(loss.From, loss.To)} {why}.", "clears this report");
+    }
+
+    private static LostRecords Unrepairable(TopicPartition partition, DescribeHealthResponse.Fault[] faults, BrokerId[] down)
+    {
+        var (_, _, from, to, _) = faults[0];
+        BrokerId[] corrupt = [.. faults.Select(fault => fault.Replica)];
+        BrokerId[] absent = [.. down.Except(corrupt)];
+        var outlook = absent.Length == 0
+            ? "No replica has an intact copy."
+            : $"No running replica has an intact copy, but {BrokersText(absent)} (down) might: bring that back first.";
+        return new(
+            partition, "unrepairable", from, to,
+            $"Unrepairable corruption in {partition}: {OffsetsText(from, to)} on {BrokersText(corrupt)}. {outlook}",
+            "lets consumers continue past these records");
+    }
+
+    private static LostRecords Diverged(TopicPartition partition, DescribeHealthResponse.Fault fault) => new(
+        partition, "diverged", fault.From, fault.To,
+        $"The replica of {partition} on broker {fault.Replica} has diverged: it keeps committed records that the leader lacks "
+        + $"({OffsetsText(fault.From, fault.To)}), and stays out of sync.",
+        "moves these records to quarantine and lets the replica catch up");
+}

@@ -1,0 +1,62 @@
+using System.CommandLine;
+using ActorBroker.Client;
+using ActorBroker.Client.Admin;
+using ActorBroker.Client.Connections;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Server.Commands;
+
+/// <summary><c>log accept-loss</c> shows which records would be given up, and gives them up with <c>--execute</c>.</summary>
+internal static class LogAcceptLoss
+{
+    public static Command Create(CommandIo io)
+    {
+        var command = new ClusterVerb(
+            io, "accept-loss", "Acknowledge data loss, skip unrepairable offsets, and move diverged records to quarantine");
+        var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all");
+        var all = command.Switch("--all", "All topics");
+        var execute = command.Switch("--execute", "Accept the losses. Without it, the command only lists them");
+        var topic = Names.OneOrNone(command, "TOPIC", "The topic");
+        return command.Runs(async (client, output, cancellation) =>
+        {
+            if (all.Value == (topic.Optional is not null)) throw new UsageException("Specify either a topic or --all");
+            if (all.Value && partition.Value is not null) throw new UsageException("--partition needs a topic");
+            var losses = await FindAsync(client, topic.Optional, partition.Value, cancellation);
+            foreach (var lost in losses) Write(output, lost);
+            if (losses.Count == 0 && !output.IsJson) output.Line("There is no data loss to accept.");
+            if (losses.Count == 0) return ExitCode.Ok;
+            if (!execute.Value)
+            {
+                io.Warn("Nothing was changed. Add --execute to accept these losses; that can't be undone.");
+                return ExitCode.Ok;
+            }
+            var outcomes = await new HealthAdmin(client).AcceptLossAsync(losses.Select(lost => lost.Partition).Distinct(), cancellation);
+            return PartitionOutcomes.Write(output, outcomes, "loss accepted");
+        });
+    }
+
+    private static async Task<List<LostRecords>> FindAsync(KafkaClient client, string? topic, int? index, CancellationToken cancellation)
+    {
+        if (topic is not null)
+        {
+            var described = await new TopicAdmin(client).RequireAsync(topic, cancellation);
+            if (index is not null && !described.Partitions.Any(partition => partition.Index == index))
+                throw new KafkaException(ErrorCode.UnknownTopicOrPartition, $"Topic '{topic}' has no partition {index}.");
+        }
+        var unhealthy = await new HealthAdmin(client).PartitionsAsync(topic is null ? null : [topic], cancellation)
+            ?? throw new KafkaException(ErrorCode.UnsupportedVersion, "The broker does not track data loss. Upgrade it first.");
+        return [.. unhealthy.Where(partition => index is null || partition.Index == index).SelectMany(LostRecords.Of)];
+    }
+
+    private static void Write(Output output, LostRecords lost) => output.Result(
+        new
+        {
+            topic = lost.Partition.Topic,
+            partition = lost.Partition.Partition,
+            reason = lost.Reason,
+            firstOffset = lost.From.IsNone ? (long?)null : lost.From.Value,
+            lastOffset = lost.To.IsNone ? (long?)null : lost.To.Value - 1,
+            message = lost.Cause,
+        },
+        $"{lost.Cause} Accepting the loss {lost.Effect}.");
+}
