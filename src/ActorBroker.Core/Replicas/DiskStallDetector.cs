@@ -26,6 +26,7 @@ internal sealed class DiskStallDetector(TimeSpan threshold)
 
     private const int SlowChecksToReport = 3;
     private const int GraceChecks = 6;
+    private const int MaxGraceChecks = 120;
     private const int FastChecksToImprove = 6;
     private const int FastChecksToRecover = 20;
 
@@ -44,8 +45,17 @@ internal sealed class DiskStallDetector(TimeSpan threshold)
     /// <summary>The checks in this state that proved the disk fast, since the last call that was not fast.</summary>
     private long _fastChecks;
 
-    /// <summary>The checks for which the metadata have shown this disk's fault, so that its peers could probe theirs.</summary>
+    /// <summary>The checks that it took until the metadata showed this disk's fault. The peers' reports may take as long.</summary>
+    private long _unannouncedChecks;
+
+    /// <summary>The checks for which the metadata have shown this disk's fault, and no further peer has reported a slow disk.</summary>
     private long _announcedChecks;
+
+    /// <summary>The number of peers with a slow disk at the last check.</summary>
+    private int _slowPeers;
+
+    /// <summary>True if the peers have had the time to report their own disks. It stays true until this disk is responsive.</summary>
+    private bool _isCompared;
 
     public DiskState State { get; private set; }
 
@@ -55,15 +65,16 @@ internal sealed class DiskStallDetector(TimeSpan threshold)
     /// <summary>The fault to report for each replica in the directory.</summary>
     public ReplicaFaultKind Fault => State switch
     {
-        DiskState.Stalled when _announcedChecks >= GraceChecks => ReplicaFaultKind.Stalled,
+        DiskState.Stalled when _isCompared => ReplicaFaultKind.Stalled,
         DiskState.Stalled or DiskState.Slow => ReplicaFaultKind.Slow,
         _ => ReplicaFaultKind.None,
     };
 
-    /// <param name="isPeerSlow">Another replica of a partition in this directory has a slow or stalled disk.</param>
+    /// <param name="slowPeers">The other brokers that have a partition of this directory on a slow or stalled disk.</param>
     /// <param name="isAnnounced">The metadata show this disk as slow or stalled.</param>
-    public void Check(DiskSample sample, bool isPeerSlow, bool isAnnounced)
+    public void Check(DiskSample sample, int slowPeers, bool isAnnounced)
     {
+        var isPeerSlow = slowPeers > 0;
         // A probe queues behind write-back. While that makes progress, a slow probe shows only that the disk is busy.
         var countsProbe = !sample.HasWrittenBack || isPeerSlow;
         var latency = countsProbe && sample.LongestProbe > sample.LongestCall ? sample.LongestProbe : sample.LongestCall;
@@ -85,10 +96,22 @@ internal sealed class DiskStallDetector(TimeSpan threshold)
             DiskState.Stalled when _fastChecks >= FastChecksToImprove => DiskState.Slow,
             _ => State,
         });
-        _announcedChecks = isAnnounced && State >= DiskState.Slow ? _announcedChecks + 1 : 0;
+        AwaitPeers(slowPeers, isAnnounced);
         NeedsProbe = State != DiskState.Responsive || isPeerSlow || sample.HasBlockedWrites
             || sample.LongestBulkFlush / BulkFlushFactor >= threshold;
         Invariant.Holds(Fault == ReplicaFaultKind.None || NeedsProbe); // Without probes, an idle disk would never recover.
+    }
+
+    /// <summary>If every disk is slow, so is the controller's journal. It then records one broker's report every few seconds, in any order,
+    /// so the grace period grows with the time that the own report took, and restarts with each further report.</summary>
+    private void AwaitPeers(int slowPeers, bool isAnnounced)
+    {
+        if (State < DiskState.Slow) _unannouncedChecks = 0;
+        else if (!isAnnounced) _unannouncedChecks++;
+        _announcedChecks = isAnnounced && State >= DiskState.Slow && slowPeers <= _slowPeers ? _announcedChecks + 1 : 0;
+        _slowPeers = slowPeers;
+        var grace = Math.Clamp(3 * _unannouncedChecks, GraceChecks, MaxGraceChecks);
+        _isCompared = State >= DiskState.Slow && (_isCompared || _announcedChecks >= grace);
     }
 
     private void Enter(DiskState next)

@@ -18,11 +18,9 @@ internal sealed class DiskWatcher : ReceiveActor, IWithTimers
     private readonly ReplicationPeers _peers;
     private readonly Dictionary<string, DiskStallDetector> _detectors;
 
-    /// <summary>The directories with a partition whose replica on another broker has a slow disk.</summary>
-    private readonly HashSet<string> _withSlowPeer = new(StringComparer.Ordinal);
-
-    /// <summary>The directories that the metadata show as slow or stalled.</summary>
-    private readonly HashSet<string> _announced = new(StringComparer.Ordinal);
+    /// <summary>For each directory, the brokers that the metadata show with a slow disk for one of its partitions. This broker may be
+    /// among them.</summary>
+    private readonly HashSet<(string Directory, BrokerId Broker)> _slow = [];
 
     private sealed record Check;
 
@@ -49,11 +47,10 @@ internal sealed class DiskWatcher : ReceiveActor, IWithTimers
 
     private void FindSlowReplicas()
     {
-        _withSlowPeer.Clear();
-        _announced.Clear();
+        _slow.Clear();
         foreach (var (topic, partition) in _peers.Faulty)
             foreach (var replica in partition.Replicas.Where(partition.Health.HasSlowDisk).Where(_peers.Image.IsServing))
-                (replica == _parts.Broker ? _announced : _withSlowPeer).Add(DirectoryOf(topic, partition));
+                _slow.Add((DirectoryOf(topic, partition), replica));
     }
 
     /// <returns>Whether the directory's fault has changed.</returns>
@@ -61,8 +58,8 @@ internal sealed class DiskWatcher : ReceiveActor, IWithTimers
     {
         var disk = _parts.Disks.Of(directory);
         var fault = detector.Fault;
-        var sample = disk.Sample();
-        detector.Check(sample, _withSlowPeer.Contains(directory), _announced.Contains(directory));
+        var slowPeers = _slow.Count(each => each.Directory == directory && each.Broker != _parts.Broker);
+        detector.Check(disk.Sample(), slowPeers, isAnnounced: _slow.Contains((directory, _parts.Broker)));
         if (detector.NeedsProbe) disk.Probe.Start(_parts.Files, directory);
         LogChange(directory, disk.State, detector.State);
         disk.State = detector.State;

@@ -72,21 +72,32 @@ public sealed class DiskStallDetectorTests
     [Fact]
     public void A_disk_is_probed_when_a_peer_is_slow_and_reports_before_the_peer_escalates()
     {
-        _disk.Check(default, isPeerSlow: true, isAnnounced: false);
+        _disk.Check(default, slowPeers: 1, isAnnounced: false);
         Assert.True(_disk.NeedsProbe);
-        _disk.Check(FastProbe, isPeerSlow: true, isAnnounced: false);
+        _disk.Check(FastProbe, slowPeers: 1, isAnnounced: false);
         Assert.Equal(ReplicaFaultKind.None, _disk.Fault);
-        _disk.Check(new() { LongestProbe = TimeSpan.FromSeconds(1) }, isPeerSlow: true, isAnnounced: false);
+        _disk.Check(new() { LongestProbe = TimeSpan.FromSeconds(1) }, slowPeers: 1, isAnnounced: false);
         Assert.Equal(ReplicaFaultKind.Slow, _disk.Fault);
     }
 
     [Fact]
     public void A_stall_is_not_reported_until_the_peers_have_had_time_to_probe()
     {
-        for (var i = 0; i < 100; i++) _disk.Check(Call(60), isPeerSlow: false, isAnnounced: false);
+        for (var i = 0; i < 100; i++) _disk.Check(Call(60), slowPeers: 0, isAnnounced: false);
         Assert.Equal(DiskState.Stalled, _disk.State);
         Assert.Equal(ReplicaFaultKind.Slow, _disk.Fault);
-        Assert.Equal(TimeSpan.FromSeconds(3), TimeUntil(ReplicaFaultKind.Stalled, static _ => Call(60)));
+    }
+
+    [Fact]
+    public void The_grace_period_grows_with_a_slow_controller_and_restarts_with_each_slow_peer()
+    {
+        for (var i = 0; i < 10; i++) _disk.Check(Call(60), slowPeers: 0, isAnnounced: false); // The report takes 4 seconds.
+        for (var peers = 0; peers < 3; peers++)
+            for (var i = 0; i < 23; i++) _disk.Check(Call(60), peers, isAnnounced: true);
+        Assert.Equal(ReplicaFaultKind.Slow, _disk.Fault);
+        Check(2, Call(60));
+        _disk.Check(Call(60), slowPeers: 3, isAnnounced: true);
+        Assert.Equal(ReplicaFaultKind.Stalled, _disk.Fault);
     }
 
     [Fact]
@@ -104,7 +115,7 @@ public sealed class DiskStallDetectorTests
 
     private void Check(int times, DiskSample sample)
     {
-        for (var i = 0; i < times; i++) _disk.Check(sample, isPeerSlow: false, isAnnounced: _disk.Fault != ReplicaFaultKind.None);
+        for (var i = 0; i < times; i++) _disk.Check(sample, slowPeers: 0, isAnnounced: _disk.Fault != ReplicaFaultKind.None);
     }
 
     private TimeSpan TimeUntil(ReplicaFaultKind fault, Func<TimeSpan, DiskSample> sampleAt)
