@@ -1,3 +1,4 @@
+using ActorBroker.Journal.Integrity;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Journal;
@@ -24,9 +25,9 @@ internal static partial class Log
     public static partial void FileRemoved(ILogger logger, string file, string reason);
 
     [LoggerMessage(1007, LogLevel.Error,
-        "{Directory}: the checkpointed log start {Checkpointed} is damaged, as it is above the log's end {LogEnd}. The log starts at "
-        + "{First}, which may bring deleted records back")]
-    public static partial void EndsBeforeStart(ILogger logger, string directory, long logEnd, long checkpointed, long first);
+        "{Directory}: the checkpointed log start {Checkpointed} is damaged, as it contradicts the log's files. The log starts at {First}, "
+        + "which may bring deleted records back")]
+    public static partial void EndsBeforeStart(ILogger logger, string directory, long checkpointed, long first);
 
     [LoggerMessage(1008, LogLevel.Error,
         "{Directory}: the records from offset {LogEnd} up to {Flushed} are lost. They were flushed before the last stop, so files were "
@@ -49,10 +50,11 @@ internal static partial class Log
     [LoggerMessage(1013, LogLevel.Warning, "{Directory}: {Doing} failed")]
     public static partial void MaintenanceFailed(ILogger logger, Exception cause, string directory, string doing);
 
-    [LoggerMessage(1014, LogLevel.Error,
-        "{Directory}: the records from offset {From} up to {To} are lost, because a segment is missing. "
-        + "Stop the broker and restore its file")]
-    public static partial void SegmentMissing(ILogger logger, string directory, long from, long to);
+    [LoggerMessage(1014, LogLevel.Error, "{Path}: offsets {Offsets} are corrupt or missing. They are not served until they are repaired")]
+    public static partial void Corrupt(ILogger logger, string path, OffsetRange offsets);
+
+    [LoggerMessage(1016, LogLevel.Warning, "{Directory}: the discarded records from offset {From} on are kept in {Folder}")]
+    public static partial void Quarantined(ILogger logger, string directory, long from, string folder);
 
     [LoggerMessage(1015, LogLevel.Debug, "{File}: compacted {Segments} segments from {Before} to {After} bytes")]
     public static partial void Compacted(ILogger logger, string file, int segments, long before, long after);

@@ -1,5 +1,6 @@
 using System.Buffers;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -15,6 +16,9 @@ internal static class LogReading
     /// <summary>A search for a timestamp decompresses at most this many bytes of one batch.</summary>
     private const int MaxDecompressedBytes = 256 << 20;
 
+    /// <summary>The offset before which a read ends.</summary>
+    private readonly record struct Bound(Offset Offset, bool IsCorruption);
+
     /// <summary>Finds the batches from an offset on, as a range of one segment's file.</summary>
     /// <param name="from">The first batch of the range contains this offset, or is the next one after it.</param>
     /// <param name="upTo">The range ends before the first batch with this or a later offset.</param>
@@ -25,7 +29,7 @@ internal static class LogReading
     /// one. Some consumers fail if they receive no record, for example kafka-python 2.0. Followers need those batches.</param>
     /// <returns>False if the offset is before the log's start or after its end.</returns>
     /// <exception cref="IOException">The disk can't be read.</exception>
-    /// <exception cref="LogStorageException">A segment is missing; the message names the offsets of the lost records.</exception>
+    /// <exception cref="LogStorageException">The offset is corrupt or missing.</exception>
     public static bool TryRead(
         this PartitionLog log, Offset from, Offset upTo, int maxBytes, bool minOneBatch, out LogRange range, bool skipsEmpty = false)
     {
@@ -40,7 +44,10 @@ internal static class LogReading
                 range = LogRange.Empty(from);
                 return false;
             }
-            var lost = Find(log, segments, activeBytes, logEnd, from, upTo, maxBytes, minOneBatch, skipsEmpty, out var found);
+            var corrupt = log.Damage.FirstFrom(from);
+            if (corrupt?.From <= from && from < upTo) throw Corrupt(log, corrupt.Value);
+            var bound = corrupt?.From <= upTo ? new Bound(corrupt.Value.From, IsCorruption: true) : new Bound(upTo, IsCorruption: false);
+            var lost = Find(log, segments, activeBytes, logEnd, from, bound, maxBytes, minOneBatch, skipsEmpty, out var found);
             if (lost is null)
             {
                 range = found ?? LogRange.Empty(from);
@@ -67,6 +74,11 @@ internal static class LogReading
             try
             {
                 if (!range.IsEmpty) aborted = AbortedIn(log, segments, range);
+                if (log.Damage.IsReindexing)
+                {
+                    range.Dispose();
+                    range = LogRange.Empty(from);
+                }
                 if (ReferenceEquals(segments, log.Segments)) return true;
             }
             catch (Exception e) when (e is IOException or WouldWaitException)
@@ -117,6 +129,7 @@ internal static class LogReading
     /// <exception cref="IOException">The disk can't be read.</exception>
     public static Offset AfterDamage(this PartitionLog log, Offset at)
     {
+        if (log.Damage.FirstFrom(at) is { } corrupt && corrupt.Contains(at)) return corrupt.To;
         var segments = log.Segments;
         var index = segments.IndexOf(at);
         if (segments.All[index].NextIndexed(at) is { } next) return next;
@@ -166,10 +179,11 @@ internal static class LogReading
     /// <param name="range">The range is null if there are no records yet.</param>
     /// <returns>An error that names lost records, unless the segment list is outdated. Null means that no records are lost.</returns>
     private static LogStorageException? Find(
-        PartitionLog log, SegmentList segments, long activeBytes, Offset logEnd, Offset from, Offset upTo, int maxBytes, bool minOneBatch,
+        PartitionLog log, SegmentList segments, long activeBytes, Offset logEnd, Offset from, Bound end, int maxBytes, bool minOneBatch,
         bool skipsEmpty, out LogRange? range)
     {
         range = null;
+        var upTo = end.Offset;
         if (from >= upTo || from == logEnd) return null;
         for (var i = segments.IndexOf(from); i < segments.Count; i++)
         {
@@ -179,7 +193,7 @@ internal static class LogReading
             var endPosition = isActive ? activeBytes : segment.SizeBytes;
             try
             {
-                Offset? bound = upTo >= segmentEnd ? null : upTo;
+                Bound? bound = upTo >= segmentEnd ? null : end;
                 if (TryFind(segment, from, bound, (endPosition, segmentEnd), maxBytes, minOneBatch, out range))
                 {
                     if (range is null || !skipsEmpty || segmentEnd >= upTo || segmentEnd >= logEnd) return null;
@@ -191,15 +205,20 @@ internal static class LogReading
             }
             catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
             {
-                return Lost(log, LogStorageFailure.Inaccessible, segment.BaseOffset, segmentEnd, $"{segment.Path} is missing", e);
+                // A closed segment can be copied from another replica. Without its active segment or its folder, the log is unusable.
+                var failure = isActive || e is DirectoryNotFoundException ? LogStorageFailure.Inaccessible : LogStorageFailure.Damaged;
+                return Lost(log, failure, segment.BaseOffset, segmentEnd, $"{segment.Path} is missing", e);
             }
-            // Compaction may have removed the rest of this segment, so the search goes on in the next one.
-            if (!isActive && !log.Config.CleanupCompact)
+            // Even a compacted segment ends where the next one starts, unless the gap is too large for an index.
+            if (!isActive && segmentEnd - segment.BaseOffset <= int.MaxValue)
                 return Lost(log, LogStorageFailure.Damaged, from, segmentEnd, $"no file after {segment.Path} has them");
             if (upTo <= segmentEnd) return null;
         }
         return null;
     }
+
+    private static LogStorageException Corrupt(PartitionLog log, OffsetRange range) =>
+        new(LogStorageFailure.Damaged, log.Directory, $"{log.Partition}: offsets {range} are corrupt or missing.");
 
     private static bool HasRecords(LogRange range)
     {
@@ -222,13 +241,12 @@ internal static class LogReading
     private static LogStorageException Lost(
         PartitionLog log, LogStorageFailure failure, Offset from, Offset to, string why, Exception? cause = null) => new(
         failure, log.Directory,
-        $"{log.Partition}: the records from offset {from} up to {to} are lost: {why}. Stop the broker and restore the file, or continue to "
-        + $"read at offset {to}.", cause);
+        $"{log.Partition}: the records from offset {from} up to {to} are missing: {why}.", cause);
 
     /// <param name="end">The end of the segment: its position, and the offset of the next record.</param>
     /// <returns>False if the segment has no batch at or after the offset.</returns>
     private static bool TryFind(
-        LogSegment segment, Offset from, Offset? upTo, (long Position, Offset Offset) end, int maxBytes, bool minOneBatch,
+        LogSegment segment, Offset from, Bound? upTo, (long Position, Offset Offset) end, int maxBytes, bool minOneBatch,
         out LogRange? range)
     {
         range = null;
@@ -236,7 +254,13 @@ internal static class LogReading
         try
         {
             if (!segment.TryFind(file, from, end.Position, out var first)) return false;
-            if (upTo is { } bound)
+            if (upTo is { IsCorruption: true, Offset: var corrupt })
+            {
+                // The corrupt batch can't be found by its offset, but the one before it can.
+                if (first.LastOffset >= corrupt || !segment.TryFind(file, corrupt + -1, end.Position, out var last)) return true;
+                end = (last.LastOffset < corrupt ? last.EndPosition : last.Position, corrupt);
+            }
+            else if (upTo is { Offset: var bound })
             {
                 if (first.LastOffset >= bound) return true;
                 if (segment.TryFind(file, bound, end.Position, out var beyond)) end = (beyond.Position, beyond.BaseOffset);

@@ -166,7 +166,7 @@ internal sealed partial class PartitionLog
     private void Roll(Offset baseOffset, IReadOnlyList<ProducerSnapshotEntry> producers, long nowMs)
     {
         Active.Seal();
-        _snapshots.Write(baseOffset, producers);
+        WriteSnapshot(baseOffset, producers);
         Publish(_segments.With(LogSegment.Create(_files, Directory, baseOffset, nowMs)));
         _namesAreUnflushed = true;
         _rollsSinceFlush++;
@@ -196,7 +196,7 @@ internal sealed partial class PartitionLog
             if (_producersAtEnd is { } known) Producers.Load(known, nowMs);
             else
             {
-                ProducerReplay.Run(_snapshots, Segments, LogEndOffset, Producers, nowMs);
+                ProducerReplay.Run(_snapshots, Segments, LogEndOffset, Producers, nowMs, Damage);
                 _producersAtEnd = Producers.ToSnapshot();
             }
             PublishTransactions();

@@ -35,7 +35,7 @@ internal sealed partial class PartitionLog
 
     internal ILogFileSystem Files => _files;
 
-    /// <summary>How often the log was truncated since it was opened.</summary>
+    /// <summary>How often the log was truncated or repaired since it was opened.</summary>
     internal int Truncations => Volatile.Read(ref _truncations);
 
     /// <summary>Records that tombstones and markers below an offset are removed: by a compaction, or by the leader from which this log
@@ -68,6 +68,8 @@ internal sealed partial class PartitionLog
     /// <exception cref="IOException">The disk can't be read.</exception>
     public CompactionRange? FindDirty(long nowMs)
     {
+        // Compaction would turn corrupt offsets into an ordinary gap, and stale transaction indexes would make it keep aborted records.
+        if (!Damage.Ranges.IsEmpty || !Damage.StaleFrom.IsNone) return null;
         var truncations = Truncations; // The count is read before the segments, so that a truncation in between is noticed.
         var segments = Segments;
         try
@@ -109,23 +111,9 @@ internal sealed partial class PartitionLog
         Guarded("Removing replaced segments of", () => UnlinkDeleted(nowMs));
         var sources = compacted.Sources;
         var first = _segments.All.IndexOf(sources[0]);
-        if (compacted.Truncations != _truncations || first < 0) return false;
+        if (compacted.Truncations != _truncations || first < 0 || !Damage.Ranges.IsEmpty) return false;
         compacted.IsOfLog = true;
-        try
-        {
-            compacted.Segment.Rename(SegmentName.Swap);
-            foreach (var source in sources) MarkDeleted(source, nowMs);
-            compacted.Segment.Rename("");
-            Publish(_segments.Replace(first, sources.Length, compacted.Segment));
-            _snapshots.DeleteStrays(_segments.All);
-            if (compacted.CleanedUpTo is not null) _files.FlushDirectory(Directory);
-        }
-        catch (Exception e) when (LogStorageException.IsStorageError(e))
-        {
-            IsOffline = true;
-            Log.Offline(_logger, e, Directory);
-            throw LogStorageException.From(e, Directory, "Replacing compacted segments of");
-        }
+        Swap(first, sources.Length, compacted.Segment, flushesFolder: compacted.CleanedUpTo is not null, nowMs);
         if (compacted.CleanedUpTo is { } end)
         {
             Volatile.Write(ref _cleanedUpTo, end.Value);
@@ -134,6 +122,25 @@ internal sealed partial class PartitionLog
         Log.Compacted(
             _logger, compacted.Segment.Path, sources.Length, sources.Sum(source => source.SizeBytes), compacted.Segment.SizeBytes);
         return true;
+    }
+
+    private void Swap(int first, int count, LogSegment by, bool flushesFolder, long nowMs)
+    {
+        try
+        {
+            by.Rename(SegmentName.Swap);
+            foreach (var source in _segments.All.Slice(first, count)) MarkDeleted(source, nowMs);
+            by.Rename("");
+            Publish(_segments.Replace(first, count, by));
+            _snapshots.DeleteStrays(_segments.All);
+            if (flushesFolder) _files.FlushDirectory(Directory);
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e))
+        {
+            IsOffline = true;
+            Log.Offline(_logger, e, Directory);
+            throw LogStorageException.From(e, Directory, "Replacing segments of");
+        }
     }
 
     /// <summary>The offsets from the log's end on get other records, of which nothing is removed yet.</summary>

@@ -1,4 +1,5 @@
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Retention;
 using ActorBroker.Journal.Segments;
@@ -12,31 +13,38 @@ internal sealed partial class PartitionLog
     /// <summary>Renamed segments whose files are removed after <c>file.delete.delay.ms</c>.</summary>
     private readonly Queue<DeletedSegment> _deleted = new();
 
-    /// <summary>The directory's checkpoint may have a higher recovery point or log start, from before a truncation.</summary>
+    /// <summary>The directory's checkpoint may have a higher recovery point, high watermark or log start, from before a truncation.</summary>
     private bool _checkpointIsTooHigh;
 
     /// <summary>Truncates the log at an offset, where a follower diverges from its leader.</summary>
+    /// <param name="quarantines">Keeps the discarded records in the <see cref="Quarantine"/>, unless the disk is full.</param>
     /// <returns>The log's new end: the offset, or the start of the batch that contained it.</returns>
     /// <exception cref="LogStorageException">The truncation may be incomplete; the log is offline.</exception>
-    public Offset TruncateTo(Offset offset, long nowMs)
+    public Offset TruncateTo(Offset offset, long nowMs, bool quarantines = false)
     {
         if (offset >= LogEndOffset) return LogEndOffset;
         if (offset < LogStartOffset || offset < FirstSegmentOffset)
         {
-            ResetTo(offset, nowMs);
+            // If the first segments are missing, the log must not claim to start after them.
+            ResetTo(Offset.Min(offset, LogStartOffset), nowMs, quarantines);
             return LogEndOffset;
         }
         Shorten(() =>
         {
             var (keep, position, end) = Locate(offset);
+            _mark.Lower(end);
+            var folder = quarantines ? BeginQuarantine(end, nowMs, to => Quarantine.CopyTail(to, _segments.All[keep], position, end)) : null;
             // The last segment is deleted first, so that a crash in between leaves no gap.
-            DeleteFrom(keep + 1, nowMs);
+            DeleteFrom(keep + 1, nowMs, folder);
             Volatile.Write(ref _logEnd, end.Value);
             Active.Truncate(position, end);
             _snapshots.DeleteAbove(end);
             _epochs.Epochs = Epochs.TruncatedTo(end);
-            ProducerReplay.Run(_snapshots, _segments, end, Producers, nowMs);
+            Damage.KeepOnly(new(LogStartOffset, end));
+            ProducerReplay.Run(_snapshots, _segments, end, Producers, nowMs, Damage);
         });
+        // Corrupt bytes at the log start may have begun before it.
+        if (LogEndOffset < LogStartOffset) ResetTo(LogStartOffset, nowMs);
         return LogEndOffset;
     }
 
@@ -44,15 +52,19 @@ internal sealed partial class PartitionLog
     /// Deletes all records and starts the log at an offset: a follower does so when its leader's log starts after its own log's
     /// end.
     /// </summary>
-    public void ResetTo(Offset offset, long nowMs) => Shorten(() =>
+    public void ResetTo(Offset offset, long nowMs, bool quarantines = false) => Shorten(() =>
     {
         var old = _segments;
-        for (var i = old.Count - 1; i >= 0; i--) MarkDeleted(old.All[i], nowMs);
+        _mark.Lower(Offset.Zero);
+        _epochs.Discard(); // Otherwise recovery would take the offsets before the new start for missing segments.
+        var folder = quarantines ? BeginQuarantine(LogStartOffset, nowMs) : null;
+        for (var i = old.Count - 1; i >= 0; i--) MarkDeleted(old.All[i], nowMs, folder);
         Publish(new SegmentList([LogSegment.Create(_files, Directory, offset, nowMs)]));
         Volatile.Write(ref _logEnd, offset.Value);
         Volatile.Write(ref _logStart, offset.Value);
         _snapshots.DeleteAbove(Offset.None);
         Producers.Clear();
+        Damage.ClearStale();
         _epochs.Epochs = Epochs.TruncatedTo(Offset.Zero);
     });
 
@@ -67,7 +79,6 @@ internal sealed partial class PartitionLog
             // After a power cut the checkpointed start must not be above the log's end: see LogRecovery.
             if (offset > RecoveryPoint) Flush(nowMs);
             MoveLogStart(offset);
-            UnlessDiskIsFull(SaveEpochs);
             ApplyRetention(nowMs);
             if (LogStartOffset > FirstSegmentOffset) _saveCheckpoints?.Invoke(this);
             else _files.FlushDirectory(Directory); // The first segment's name has the log start.
@@ -83,6 +94,7 @@ internal sealed partial class PartitionLog
         try
         {
             UnlinkDeleted(nowMs); // The next steps may need the room.
+            Quarantine.Expire(Config, LogStartOffset, nowMs);
             var (count, reason) = RetentionPolicy.Expired(
                 _segments.All, LogStartOffset, LogEndOffset, HighWatermark, Config, nowMs);
             if (count > 0) DeleteOldest(count, reason, nowMs);
@@ -92,6 +104,8 @@ internal sealed partial class PartitionLog
                 Roll(LogEndOffset, Producers.ToSnapshot(), nowMs);
             }
             RebuildDamagedIndexes();
+            RebuildStaleProducers(nowMs);
+            _mark.CloseIfIdle();
             UnlinkDeleted(nowMs);
             foreach (var segment in _segments.All) segment.CloseIdleFiles();
             Producers.Expire(nowMs, Config.ProducerIdExpirationMs);
@@ -117,7 +131,6 @@ internal sealed partial class PartitionLog
         Publish(segments.From(count));
         for (var i = 0; i < count; i++) MarkDeleted(segments.All[i], nowMs);
         _snapshots.DeleteBelow(segments.All[count].BaseOffset);
-        UnlessDiskIsFull(SaveEpochs);
         Log.Retained(_logger, Directory, count, reason.ToString(), LogStartOffset.Value);
     }
 
@@ -128,6 +141,10 @@ internal sealed partial class PartitionLog
         Volatile.Write(ref _logStart, offset.Value);
         if (HighWatermark < offset) HighWatermark = offset;
         _epochs.Epochs = Epochs.TruncatedBefore(offset);
+        Damage.KeepOnly(new(offset, LogEndOffset));
+        // The epochs record the log start. Recovery takes a segment that is deleted before they are saved for a missing one.
+        UnlessDiskIsFull(SaveEpochs);
+        if (!_epochs.Starts(offset)) _epochs.Discard();
     }
 
     /// <summary>The last segment to keep, the position at which to truncate it, and the offset there.</summary>
@@ -138,9 +155,18 @@ internal sealed partial class PartitionLog
         var file = segment.Acquire();
         try
         {
-            return segment.TryFind(file, offset, segment.SizeBytes, out var batch)
-                ? (index, batch.Position, Offset.Min(batch.BaseOffset, offset))
-                : (index, segment.SizeBytes, offset);
+            // The log must not end within corrupt offsets, so it ends after the last intact batch before them.
+            var last = new WalkBounds(segment.BaseOffset, segment.SizeBytes)
+            {
+                Start = Damage.Overlaps(new(segment.BaseOffset, offset + 1)) ? null : segment.StartFor(file, offset + -1, segment.SizeBytes),
+                EndOffset = LogEndOffset,
+                NeededEnd = Damage.Ranges.IsEmpty ? 0 : null,
+            };
+            using var batches = new BatchWalk(file, last);
+            var kept = (Position: batches.EndPosition, End: batches.NextOffset);
+            while (batches.MoveNext() && batches.NextOffset <= offset) kept = (batches.EndPosition, batches.NextOffset);
+            var isWithinGapOfCompaction = batches.Position < segment.SizeBytes && batches.SkippedBytes == 0;
+            return (index, kept.Position, isWithinGapOfCompaction ? Offset.Min(batches.Header.BaseOffset, offset) : kept.End);
         }
         finally
         {
@@ -162,6 +188,8 @@ internal sealed partial class PartitionLog
             PublishTransactions();
             UnlessDiskIsFull(SaveEpochs);
             _truncations++;
+            Damage.KeepOnly(new(LogStartOffset, LogEndOffset));
+            _checkpointIsTooHigh |= HighWatermark > LogEndOffset;
             HighWatermark = Offset.Max(LogStartOffset, Offset.Min(HighWatermark, LogEndOffset));
             // After a power cut the deleted segments must not be there beside the next records.
             _files.FlushDirectory(Directory);
@@ -188,18 +216,18 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>Deletes the segments from an index on.</summary>
-    private void DeleteFrom(int index, long nowMs)
+    private void DeleteFrom(int index, long nowMs, string? quarantine)
     {
         if (index >= _segments.Count) return;
         var old = _segments;
         Publish(old.UpTo(index));
-        for (var i = old.Count - 1; i >= index; i--) MarkDeleted(old.All[i], nowMs);
+        for (var i = old.Count - 1; i >= index; i--) MarkDeleted(old.All[i], nowMs, quarantine);
     }
 
-    private void MarkDeleted(LogSegment segment, long nowMs)
+    private void MarkDeleted(LogSegment segment, long nowMs, string? quarantine = null)
     {
         UnlinkDeleted(deleted => deleted.Segment.BaseOffset == segment.BaseOffset); // The new segment needs these names.
-        segment.RenameToDeleted();
+        segment.RenameToDeleted(quarantine);
         _namesAreUnflushed = true;
         _deleted.Enqueue(new(segment, nowMs + Math.Min(Config.FileDeleteDelayMs, long.MaxValue - nowMs)));
     }
@@ -221,7 +249,7 @@ internal sealed partial class PartitionLog
     {
         foreach (var segment in _segments.All)
         {
-            if (!segment.IndexesAreDamaged || segment.IsBroken()) continue;
+            if (!segment.IndexesAreDamaged || !Damage.Ranges.IsEmpty || segment.IsBroken()) continue;
             _isAsClosed = false;
             Log.IndexesRebuilt(_logger, segment.Path);
             segment.RebuildIndexes(Config.IndexIntervalBytes, isClosed: segment != Active);

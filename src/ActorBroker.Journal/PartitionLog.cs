@@ -1,5 +1,7 @@
+using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Journal.Recovery;
 using ActorBroker.Journal.Segments;
@@ -27,6 +29,7 @@ internal sealed partial class PartitionLog : IDisposable
     private readonly Action<PartitionLog>? _saveCheckpoints;
     private readonly LeaderEpochCache _epochs;
     private readonly ProducerSnapshots _snapshots;
+    private readonly FlushedMark _mark;
     private readonly WriteBack _writeBack = new();
     private SegmentList _segments;
     private long _logStart;
@@ -47,6 +50,9 @@ internal sealed partial class PartitionLog : IDisposable
         (_files, Directory, Partition, TopicId) = (place.Files, place.Directory, place.Partition, place.TopicId);
         (_logger, _saveCheckpoints) = (logger, saveCheckpoints);
         Config = config;
+        Damage = recovered.Damage;
+        Quarantine = new(_files, Directory, recovered.HasQuarantine);
+        _mark = recovered.Mark;
         (_segments, _epochs, _snapshots, Producers) =
             (new SegmentList([.. recovered.Segments]), recovered.Epochs, recovered.Snapshots, recovered.Producers);
         (_logStart, _logEnd) = (recovered.LogStart.Value, recovered.LogEnd.Value);
@@ -71,6 +77,10 @@ internal sealed partial class PartitionLog : IDisposable
 
     /// <summary>The idempotent producers of this log. The owner checks a batch there before it stages the batch.</summary>
     public ProducerStates Producers { get; }
+
+    public LogDamage Damage { get; }
+
+    public Quarantine Quarantine { get; }
 
     /// <summary>The first offset that may be read. Retention and DeleteRecords advance it.</summary>
     public Offset LogStartOffset => new(Volatile.Read(ref _logStart));
@@ -138,7 +148,7 @@ internal sealed partial class PartitionLog : IDisposable
 
     /// <summary>
     /// Opens the log in a folder, or creates an empty one. After an unclean stop this reads all batches from the recovery point
-    /// on, truncates torn or damaged ones, and rebuilds the indexes.
+    /// on, truncates a torn tail, and rebuilds the indexes. The owner must check <see cref="Damage"/>.
     /// </summary>
     /// <param name="saveCheckpoints">Writes the log's recovery point and start to the directory's checkpoints at once.</param>
     /// <exception cref="LogStorageException">
@@ -222,6 +232,7 @@ internal sealed partial class PartitionLog : IDisposable
         {
             Truncations = _truncations,
             Epochs = epochs,
+            Flushed = Config.HasFlushRule ? (_mark, _mark.Generation) : null,
             FlushesNames = _namesAreUnflushed || epochs is not null,
         };
         var segments = _segments;
@@ -261,6 +272,7 @@ internal sealed partial class PartitionLog : IDisposable
     public void Close(bool clean)
     {
         if (IsClosed) return;
+        clean &= Damage.LostTail is null; // Otherwise the next process would not know that the log is incomplete.
         if (clean && !IsOffline && _isAsClosed) IsClosedCleanly = true;
         else if (clean && !IsOffline)
             Guarded("Closing", () =>
@@ -270,7 +282,7 @@ internal sealed partial class PartitionLog : IDisposable
                 if (StagedCount > 0) DropStaged(_lastFlushMs);
                 Active.Seal();
                 _namesAreUnflushed |= Active.Aborted is not null; // The file of that index may be new.
-                if (_snapshots.Latest < LogEndOffset) _snapshots.Write(LogEndOffset, Producers.ToSnapshot());
+                if (_snapshots.Latest < LogEndOffset) WriteSnapshot(LogEndOffset, Producers.ToSnapshot());
                 SaveEpochs();
                 Flush();
                 Active.FlushIndexes();
@@ -285,6 +297,7 @@ internal sealed partial class PartitionLog : IDisposable
     {
         if (IsClosed) return;
         IsClosed = true;
+        _mark.Dispose();
         foreach (var segment in _segments.All) segment.Dispose();
     }
 
@@ -301,6 +314,12 @@ internal sealed partial class PartitionLog : IDisposable
     {
         _isAsClosed = false;
         Volatile.Write(ref _segments, segments);
+    }
+
+    /// <summary>Stale states get no snapshot, so that the next recovery reads the same batches again.</summary>
+    private void WriteSnapshot(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers)
+    {
+        if (Damage.StaleFrom.IsNone) _snapshots.Write(offset, producers);
     }
 
     private void SaveEpochs() => _epochs.Save(_staged.EndOffset);

@@ -1,3 +1,4 @@
+using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
@@ -31,6 +32,9 @@ internal sealed class PendingFlush
     internal LeaderEpochCache? Epochs { get; init; }
 
     internal bool FlushesNames { get; init; }
+
+    /// <summary>The mark to raise after the flush, with its generation when the flush began. Null for a log without a flush rule.</summary>
+    internal (FlushedMark Mark, int Generation)? Flushed { get; init; }
 
     internal WriteBackStep? Step { get; init; }
 
@@ -84,7 +88,20 @@ internal sealed class PendingFlush
         foreach (var file in _written) Do(file, static (shared, _) => shared.Sync(static opened => opened.Flush()));
         Epochs?.Flush();
         if (FlushesNames) _files.FlushDirectory(_directory);
+        RaiseMark();
         IsDone = true;
+    }
+
+    private void RaiseMark()
+    {
+        try
+        {
+            if (Flushed is var (mark, generation)) mark.Raise(UpTo, generation);
+        }
+        catch (IOException e) when (LogStorageException.KindOf(e) is LogStorageFailure.DiskFull or LogStorageFailure.OutOfHandles)
+        {
+            // The records are flushed. A mark that is too low only knows less, and the next flush raises it.
+        }
     }
 
     private void WriteInPieces(WriteBackStep step)

@@ -3,6 +3,7 @@ using ActorBroker.Client.Producing;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Protocol.Records.Compression;
@@ -32,7 +33,12 @@ internal sealed class LocalQueue : IDisposable
     public LocalQueue(LogDirectory directory, ILogFileSystem files, TopicPartition name, LogConfig config, long nowMs)
     {
         Name = name;
-        _open = now => directory.OpenLog(name, TopicId.None, config, now);
+        _open = now =>
+        {
+            var journal = directory.OpenLog(name, TopicId.None, config, now);
+            EmptyBatches.ReplaceDamage(journal, now); // Recovery has logged the offsets, and the records after them are still forwarded.
+            return journal;
+        };
         _journal = _open(nowMs);
         _end = _journal.LogEndOffset.Value;
         _windowFile = files.Open(Path.Combine(Journal.Directory, "forwarded"), LogFileMode.OpenOrCreate);

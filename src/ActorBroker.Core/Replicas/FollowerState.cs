@@ -63,6 +63,13 @@ internal sealed class FollowerState : ReplicaState
         return Offset.Min(Offset.Min(leaderEnd, ownEnd), LogEnd);
     }
 
+    /// <summary>Returns whether a truncation to <paramref name="end"/> gives up committed records.</summary>
+    /// <param name="compactedEpochEnd">For a compacted log, where the common epoch ends in the leader's log. A leader that has copied a
+    /// compacted log lacks the epochs of which no record was left. If its next epoch begins after the committed records, nothing
+    /// contradicts them, and the follower only copies them again.</param>
+    public bool DiscardsCommitted(Offset end, Offset? compactedEpochEnd) =>
+        Offset.Max(end, LogStart) < HighWatermark && !(compactedEpochEnd >= HighWatermark);
+
     /// <summary>Notes that the log was truncated to <paramref name="end"/>.</summary>
     public void Truncated(Offset end)
     {

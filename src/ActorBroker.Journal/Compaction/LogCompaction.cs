@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
@@ -113,6 +114,7 @@ internal sealed class LogCompaction : IDisposable
                 LogSegment.Create(_log.Files, _log.Directory, _segments.All[first].BaseOffset, nowMs, SegmentName.Cleaned));
             try
             {
+                foreach (var step in sources.SelectMany(Verify)) yield return step;
                 for (var i = first; i < next; i++)
                     for (var position = 0L; position < _segments.All[i].SizeBytes;)
                     {
@@ -138,6 +140,21 @@ internal sealed class LogCompaction : IDisposable
             }
             first = next;
         }
+    }
+
+    /// <summary>Checks what no CRC shows: wrong offsets and missing batches. In the compacted segment they would look like an ordinary
+    /// gap.</summary>
+    private IEnumerable<CompactionStep> Verify(LogSegment segment)
+    {
+        using var walk = new SegmentWalk(_log, segment.BaseOffset);
+        for (var reported = 0L; walk.MoveNext();)
+        {
+            if (walk.Batches.EndPosition - reported < ChunkBytes) continue;
+            yield return new(walk.Batches.EndPosition - reported, null);
+            reported = walk.Batches.EndPosition;
+        }
+        if (_log.Damage.FirstFrom(segment.BaseOffset) is { } corrupt)
+            throw new LogStorageException(LogStorageFailure.Damaged, segment.Path, $"{_log.Directory}: offsets {corrupt} are corrupt.");
     }
 
     /// <summary>An earlier compaction may have failed to remove its files.</summary>

@@ -37,6 +37,12 @@ internal sealed class DirectoryCheckpoints
         }
     }
 
+    /// <summary>Returns whether the recovery points have an entry for the partition, as they have for each after a clean stop.</summary>
+    public bool Knows(TopicPartition partition)
+    {
+        lock (_writing) return _recoveryPoints.Has(partition);
+    }
+
     public CheckpointedOffsets Of(TopicPartition partition, bool isClean)
     {
         lock (_writing)
@@ -63,7 +69,9 @@ internal sealed class DirectoryCheckpoints
         lock (_writing)
         {
             if (_isClosed) return;
-            foreach (var log in logs) _highWatermarks.Set(log.Partition, log.HighWatermark);
+            foreach (var log in logs)
+                if (log.Damage.LostTail is null)
+                    _highWatermarks.Set(log.Partition, log.HighWatermark);
             _highWatermarks.WriteIfChanged();
         }
     }
@@ -76,7 +84,9 @@ internal sealed class DirectoryCheckpoints
         lock (_writing)
         {
             if (_isClosed || !isCurrent(log)) return;
+            var lowersHighWatermark = log.HighWatermark < _highWatermarks.Of(log.Partition);
             Update(log);
+            if (lowersHighWatermark) _highWatermarks.WriteIfChanged();
             _recoveryPoints.Write();
             _logStarts.Write();
             WriteCleaned();
@@ -125,6 +135,7 @@ internal sealed class DirectoryCheckpoints
 
     private void Update(PartitionLog log)
     {
+        if (log.Damage.LostTail is not null) return; // The old offsets are the evidence of the loss.
         _recoveryPoints.Set(log.Partition, log.RecoveryPoint);
         _highWatermarks.Set(log.Partition, log.HighWatermark);
         // A log that starts with a segment needs no entry: the segment's name has the offset.
@@ -142,6 +153,8 @@ internal sealed class DirectoryCheckpoints
         private long _writtenChanges;
 
         public Offset Of(TopicPartition partition) => offsets.GetValueOrDefault(partition);
+
+        public bool Has(TopicPartition partition) => offsets.ContainsKey(partition);
 
         public void Set(TopicPartition partition, Offset offset)
         {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -50,6 +51,8 @@ internal sealed partial class LogDirectory : IDisposable
                 && !copied.Contains(partition))
                 _checkpoints.Remove(partition);
         Found = [.. _unopened.Values];
+        // Without its recovery points, the directory can't notice that a log has lost its end, so it vouches for none of them.
+        if (!Found.All(found => _checkpoints.Knows(found.Partition))) ClosedInEpoch = -1;
         Reserve.ReleaseIfFull(); // The start of a broker writes to the controller's journal.
     }
 
@@ -73,6 +76,18 @@ internal sealed partial class LogDirectory : IDisposable
 
     /// <summary>Returns the log of a partition, or null if it was not opened.</summary>
     public PartitionLog? LogOf(TopicPartition partition) => _logs.GetValueOrDefault(partition);
+
+    /// <summary>Returns whether the directory has a partition, whether or not its log was opened.</summary>
+    public bool Has(TopicPartition partition) => _logs.ContainsKey(partition) || _unopened.ContainsKey(partition);
+
+    /// <summary>Saves the scrubber's progress, unless the directory is closed.</summary>
+    /// <exception cref="LogStorageException">The file can't be written.</exception>
+    public void Save(ScrubSchedule schedule)
+    {
+        lock (_whileChecking)
+            if (!_isClosed)
+                Guarded("Writing the scrubber's checkpoint of", schedule.Save);
+    }
 
     /// <summary>Creates the directory if it is missing, locks it, and checks that it belongs to this broker.</summary>
     /// <exception cref="LogStorageException">

@@ -33,6 +33,9 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     /// <summary>True if the file is known to have all epochs.</summary>
     public bool IsSaved => ReferenceEquals(_epochs, _saved);
 
+    /// <summary>Returns whether the file is known to have no epoch that starts before the offset.</summary>
+    public bool Starts(Offset offset) => _saved is { } saved && (saved.Entries.IsEmpty || saved.Entries[0].StartOffset >= offset);
+
     /// <summary>Reads the file; a missing one has no epochs.</summary>
     /// <param name="isFlushed">False if the last process may have written the file without flushing it.</param>
     /// <returns>False if the file is damaged. The next <see cref="Save"/> replaces it.</returns>
@@ -56,6 +59,14 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
             _isUnflushed = true;
         }
         _saved = epochs;
+    }
+
+    /// <summary>Deletes the file, which needs no free space. Until the next <see cref="Save"/>, recovery reads the epochs from the
+    /// batches.</summary>
+    public void Discard()
+    {
+        files.DeleteFile(Path);
+        _saved = null;
     }
 
     /// <returns>True if the file was written since the last flush. The caller then flushes it.</returns>

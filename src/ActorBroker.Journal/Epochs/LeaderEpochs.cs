@@ -40,6 +40,14 @@ internal sealed class LeaderEpochs
         return new(Entries[..kept].Add(new(epoch, startOffset)));
     }
 
+    /// <summary>Adds the knowledge that a record of this epoch has this offset, which is before the log's end.</summary>
+    public LeaderEpochs Including(EpochStart record) => At(record.StartOffset) == record.Epoch ? this : new(
+    [
+        .. Entries.Where(entry => entry.Epoch < record.Epoch && entry.StartOffset < record.StartOffset),
+        record,
+        .. Entries.Where(entry => entry.Epoch > record.Epoch && entry.StartOffset > record.StartOffset),
+    ]);
+
     /// <summary>The end offset of an epoch, or of the largest epoch below it that has records.</summary>
     public EpochEnd EndOf(Epoch epoch, Offset logEndOffset)
     {

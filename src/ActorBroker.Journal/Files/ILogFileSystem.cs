@@ -62,6 +62,9 @@ internal enum LogFileMode
     CreateEmpty,
 
     ReadExisting,
+
+    /// <summary>Like <see cref="ReadExisting"/>, but past the page cache where the system allows that.</summary>
+    ReadUncached,
 }
 
 /// <summary>The sizes of a disk, which are -1 if they are unknown.</summary>

@@ -46,7 +46,14 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
         if (!OperatingSystem.IsWindows() && entry.UnixFileMode != mode) entry.UnixFileMode = mode;
     }
 
-    private static PhysicalFile OpenFile(string path, LogFileMode mode) => new(path, File.OpenHandle(
+    private static ILogFile OpenFile(string path, LogFileMode mode)
+    {
+        var handle = OpenHandle(path, mode);
+        var isUncached = mode == LogFileMode.ReadUncached && UnixCalls.TryBypassCache(handle);
+        return isUncached ? new UncachedFile(path, handle) : new PhysicalFile(path, handle);
+    }
+
+    private static SafeFileHandle OpenHandle(string path, LogFileMode mode) => File.OpenHandle(
         path,
         mode switch
         {
@@ -54,9 +61,9 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
             LogFileMode.CreateEmpty => FileMode.Create,
             _ => FileMode.Open,
         },
-        mode == LogFileMode.ReadExisting ? FileAccess.Read : FileAccess.ReadWrite,
+        mode is LogFileMode.ReadExisting or LogFileMode.ReadUncached ? FileAccess.Read : FileAccess.ReadWrite,
         FileShare.ReadWrite | FileShare.Delete,
-        FileOptions.Asynchronous));
+        FileOptions.Asynchronous);
 
     public bool FileExists(string path) => File.Exists(path);
 

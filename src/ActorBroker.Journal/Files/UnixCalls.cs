@@ -15,6 +15,9 @@ internal static unsafe partial class UnixCalls
     private const int WouldWait = 11;
     private const int NoSuchCall = 38;
     private const int NotSupported = 95;
+    private const int SetStatusFlags = 4;
+    private const int DirectOfX64 = 0x4000;
+    private const int DirectOfArm64 = 0x10000;
     private const int OpenFilesOfLinux = 7;
     private const int OpenFilesOfMacOS = 8;
 
@@ -89,6 +92,19 @@ internal static unsafe partial class UnixCalls
         return true;
     }
 
+    /// <summary>Makes reads of this handle bypass the page cache (<c>O_DIRECT</c>). They must then be aligned.</summary>
+    /// <returns>False if the system or the file system can't do that.</returns>
+    public static bool TryBypassCache(SafeFileHandle file)
+    {
+        var direct = RuntimeInformation.ProcessArchitecture switch
+        {
+            Architecture.X64 => DirectOfX64,
+            Architecture.Arm64 => DirectOfArm64,
+            _ => 0,
+        };
+        return IsLinux64 && direct != 0 && FileControl(file, SetStatusFlags, direct) == 0;
+    }
+
     /// <summary>Returns the process's soft limit (<c>ulimit -n</c>), or <see cref="int.MaxValue"/> if there is none.</summary>
     public static int MaxOpenFiles()
     {
@@ -117,6 +133,9 @@ internal static unsafe partial class UnixCalls
 
     [LibraryImport("libc", EntryPoint = "preadv2", SetLastError = true)]
     private static partial nint PReadV2(SafeFileHandle file, Vector* vectors, int count, long offset, int flags);
+
+    [LibraryImport("libc", EntryPoint = "fcntl")]
+    private static partial int FileControl(SafeFileHandle file, int command, int argument);
 
     [LibraryImport("libc", EntryPoint = "getrlimit")]
     private static partial int GetResourceLimit(int resource, out ResourceLimit limit);

@@ -1,8 +1,8 @@
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Records;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Journal.Recovery;
@@ -22,11 +22,18 @@ internal sealed class LogFolder
     {
         (_files, _directory, _logger) = (files, directory, logger);
         foreach (var file in files.List(directory))
+        {
             if (DirectoryOwnership.IsOfLog(file)) _names[file.Name] = file;
+            HasQuarantine |= file.Name == Quarantine.FolderName;
+        }
         RemoveDeleted();
         FinishCompactions();
         RemoveOrphanedIndexes();
     }
+
+    public bool HasQuarantine { get; }
+
+    public bool Has(string name) => _names.ContainsKey(name);
 
     /// <summary>The base offsets of the segments, in ascending order.</summary>
     public IReadOnlyList<Offset> SegmentOffsets => Offsets(SegmentName.Log);
@@ -76,6 +83,7 @@ internal sealed class LogFolder
     private void RemoveDeleted()
     {
         foreach (var name in Ending(SegmentName.Deleted)) Remove(name, "its deletion was not finished");
+        foreach (var name in Ending(SegmentName.Repaired)) Remove(name, "its repair was not finished");
         foreach (var name in Ending(".tmp")) Remove(name, "its writing was not finished");
     }
 
@@ -112,8 +120,9 @@ internal sealed class LogFolder
     private Offset EndOf(string name, Offset start)
     {
         using var file = _files.Open(PathOf(name), LogFileMode.ReadExisting);
+        using var batches = new BatchWalk(file, new(start, file.LengthBytes));
         var end = start;
-        SegmentScan.Run(file, start, Epoch.None, (in RecordBatchHeader batch) => end = batch.NextOffset);
+        while (batches.MoveNext()) end = batches.NextOffset;
         return end;
     }
 

@@ -1,29 +1,36 @@
 using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Records;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Journal.Recovery;
 
 /// <summary>
 /// Recovers a partition's log when it is opened. After a clean stop this reads only the folder and the end of the last segment.
-/// Otherwise it reads all batches from the recovery point on, and truncates the log at the first invalid one.
+/// Otherwise it reads all batches from the recovery point on.
 /// </summary>
+/// <remarks>Invalid bytes after the last flush are a torn write, and the log is truncated there. Invalid bytes before it are corruption:
+/// the batches after them stay, and the offsets are reported in <see cref="LogDamage"/>, as is a log that ends too early.</remarks>
 internal sealed class LogRecovery(LogPlace place, LogConfig config, CheckpointedOffsets checkpoint, long nowMs, ILogger logger)
 {
     private readonly ILogFileSystem _files = place.Files;
     private readonly List<LogSegment> _segments = [];
     private readonly List<LogSegment> _dropped = [];
     private readonly LeaderEpochCache _savedEpochs = new(place.Files, place.Directory);
+    private readonly LogDamage _damage = new();
     private LeaderEpochs _epochs = LeaderEpochs.Empty;
     private Offset _logEnd;
     private Offset _logStart;
     private bool _hasScanned;
     private bool _needsFlush;
+    private bool _hasTruncated;
+
+    /// <summary>The records below this offset were flushed.</summary>
+    private Offset _flushed;
 
     /// <summary>The first scanned segment, if a scanned batch ends a transaction.</summary>
     private Offset? _unindexedFrom;
@@ -34,18 +41,19 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         PartitionMetadata.Claim(_files, place.Directory, place.TopicId);
         var folder = new LogFolder(_files, place.Directory, logger);
         foreach (var offset in folder.SegmentOffsets) _segments.Add(Load(folder, offset));
+        var mark = FlushedMark.Open(_files, Path.Combine(place.Directory, FlushedMark.FileName));
+        _flushed = Offset.Max(checkpoint.RecoveryPoint, mark.End);
         var firstToScan = FirstToScan();
-        LoadEpochs(firstToScan);
+        LoadEpochs(folder, firstToScan);
 
-        if (_segments.Count == 0) StartAt(checkpoint.LogStartOffset);
+        if (_segments.Count == 0) StartAt(Offset.Max(checkpoint.LogStartOffset, SavedStart ?? Offset.Zero));
         else if (firstToScan < _segments.Count) Scan(firstToScan);
-        else if (_segments[^1].TryResume() is { } end) _logEnd = end;
+        else if (_segments[^1].TryResume() is { } end && (end == _flushed || _flushed == Offset.Zero)) _logEnd = end;
         else Scan(_segments.Count - 1);
 
-        if (checkpoint.RecoveryPoint > _logEnd)
-            Log.FlushedIsLost(logger, place.Directory, _logEnd.Value, checkpoint.RecoveryPoint.Value);
-        if (!config.CleanupCompact) ReportMissingSegments(folder.SnapshotOffsets); // Compaction also removes segments.
+        FindLostTail();
         _logStart = FindLogStart();
+        _damage.KeepOnly(new(_logStart, _logEnd));
         _savedEpochs.Epochs = _epochs.TruncatedTo(_logEnd).TruncatedBefore(_logStart);
 
         var snapshots = new ProducerSnapshots(_files, place.Directory, folder.SnapshotOffsets);
@@ -54,7 +62,9 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         // Otherwise a power cut could bring back dropped segments and snapshots, and they would follow the next records.
         if (_hasScanned) _files.FlushDirectory(place.Directory);
         var producers = new ProducerStates();
-        ProducerReplay.Run(snapshots, new SegmentList([.. _segments]), _logEnd, producers, nowMs, _unindexedFrom);
+        ProducerReplay.Run(snapshots, new SegmentList([.. _segments]), _logEnd, producers, nowMs, _damage, _unindexedFrom);
+        _damage.KeepOnly(new(_logStart, _logEnd));
+        foreach (var range in _damage.Ranges) Log.Corrupt(logger, place.Directory, range);
         producers.Expire(nowMs, config.ProducerIdExpirationMs);
         return new RecoveredLog(
             _segments, _dropped, _logStart, _logEnd,
@@ -64,6 +74,9 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         {
             CleanedUpTo = Offset.Min(checkpoint.CleanedUpTo, _logEnd),
             RemovedBelow = checkpoint.RemovedBelow,
+            Damage = _damage,
+            Mark = mark,
+            HasQuarantine = folder.HasQuarantine,
             IsAsClosed = checkpoint.IsClean && !_hasScanned && !_needsFlush && snapshots.Latest == _logEnd,
         };
     }
@@ -76,7 +89,14 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         if (isIndexed) return segment;
         _needsFlush = true;
         Log.IndexesRebuilt(logger, segment.Path);
-        segment.RebuildIndexes(config.IndexIntervalBytes, isClosed: true);
+        try
+        {
+            segment.RebuildIndexes(config.IndexIntervalBytes, isClosed: true);
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            Log.MaintenanceFailed(logger, e, place.Directory, "Rebuilding an index"); // The segment's repair writes new indexes.
+        }
         return segment;
     }
 
@@ -88,9 +108,10 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         return new SegmentList([.. _segments]).IndexOf(checkpoint.RecoveryPoint + -1);
     }
 
-    private void LoadEpochs(int firstToScan)
+    private void LoadEpochs(LogFolder folder, int firstToScan)
     {
-        if (_savedEpochs.TryLoad(checkpoint.IsClean))
+        var isMissing = !folder.Has(LeaderEpochCache.FileName) && _segments.Take(firstToScan).Any(segment => segment.SizeBytes > 0);
+        if (_savedEpochs.TryLoad(checkpoint.IsClean) && !isMissing)
         {
             _epochs = _savedEpochs.Epochs;
             // The scan reads the later epochs from the batches.
@@ -99,14 +120,13 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         }
         _needsFlush = true;
         Log.CheckpointDamaged(logger, _savedEpochs.Path, "leader epochs are read from the batches");
-        Span<byte> buffer = stackalloc byte[BatchCursor.BufferBytes];
         for (var i = 0; i < _segments.Count; i++)
         {
             if (i >= firstToScan) break;
             var file = _segments[i].Acquire();
             try
             {
-                var batches = new BatchCursor(file, 0, _segments[i].SizeBytes, buffer);
+                using var batches = new BatchWalk(file, new(_segments[i].BaseOffset, _segments[i].SizeBytes));
                 while (batches.MoveNext()) _epochs = _epochs.Assign(batches.Header.LeaderEpoch, batches.Header.BaseOffset);
             }
             finally
@@ -118,58 +138,89 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
 
     private void Scan(int first)
     {
-        var (next, firstScanned) = (_segments[first].BaseOffset, _segments[first].BaseOffset);
-        var scanned = 0;
-        for (var i = first; i < _segments.Count; i++)
-        {
-            var segment = _segments[i];
-            // Above the recovery point a gap means that a write was lost, also in a compacted log: there too a segment ends where the next
-            // one starts.
-            var mayFollowGap = config.CleanupCompact && segment.BaseOffset <= checkpoint.RecoveryPoint;
-            if (i > first && (segment.BaseOffset < next || (segment.BaseOffset > next && !mayFollowGap)))
-            {
-                DropFrom(i, next);
-                break;
-            }
-            next = segment.BaseOffset;
-            scanned++;
-            if (ScanSegment(segment, isLast: i == _segments.Count - 1, firstScanned, ref next)) continue;
-            DropFrom(i + 1, next);
-            break;
-        }
-        (_logEnd, _hasScanned) = (next, true);
-        Log.Recovered(logger, place.Directory, checkpoint.LogStartOffset.Value, _logEnd.Value, scanned);
+        _hasScanned = true;
+        _epochs = _epochs.TruncatedTo(_segments[first].BaseOffset);
+        var last = first;
+        while (ScanSegment(last, _segments[first].BaseOffset)) last++;
+        DropFrom(last + 1, _logEnd);
+        Log.Recovered(logger, place.Directory, checkpoint.LogStartOffset.Value, _logEnd.Value, last - first + 1);
     }
 
-    /// <returns>False if the segment was truncated.</returns>
-    private bool ScanSegment(LogSegment segment, bool isLast, Offset firstScanned, ref Offset next)
+    /// <returns>False if the log ends in this segment.</returns>
+    private bool ScanSegment(int index, Offset firstScanned)
     {
+        var segment = _segments[index];
+        Offset? nextBase = index + 1 < _segments.Count ? _segments[index + 1].BaseOffset : null;
         var file = segment.Acquire();
         try
         {
             segment.Reset();
-            var end = next;
-            var result = SegmentScan.Run(file, next, _epochs.Latest, (in RecordBatchHeader batch) =>
+            using var batches = new BatchWalk(file, BoundsOf(segment, file.LengthBytes, nextBase));
+            _logEnd = segment.BaseOffset;
+            bool isFound;
+            while ((isFound = batches.MoveNext()) && TryKeep(segment, batches))
             {
+                var batch = batches.Header;
                 segment.Added(StagedBatch.Of(batch), config.IndexIntervalBytes, segment.LastWriteMs);
                 _epochs = _epochs.Assign(batch.LeaderEpoch, batch.BaseOffset);
-                end = batch.NextOffset;
+                _logEnd = batch.NextOffset;
                 if (batch.Attributes.IsControl) _unindexedFrom ??= firstScanned;
-            });
-            next = end;
-            if (!result.IsWhole)
-            {
-                Log.TailTruncated(logger, segment.Path, result.ValidBytes, result.FileBytes);
-                file.SetLength(result.ValidBytes);
-                file.Flush(); // Otherwise truncated batches may follow the next ones after a power cut.
             }
-            if (!isLast && result.IsWhole) segment.Seal();
-            return result.IsWhole;
+            if (!isFound && nextBase is not null && TryKeep(segment, batches))
+            {
+                segment.Seal();
+                return true;
+            }
+            TruncateTail(segment, file);
+            return false;
         }
         finally
         {
             segment.Release();
         }
+    }
+
+    private WalkBounds BoundsOf(LogSegment segment, long sizeBytes, Offset? nextBase) => new(segment.BaseOffset, sizeBytes)
+    {
+        EndOffset = nextBase,
+        IsClosed = nextBase is not null,
+        Epochs = _savedEpochs.Epochs,
+        FirstEpoch = _epochs.Latest,
+        FlushedEnd = FlushedEnd,
+    };
+
+    /// <summary>After a clean stop everything was flushed, even if the checkpoint has lost its entry.</summary>
+    private Offset FlushedEnd => checkpoint.IsClean && _flushed == Offset.Zero ? new(long.MaxValue) : _flushed;
+
+    /// <summary>Keeps the corrupt bytes before the walk's position, unless they may be a torn write.</summary>
+    private bool TryKeep(LogSegment segment, BatchWalk batches)
+    {
+        var gap = batches.Gap;
+        if (gap.IsEmpty && batches.SkippedBytes == 0) return true;
+        if (gap.To > FlushedEnd) return false;
+        if (batches.SkippedBytes > 0) segment.Skip(batches.SkippedBytes);
+        _damage.Add(gap);
+        foreach (var hidden in _savedEpochs.Epochs.Entries.Where(entry => gap.Contains(entry.StartOffset)))
+            _epochs = _epochs.Assign(hidden.Epoch, hidden.StartOffset);
+        return true;
+    }
+
+    private void TruncateTail(LogSegment segment, ILogFile file)
+    {
+        if (segment.SizeBytes == file.LengthBytes) return;
+        _hasTruncated = true;
+        Log.TailTruncated(logger, segment.Path, segment.SizeBytes, file.LengthBytes);
+        file.SetLength(segment.SizeBytes);
+        file.Flush(); // Otherwise truncated batches may follow the next ones after a power cut.
+    }
+
+    private void FindLostTail()
+    {
+        var flushed = _hasTruncated && FlushedEnd != _flushed ? Offset.None : Offset.Max(_flushed, _logEnd);
+        var committed = Offset.Max(checkpoint.HighWatermark, _logEnd);
+        if (flushed == _logEnd && committed == _logEnd) return;
+        _damage.LostTail = new(_logEnd, flushed, committed);
+        if (_flushed > _logEnd) Log.FlushedIsLost(logger, place.Directory, _logEnd.Value, _flushed.Value);
     }
 
     private void DropFrom(int index, Offset logEnd)
@@ -183,32 +234,24 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         }
     }
 
-    /// <summary>Logs the offsets of missing segments. A producer snapshot is written at the start of each segment, so only a snapshot
-    /// without a segment is a reason to read the end of the segment before it.</summary>
-    private void ReportMissingSegments(IReadOnlyList<Offset> snapshots)
-    {
-        var segments = new SegmentList([.. _segments]);
-        var reported = Offset.Zero;
-        foreach (var offset in snapshots)
-        {
-            var before = segments.IndexOf(offset);
-            if (before == segments.Count - 1) break;
-            if (offset < reported || offset <= _segments[before].BaseOffset || !_segments[before].EndsBefore(offset)) continue;
-            reported = _segments[before + 1].BaseOffset;
-            Log.SegmentMissing(logger, place.Directory, offset.Value, reported.Value);
-        }
-    }
+    /// <summary>Where the saved leader epochs begin, or null. The log saves them before it deletes anything at its start, so they are a
+    /// second record of the log start.</summary>
+    private Offset? SavedStart => _savedEpochs.Epochs.Entries is [var first, ..] ? first.StartOffset : null;
 
-    /// <summary>
-    /// A log start is checkpointed only after all records before it were flushed. So if it is above the log's end, the checkpoint
-    /// is damaged, and using it would delete the whole log.
-    /// </summary>
+    /// <summary>A log start deletes records on all replicas, so no single file or its absence may raise it.</summary>
     private Offset FindLogStart()
     {
         var first = _segments[0].BaseOffset;
-        if (checkpoint.LogStartOffset <= _logEnd) return Offset.Max(checkpoint.LogStartOffset, first);
-        Log.EndsBeforeStart(logger, place.Directory, _logEnd.Value, checkpoint.LogStartOffset.Value, first.Value);
-        return first;
+        var checkpointed = checkpoint.LogStartOffset;
+        // A log start is checkpointed only after all records before it were flushed, and after the epochs were saved.
+        if (checkpointed > _logEnd || (checkpointed > SavedStart && checkpointed > first))
+        {
+            checkpointed = SavedStart is { } saved && saved <= _logEnd ? saved : first;
+            Log.EndsBeforeStart(logger, place.Directory, checkpoint.LogStartOffset.Value, Offset.Max(checkpointed, first).Value);
+        }
+        var start = Offset.Max(checkpointed, Offset.Min(SavedStart ?? first, first));
+        _damage.Add(new(start, first));
+        return start;
     }
 
     private void StartAt(Offset offset)
@@ -226,6 +269,12 @@ internal sealed record RecoveredLog(
     Offset LogStart, Offset LogEnd, Offset RecoveryPoint, Offset HighWatermark,
     LeaderEpochCache Epochs, ProducerStates Producers, ProducerSnapshots Snapshots, long OpenedMs)
 {
+    public required LogDamage Damage { get; init; }
+
+    public required FlushedMark Mark { get; init; }
+
+    public bool HasQuarantine { get; init; }
+
     /// <summary>The end of the last compaction.</summary>
     public Offset CleanedUpTo { get; init; }
 

@@ -1,4 +1,5 @@
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
@@ -7,46 +8,83 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Journal.Recovery;
 
 /// <summary>Rebuilds the producer states of a log from the newest snapshot and the headers of the batches after it.</summary>
-internal static class ProducerReplay
+internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? unindexedFrom, long nowMs)
 {
+    /// <summary>The batches below this offset are in the states.</summary>
+    private Offset _next = from;
+
+    /// <param name="damage">Receives the corruption that the replay finds. If the replay has to skip any, the states are stale.</param>
     /// <param name="unindexedFrom">The segments from this offset on have lost their index of aborted transactions, which is built
     /// again.</param>
     public static void Run(
-        ProducerSnapshots snapshots, SegmentList segments, Offset logEnd, ProducerStates into, long nowMs, Offset? unindexedFrom = null)
+        ProducerSnapshots snapshots, SegmentList segments, Offset logEnd, ProducerStates into, long nowMs, LogDamage damage,
+        Offset? unindexedFrom = null)
     {
         var from = snapshots.LoadNewest(unindexedFrom ?? logEnd, into, nowMs);
         if (from >= logEnd) return;
-        Span<byte> buffer = stackalloc byte[BatchCursor.BufferBytes];
+        var replay = new ProducerReplay(into, from, unindexedFrom, nowMs);
         for (var i = segments.IndexOf(from); i < segments.Count; i++)
+            replay.Run(segments.All[i], i + 1 < segments.Count ? segments.All[i + 1].BaseOffset : logEnd, damage);
+        if (damage.FirstFrom(from) is { } skipped && skipped.From < logEnd) damage.MarkStale(skipped.From);
+    }
+
+    private void Run(LogSegment segment, Offset end, LogDamage damage)
+    {
+        _next = Offset.Max(_next, segment.BaseOffset);
+        var file = segment.Acquire();
+        try
         {
-            var segment = segments.All[i];
-            var file = segment.Acquire();
-            try
-            {
-                var end = segment.SizeBytes;
-                if (!segment.TryFind(file, from, end, out var first)) continue;
-                var batches = new BatchCursor(file, first.Position, end, buffer);
-                // The log does not have the time of each append, and timestamps are the producer's. The last write is never too early.
-                var seenMs = Math.Min(segment.LastWriteMs, nowMs);
-                while (batches.MoveNext())
-                {
-                    var marker = batches.Header.Attributes.IsControl ? ReadMarker(file, batches) : null;
-                    var aborted = into.Update(batches.Header, seenMs, marker);
-                    if (aborted is { } transaction && transaction.LastOffset >= unindexedFrom) segment.AddAborted(transaction);
-                }
-                if (unindexedFrom is not null) segment.Aborted?.File.WriteOut();
-            }
-            finally
-            {
-                segment.Release();
-            }
+            if (damage.Overlaps(new(_next, end)) || !TryReadHeaders(segment, file, end)) ReadIntact(segment, file, end, damage);
+            if (unindexedFrom is not null) segment.Aborted?.File.WriteOut();
         }
+        finally
+        {
+            segment.Release();
+        }
+    }
+
+    /// <returns>False if the segment is corrupt.</returns>
+    private bool TryReadHeaders(LogSegment segment, ILogFile file, Offset end)
+    {
+        try
+        {
+            if (!segment.TryFind(file, _next, segment.SizeBytes, out var first)) return _next >= end;
+            var batches = new BatchCursor(file, first.Position, segment.SizeBytes, stackalloc byte[BatchCursor.BufferBytes]);
+            while (batches.MoveNext() && batches.Header.NextOffset <= end)
+                Update(segment, batches.Header, batches.Header.Attributes.IsControl ? ReadMarker(file, batches) : null);
+            return _next >= end;
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            return false;
+        }
+    }
+
+    private void ReadIntact(LogSegment segment, ILogFile file, Offset end, LogDamage damage)
+    {
+        using var batches = new BatchWalk(file, new(segment.BaseOffset, segment.SizeBytes) { EndOffset = end, IsClosed = true });
+        while (batches.MoveNext())
+        {
+            damage.Add(batches.Gap);
+            if (batches.SkippedBytes > 0) segment.ResumeAt(batches.Header.BaseOffset, batches.Position);
+            if (batches.NextOffset <= _next) continue;
+            Update(segment, batches.Header, batches.Header.Attributes.IsControl ? ControlRecord.Of(batches.Bytes) : null);
+        }
+        damage.Add(batches.Gap);
+    }
+
+    private void Update(LogSegment segment, in RecordBatchHeader batch, ControlRecord? marker)
+    {
+        // The log does not have the time of each append, and timestamps are the producer's. The last write is never too early.
+        var aborted = into.Update(batch, Math.Min(segment.LastWriteMs, nowMs), marker);
+        if (aborted is { } transaction && transaction.LastOffset >= unindexedFrom) segment.AddAborted(transaction);
+        _next = batch.NextOffset;
     }
 
     private static ControlRecord? ReadMarker(ILogFile file, in BatchCursor at)
     {
         var batch = new byte[at.Header.TotalBytes];
-        file.Read(batch, at.Position);
+        file.ReadBatches(batch, at.Position);
         return ControlRecord.Of(batch);
     }
 }

@@ -74,7 +74,7 @@ internal ref struct BatchCursor
         if (within < 0 || within + RecordBatchHeader.SizeBytes > _buffered)
         {
             _bufferedAt = _next;
-            _buffered = _file.Read(_buffer[..(int)Math.Min(_buffer.Length, _end - _next)], _next);
+            _buffered = _file.ReadBatches(_buffer[..(int)Math.Min(_buffer.Length, _end - _next)], _next);
             within = 0;
         }
         return RecordBatchHeader.TryRead(_buffer[(int)within.._buffered], out header);

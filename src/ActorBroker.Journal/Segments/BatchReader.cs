@@ -15,7 +15,7 @@ internal sealed class BatchReader(int chunkBytes) : IDisposable
     /// <returns>Whole batches, which are valid until the next call. The span is empty if the next bytes are not a whole batch.</returns>
     public ReadOnlySpan<byte> Read(ILogFile file, long position, long end)
     {
-        var count = file.Read(_bytes.AsSpan(0, (int)Math.Min(chunkBytes, end - position)), position);
+        var count = file.ReadBatches(_bytes.AsSpan(0, (int)Math.Min(chunkBytes, end - position)), position);
         if (!RecordBatchHeader.TryRead(_bytes.AsSpan(0, count), out var first) || !BatchCursor.IsPlausible(first, end - position))
             return [];
         if (first.TotalBytes > count)
@@ -26,7 +26,7 @@ internal sealed class BatchReader(int chunkBytes) : IDisposable
                 _bytes = [];
                 _bytes = ArrayPool<byte>.Shared.Rent((int)first.TotalBytes);
             }
-            count = file.Read(_bytes.AsSpan(0, (int)first.TotalBytes), position);
+            count = file.ReadBatches(_bytes.AsSpan(0, (int)first.TotalBytes), position);
             return count == first.TotalBytes ? _bytes.AsSpan(0, count) : [];
         }
         var whole = 0;

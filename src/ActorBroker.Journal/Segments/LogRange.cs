@@ -27,11 +27,14 @@ internal sealed class LogRange : IDisposable
 
     private LogRange(Offset at)
     {
-        File = NoFile.Instance;
+        File = EmptyFile.Instance;
         FirstOffset = EndOffset = SegmentOffset = at;
     }
 
     public ILogFile File { get; }
+
+    /// <summary>The segment, or null if the range is empty or disposed.</summary>
+    internal LogSegment? Segment => _segment;
 
     /// <summary>The handle for <c>sendfile</c>, or null if the file is in memory.</summary>
     public SafeFileHandle? Handle => File.Handle;
@@ -89,7 +92,7 @@ internal sealed class LogRange : IDisposable
     public int Read(Span<byte> buffer, int start = 0)
     {
         var count = Math.Min(buffer.Length, LengthBytes - start);
-        return count <= 0 ? 0 : File.Read(buffer[..count], Position + start);
+        return count <= 0 ? 0 : File.ReadBatches(buffer[..count], Position + start);
     }
 
     public byte[] ToArray()
@@ -107,34 +110,5 @@ internal sealed class LogRange : IDisposable
         var segment = _segment;
         Dispose();
         segment?.LogFile.TryClose();
-    }
-
-    private sealed class NoFile : ILogFile
-    {
-        public static readonly NoFile Instance = new();
-
-        public SafeFileHandle? Handle => null;
-
-        public long LengthBytes => 0;
-
-        public int Read(Span<byte> buffer, long position) => 0;
-
-        public void Write(ReadOnlySpan<byte> bytes, long position) => throw new NotSupportedException();
-
-        public void Write(IReadOnlyList<ReadOnlyMemory<byte>> buffers, long position) => throw new NotSupportedException();
-
-        public void SetLength(long lengthBytes) => throw new NotSupportedException();
-
-        public void StartFlush()
-        {
-        }
-
-        public void Flush()
-        {
-        }
-
-        public void Dispose()
-        {
-        }
     }
 }

@@ -92,20 +92,6 @@ internal sealed partial class LogSegment
         }
     }
 
-    /// <returns>False if the segment has a record at or after the offset, or is damaged.</returns>
-    public bool EndsBefore(Offset offset)
-    {
-        var file = Acquire();
-        try
-        {
-            return !Find(file, offset, SizeBytes, out _, out var brokenAt) && brokenAt is null;
-        }
-        finally
-        {
-            Release();
-        }
-    }
-
     /// <summary>The end of the last batch that ends at or before a limit.</summary>
     /// <param name="from">The end of a batch below the limit.</param>
     /// <param name="next">The batch that starts there.</param>
@@ -151,7 +137,7 @@ internal sealed partial class LogSegment
     {
         brokenAt = null;
         Span<byte> buffer = stackalloc byte[BatchCursor.BufferBytes];
-        var batches = From(file, Offsets.AtOrBelow(offset), end, buffer);
+        var batches = Before(file, offset, end, buffer);
         while (batches.MoveNext())
             if (batches.Header.LastOffset >= offset)
             {
@@ -161,6 +147,33 @@ internal sealed partial class LogSegment
         if (batches.IsBroken) brokenAt = batches.NextPosition;
         place = default;
         return false;
+    }
+
+    /// <summary>Returns where a scan for the offset starts: a position, and the lowest offset of the batch there.</summary>
+    public (long Position, Offset Offset) StartFor(ILogFile file, Offset offset, long end)
+    {
+        try
+        {
+            var batches = Before(file, offset, end, stackalloc byte[BatchCursor.BufferBytes]);
+            if (batches.NextPosition > 0 && batches.TryPeek(out var header) && header.BaseOffset >= BaseOffset)
+                return (batches.NextPosition, header.BaseOffset);
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            // The caller's scan from the start finds the unreadable bytes.
+        }
+        return (0, BaseOffset);
+    }
+
+    /// <summary>A cursor at the last known batch that starts at or before the offset.</summary>
+    private BatchCursor Before(ILogFile file, Offset offset, long end, Span<byte> buffer)
+    {
+        var hint = Offsets.AtOrBelow(offset);
+        var resumed = 0L;
+        foreach (var point in _resumePoints)
+            if (point.Offset <= offset && point.Position < end)
+                resumed = Math.Max(resumed, point.Position);
+        return resumed > (hint?.Position ?? 0) ? new BatchCursor(file, resumed, end, buffer) : From(file, hint, end, buffer);
     }
 
     /// <summary>A cursor at the entry's batch, or at the file's start if the entry does not match a batch.</summary>
@@ -184,7 +197,7 @@ internal sealed partial class LogSegment
     {
         if (position is not null)
             throw new LogStorageException(LogStorageFailure.Damaged, Path,
-                $"{Path} is damaged: there is no valid batch at position {position}. Restore the file from a replica.");
+                $"{Path} is corrupt: there is no valid batch at position {position}.");
     }
 
     private void LoadTimestamps()

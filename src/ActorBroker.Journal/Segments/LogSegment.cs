@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Keys;
 using ActorBroker.Journal.Retention;
@@ -25,8 +26,21 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     private long _highestTimestampMs = NotLoaded;
     private Offset _highestTimestampOffset;
     private bool _indexesAreDamaged;
+    private bool _isAfterCorruption;
+    private bool _isQuarantined;
     private string _suffix;
     private SegmentKeys? _keys;
+
+    /// <summary>This process has written the bytes from this position on, or has verified them in recovery.</summary>
+    private long _writtenFrom;
+
+    /// <summary>Earlier bytes that a reader has verified. One interval is enough for readers that move forward.</summary>
+    private volatile Interval? _verified;
+
+    /// <summary>The first intact batches after corrupt bytes, which no scan from an earlier index entry reaches.</summary>
+    private ImmutableArray<(Offset Offset, long Position)> _resumePoints = [];
+
+    private sealed record Interval(long From, long To);
 
     /// <param name="known">The sizes and the time of the last write, from a listing of the folder.</param>
     /// <param name="suffix">The names of the files end with this suffix until <see cref="Rename"/> replaces it.</param>
@@ -36,6 +50,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
         _directory = directory;
         BaseOffset = baseOffset;
         _sizeBytes = known.LogBytes;
+        _writtenFrom = known.LogBytes;
         LastWriteMs = CreatedMs = known.LastWriteMs;
         _suffix = suffix;
         _log = new SharedFile(files, PathOf(SegmentName.Log) + suffix);
@@ -122,12 +137,40 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     {
         var position = _sizeBytes;
         if (position == 0) _firstTimestampMs = batch.MaxTimestampMs;
+        if (_isAfterCorruption)
+        {
+            _isAfterCorruption = false;
+            ResumeAt(batch.BaseOffset, position);
+        }
         if (batch.MaxTimestampMs > HighestTimestampMs) SetHighest(new(batch.MaxTimestampMs, batch.LastOffset));
         LastWriteMs = nowMs;
         // The size is set before the indexes, because a reader that sees an entry must also see a size that includes its batch.
         Volatile.Write(ref _sizeBytes, position + batch.SizeBytes);
         AddToIndexes(batch, position, indexIntervalBytes, new(_highestTimestampMs, _highestTimestampOffset));
     }
+
+    /// <summary>Counts corrupt bytes at the end, which stay in the file until they are repaired.</summary>
+    public void Skip(long bytes)
+    {
+        Volatile.Write(ref _sizeBytes, _sizeBytes + bytes);
+        _isAfterCorruption = true;
+    }
+
+    /// <summary>Notes the first intact batch after corrupt bytes. Any thread may call it.</summary>
+    public void ResumeAt(Offset baseOffset, long position) => ImmutableInterlocked.Update(
+        ref _resumePoints, points => points.Contains((baseOffset, position)) ? points : points.Add((baseOffset, position)));
+
+    /// <summary>Returns whether this process has written or verified these bytes.</summary>
+    public bool IsTrusted(long from, long to)
+    {
+        var writtenFrom = Volatile.Read(ref _writtenFrom);
+        return from >= writtenFrom || (_verified is { } known && known.From <= from && known.To >= Math.Min(to, writtenFrom));
+    }
+
+    /// <summary>Notes that these bytes were verified. Any thread may call it; a lost update only causes another verification.</summary>
+    public void Trust(long from, long to) => _verified = _verified is { } known && known.From <= to && from <= known.To
+        ? new(Math.Min(known.From, from), Math.Max(known.To, to))
+        : new(from, to);
 
     /// <summary>Adds a transaction whose abort marker is in the segment.</summary>
     public void AddAborted(in AbortedTransaction aborted)
@@ -158,6 +201,8 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
         try
         {
             Volatile.Write(ref _sizeBytes, position);
+            Volatile.Write(ref _writtenFrom, Math.Min(_writtenFrom, position));
+            ImmutableInterlocked.Update(ref _resumePoints, points => points.RemoveAll(point => point.Position >= position));
             Keys.Truncate(position);
             Offsets.Truncate(nextOffset);
             Times.Truncate(nextOffset);
@@ -179,6 +224,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     public void Reset()
     {
         Volatile.Write(ref _sizeBytes, 0);
+        Volatile.Write(ref _writtenFrom, 0);
         ClearIndexes();
         Aborted?.File.Clear();
         SetHighest(TimestampOffset.None);
@@ -241,6 +287,10 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
             ReadTimestamps(file);
             return next;
         }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            return null;
+        }
         finally
         {
             Release();
@@ -286,9 +336,12 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     }
 
     /// <summary>Renames the files, so that the segment is no longer part of the partition. Readers can still use them.</summary>
-    public void RenameToDeleted()
+    /// <param name="quarantine">The folder that keeps the log file, or null.</param>
+    public void RenameToDeleted(string? quarantine = null)
     {
-        _log.RenameToDeleted(_log.Path + SegmentName.Deleted);
+        _isQuarantined = quarantine is not null;
+        _log.RenameToDeleted(
+            quarantine is null ? _log.Path + SegmentName.Deleted : System.IO.Path.Combine(quarantine, System.IO.Path.GetFileName(Path)));
         foreach (var index in IndexFiles) index.Shared.RenameToDeleted(index.Path + SegmentName.Deleted);
         Keys.Close(deletesFile: true);
     }
@@ -297,7 +350,8 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
     public void Unlink()
     {
         Keys.Close(deletesFile: true);
-        _log.Delete();
+        if (_isQuarantined) _log.Dispose();
+        else _log.Delete();
         foreach (var index in IndexFiles) index.Shared.Delete();
     }
 
@@ -355,7 +409,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
         Volatile.Write(ref _indexesAreDamaged, false);
     }
 
-    private void MarkIndexesDamaged() => Volatile.Write(ref _indexesAreDamaged, true);
+    public void MarkIndexesDamaged() => Volatile.Write(ref _indexesAreDamaged, true);
 
     private void SetHighest(TimestampOffset highest)
     {

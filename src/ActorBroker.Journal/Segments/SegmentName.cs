@@ -21,7 +21,10 @@ internal static class SegmentName
     /// <summary>A file that compaction has not finished.</summary>
     public const string Cleaned = ".cleaned";
 
-    /// <summary>A file that compaction has finished, and that replaces the segments that it covers.</summary>
+    /// <summary>A file that a repair has not finished.</summary>
+    public const string Repaired = ".repaired";
+
+    /// <summary>A file that compaction or a repair has finished, and that replaces the segments that it covers.</summary>
     public const string Swap = ".swap";
 
     private const int Digits = 20;

@@ -59,7 +59,9 @@ internal sealed class TimeIndex(IndexFile file, Offset baseOffset)
     }
 
     /// <summary>Removes the entries with this or a later offset.</summary>
-    public void Truncate(Offset offset)
+    public void Truncate(Offset offset) => file.Truncate(CountBelow(offset));
+
+    public int CountBelow(Offset offset)
     {
         var low = 0;
         for (var high = Count; low < high;)
@@ -68,7 +70,7 @@ internal sealed class TimeIndex(IndexFile file, Offset baseOffset)
             if (this[middle].Offset < offset) low = middle + 1;
             else high = middle;
         }
-        file.Truncate(low);
+        return low;
     }
 
     public static TimestampOffset Decode(ReadOnlySpan<byte> entry, Offset baseOffset) => new(

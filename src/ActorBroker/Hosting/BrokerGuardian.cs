@@ -14,6 +14,7 @@ using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Queues;
+using ActorBroker.Repair;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Fetching;
 using ActorBroker.Replicas.Regions;
@@ -64,6 +65,7 @@ internal sealed class BrokerGuardian : ReceiveActor
             Fetchers = fetchers,
             AlterPartition = alterPartition,
             Offline = offline,
+            Repairer = Start(RepairerOf(parts), "repair"),
             Transactions = transactions,
         };
         Start(UndeliveredRequests.Props(), "undelivered");
@@ -187,6 +189,15 @@ internal sealed class BrokerGuardian : ReceiveActor
         {
             Quotas = parts.Quotas,
         });
+    }
+
+    private static Props RepairerOf(BrokerParts parts)
+    {
+        var options = FetchOptions.From(parts.Options.Settings, parts.Options.InterBroker);
+        return LogRepairer.Props(new RepairEnvironment(
+            parts.Options.Id, parts.Options.Settings, parts.Directories, parts.Environment.Files, parts.Disks, parts.Replicas,
+            parts.Metadata, parts.Environment.FetchSources(options, parts.Environment.Time), options.Others.Listener, parts.Repairs,
+            parts.Environment.Time, parts.LogOf<LogRepairer>()));
     }
 
     private static MetadataParts MetadataPartsOf(BrokerParts parts, IReplicaRegion region) => new(
@@ -313,6 +324,8 @@ internal sealed record BrokerParts(
     public ExchangeCounts Exchanges { get; } = new();
 
     public SinkMetrics Sinks { get; } = new();
+
+    public RepairMetrics Repairs { get; } = new();
 
     /// <summary>Ends transactions in the partitions of this broker.</summary>
     public TransactionMarkers Markers => new(Replicas, Appender, Coordinators, Environment.Time, Environment.Pool);

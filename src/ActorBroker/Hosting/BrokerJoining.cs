@@ -41,7 +41,8 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
                 [$"cluster.id = {wanted}: the cluster has the id {id}. Correct this key or CLUSTER_ID, or remove it."]);
         if (image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
         else if (!image.Brokers.ContainsKey(_options.Id)) ControllerStorage.CheckIsKnown(parts.Directories, image);
-        var registration = RegisterAsync(newId, stopped, registered);
+        var directories = parts.Directories.Identify(image.Brokers.GetValueOrDefault(_options.Id)?.Directories ?? []);
+        var registration = RegisterAsync(newId, directories, stopped, registered);
         Registration = registration;
         var answer = await registration.ConfigureAwait(false);
         if (foundId is not null) CheckIs(foundId, answer.ClusterId);
@@ -57,7 +58,8 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
             $"The data directories belong to cluster {found}, and the controller's journal to cluster {cluster}. Correct log.dirs.");
     }
 
-    private async Task<ControllerCommand.RegisterBroker.Answer> RegisterAsync(string newId, Task stopped, Action<long> registered)
+    private async Task<ControllerCommand.RegisterBroker.Answer> RegisterAsync(
+        string newId, ImmutableArray<DirectoryImage> directories, Task stopped, Action<long> registered)
     {
         var time = parts.Environment.Time;
         var started = time.GetTimestamp();
@@ -67,7 +69,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
             var command = new ControllerCommand.RegisterBroker(
                 _options.Id, endpoints, _options.Rack, newId, parts.Incarnation, parts.Directories.ClosedInEpoch,
                 IsFenced: _options.Cluster.IsClustered)
-            { Versions = MetadataVersions.Supported, Settings = SharedSettings.Of(_options.Settings) };
+            { Versions = MetadataVersions.Supported, Settings = SharedSettings.Of(_options.Settings), Directories = directories };
             // AskAsync would also wait for the metadata, which this broker never gets if the registration is refused.
             var response = await UnlessStopped(controller.SendAsync(command, Forever, stopped), stopped).ConfigureAwait(false);
             var answer = (ControllerCommand.RegisterBroker.Answer)response.Answer;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
@@ -26,6 +27,11 @@ internal sealed partial class DataDirectories : IDataDirectories
 
     /// <summary>Partitions whose directory could not be opened.</summary>
     private readonly HashSet<TopicPartition> _unopened = [];
+
+    /// <summary>Partitions whose directory was replaced or rolled back, until the controller has recorded that.</summary>
+    private readonly Dictionary<TopicPartition, ReplicaFaultKind> _losses = [];
+
+    private DirectoryIdentities _identities = DirectoryIdentities.Unknown;
 
     /// <summary>The errors of the failed directories, by path.</summary>
     private readonly Dictionary<string, Exception> _failures;
@@ -172,6 +178,25 @@ internal sealed partial class DataDirectories : IDataDirectories
         foreach (var directory in _directories) directory.Join(clusterId);
     }
 
+    /// <summary>Compares the directories with those of the broker's last registration.</summary>
+    /// <returns>The directories for the next registration.</returns>
+    public ImmutableArray<DirectoryImage> Identify(ImmutableArray<DirectoryImage> recorded)
+    {
+        var identities = DirectoryIdentities.Of(_files, _directories, _directories.Length < _paths.Length, recorded, _logger);
+        lock (_gate) _identities = identities;
+        return identities.Directories;
+    }
+
+    public ReplicaFaultKind LossOf(TopicPartition partition)
+    {
+        lock (_gate) return _losses.GetValueOrDefault(partition);
+    }
+
+    public void AcknowledgeLoss(TopicPartition partition)
+    {
+        lock (_gate) _losses.Remove(partition);
+    }
+
     /// <summary>Renames the folders of stray partitions, which the metadata does not have: their files are kept, but a new topic
     /// of that name does not use them. If a directory could not be opened, partitions without a folder are expected to be
     /// there.</summary>
@@ -182,6 +207,13 @@ internal sealed partial class DataDirectories : IDataDirectories
         lock (_gate)
         {
             if (_directories.Length < _paths.Length) _unopened.UnionWith(known.Keys.Where(p => !_homes.Contains(p)));
+            foreach (var partition in known.Keys)
+            {
+                var hasHome = _homes.TryGet(partition, out var home);
+                if (!hasHome && _identities.HasLostDirectory) _losses[partition] = ReplicaFaultKind.DiskReplaced;
+                else if (hasHome ? _identities.RolledBack.Contains(home!) : !_identities.RolledBack.IsEmpty)
+                    _losses[partition] = ReplicaFaultKind.RolledBack;
+            }
         }
 
         void RenameStraysOf(LogDirectory directory)
@@ -237,6 +269,7 @@ internal sealed partial class DataDirectories : IDataDirectories
         lock (_gate)
         {
             _targets.Remove(partition);
+            _losses.Remove(partition);
             if (!_homes.Remove(partition, out home)) return;
             _withDeleted.Add(home);
         }

@@ -48,6 +48,18 @@ internal static partial class Log
         "{Directory} belongs to no topic and can't be renamed. Move it away, or partitions of a new topic with that name stay offline")]
     public static partial void RenameStrayFailed(ILogger log, Exception cause, string directory);
 
+    [LoggerMessage(6040, LogLevel.Warning,
+        "The data directory with id {Id} was replaced or removed. Its partitions are copied from their other replicas")]
+    public static partial void DirectoryReplaced(ILogger log, TopicId id);
+
+    [LoggerMessage(6041, LogLevel.Warning,
+        "Data directory {Directory} is an older copy of the one that this broker last used. Its partitions catch up from their other "
+        + "replicas")]
+    public static partial void DirectoryRolledBack(ILogger log, string directory);
+
+    [LoggerMessage(6042, LogLevel.Warning, "The generation of data directory {Directory} could not be raised; the next start tries again")]
+    public static partial void GenerationNotRaised(ILogger log, Exception cause, string directory);
+
     [LoggerMessage(6020, LogLevel.Error,
         "No space left in data directory {Directory}. Replicas on other brokers lead its partitions; those without such a replica refuse "
         + "producers. Delete topics, lower their retention or enlarge the disk: the broker then recovers by itself")]

@@ -23,7 +23,8 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
     public (List<Replica.Assign> Assigned, List<Replica.Assign> Removed) Update(MetadataImage image)
     {
         var changed = image.TopicsChangedSince(_image).Select(change => change.Id);
-        if (Differs(ConfigResource.Broker(broker)) || Differs(ConfigResource.AllBrokers)) changed = changed.Union([.. _topics.Keys]);
+        if (Differs(ConfigResource.Broker(broker)) || Differs(ConfigResource.AllBrokers) || image.MetadataVersion != _image.MetadataVersion)
+            changed = changed.Union([.. _topics.Keys]);
         _image = image;
         List<Replica.Assign> assigned = [], removed = [];
         foreach (var id in changed)
@@ -44,13 +45,15 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
         if (!topic.Partitions.Any(p => p.Replicas.Contains(broker))) return [];
         var values = new TopicSettings(topic.Name, image, broker, settings);
         var (rules, minInSync) = (values.RecordRules, TopicConfigs.MinInSyncReplicas.Of(values));
-        var log = LogOf(values, rules.TimestampType, BrokerConfigs.ProducerIdExpirationMs.Of(image, broker, settings));
+        var log = LogOf(values, rules.TimestampType, BrokerConfigs.ProducerIdExpirationMs.Of(image, broker, settings))
+            with { QuarantineMs = BrokerConfigs.LogQuarantineRetentionMs.Of(settings) };
         return
         [
             .. topic.Partitions.Where(p => p.Replicas.Contains(broker)).Select(p => new Replica.Assign(
                 new TopicPartition(topic.Name, p.Index), topic.Id, p, log, rules, minInSync)
             {
                 Throttle = ThrottleOf(image.ConfigsOf(ConfigResource.Topic(topic.Name)), p.Index),
+                TracksHealth = image.Allows(MetadataVersion.V5),
             }),
         ];
     }
@@ -63,7 +66,7 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
 
     private static bool Same(Replica.Assign a, Replica.Assign b) =>
         a.Image.PartitionEpoch == b.Image.PartitionEpoch && a.Log == b.Log && a.Rules == b.Rules && a.MinInSync == b.MinInSync
-        && a.Throttle == b.Throttle;
+        && a.Throttle == b.Throttle && a.TracksHealth == b.TracksHealth;
 
     private static LogConfig LogOf(TopicSettings topic, TimestampType timestamps, long producerIdExpirationMs) => new()
     {

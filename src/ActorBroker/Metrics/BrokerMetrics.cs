@@ -28,6 +28,7 @@ internal sealed class BrokerMetrics : IDisposable
         PartitionMetrics.AddTo(Meter, parts.Metadata, parts.Replicas, parts.Options.Id);
         TrafficMetrics.AddTo(Meter, parts.Replicas, listeners, requests);
         DiskMetrics.AddTo(Meter, parts.Directories, parts.Disks, parts.Replicas);
+        parts.Repairs.AddTo(Meter);
         ExchangeMetrics.AddTo(Meter, parts.Exchanges);
         parts.Queues.Gauges.AddTo(Meter, parts.Queues.Memory);
         parts.Sinks.AddTo(Meter);

@@ -12,9 +12,8 @@ namespace ActorBroker.Reading;
 /// while this broker leads the partition in the given epoch. The owning actor calls <see cref="Read"/>, passes each <see cref="Request"/>
 /// that it receives to <see cref="IsReady"/>, and then enumerates <see cref="Batches"/>. Not thread-safe.</summary>
 /// <remarks>
-/// The reader continues at the log's start if retention has deleted its position. If it finds damage while another replica is in sync, it
-/// takes this replica offline, so that a good copy leads. Without such a copy it logs the lost offsets and skips them, so the rest is
-/// served. Fetch does not use it: the broker sends file ranges unread, and consumers and followers check the CRCs.
+/// The reader continues at the log's start if retention has deleted its position. At corrupt offsets it stops, until they are repaired from
+/// another replica or an operator gives them up. If the partition has no other replica, it logs the lost offsets and skips them.
 /// </remarks>
 internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger log) : IDisposable
 {
@@ -103,9 +102,8 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
 
     private bool MayLose()
     {
-        if (partition.Log.InSyncCount <= 1) return true;
-        partition.Log.Actor.Tell(new Replica.DamageFound(partition.Epoch, Position), ActorRefs.NoSender);
-        return false;
+        partition.Log.Actor.Tell(new Replica.DamageFound(Position), ActorRefs.NoSender);
+        return partition.Log.ReplicaCount <= 1;
     }
 
     private void Lose(Offset end)

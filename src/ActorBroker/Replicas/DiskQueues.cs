@@ -72,6 +72,24 @@ internal sealed class DiskQueue
         _dispatcher.Schedule(_run);
     }
 
+    /// <summary>Schedules work, and returns its result. The caller continues on the disk's thread, so it must not block.</summary>
+    public Task<T> RunAsync<T>(Func<T> work)
+    {
+        var done = new TaskCompletionSource<T>();
+        Schedule(() =>
+        {
+            try
+            {
+                done.SetResult(work());
+            }
+            catch (Exception e) // The caller receives it.
+            {
+                done.SetException(e);
+            }
+        });
+        return done.Task;
+    }
+
     private void Run()
     {
         try

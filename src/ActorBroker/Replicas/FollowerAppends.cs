@@ -1,6 +1,7 @@
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas.Fetching;
@@ -11,7 +12,8 @@ namespace ActorBroker.Replicas;
 /// where it diverges from the leader's. The fetcher sends the next response when the current response is processed.</summary>
 /// <param name="uncleanEpoch">The leader epoch of the last unclean election, or none if there was no such election.</param>
 internal sealed class FollowerAppends(
-    ReplicaEnvironment environment, LocalReplica replica, FollowerState follower, ReplicaDisk disk, Epoch uncleanEpoch)
+    ReplicaEnvironment environment, LocalReplica replica, FollowerState follower, ReplicaDisk disk, ReplicaHealth health,
+    Epoch uncleanEpoch)
 {
     /// <summary>A response whose records are in the log but not yet flushed (<c>flush.messages</c>).</summary>
     private FetchedPartition? _unflushed;
@@ -217,14 +219,22 @@ internal sealed class FollowerAppends(
             Processed(fetched, succeeded: false);
             return;
         }
+        var discardsCommitted = follower.DiscardsCommitted(end, PartitionLog.Config.CleanupCompact ? fetched.Diverging.EndOffset : null);
+        var committed = new OffsetRange(Offset.Max(end, follower.LogStart), follower.HighWatermark);
+        if (discardsCommitted && !health.MayDiscard(committed, PartitionLog.Epochs.At(committed.To + -1)))
+        {
+            Processed(fetched, succeeded: false);
+            return;
+        }
         Log.Truncates(
             environment.Log, replica.Partition, follower.LogEnd, end, follower.HighWatermark, follower.Leader, follower.LeaderEpoch);
         var (lastEpoch, logEnd, highWatermark) = (PartitionLog.LastEpoch, PartitionLog.LogEndOffset, follower.HighWatermark);
-        Truncate(fetched, () => PartitionLog.TruncateTo(end, environment.NowMs), () =>
+        // The high watermark lags, so after an unclean election the records above it may have been committed too. Other uncommitted
+        // records are truncated at any change of leaders, which is no loss.
+        var isLoss = discardsCommitted || lastEpoch < uncleanEpoch;
+        Truncate(fetched, () => PartitionLog.TruncateTo(end, environment.NowMs, quarantines: isLoss), () =>
         {
-            // Uncommitted records are truncated at any change of leaders. That is no loss.
-            if (PartitionLog.LogEndOffset < highWatermark || lastEpoch < uncleanEpoch)
-                ReportLoss(PartitionLog.LogEndOffset, logEnd, highWatermark);
+            if (isLoss) ReportLoss(PartitionLog.LogEndOffset, logEnd, highWatermark);
             follower.Truncated(PartitionLog.LogEndOffset);
             Processed(fetched, succeeded: true);
         });

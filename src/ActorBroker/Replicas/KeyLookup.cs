@@ -139,10 +139,6 @@ internal sealed class KeyLookup(ReplicaEnvironment environment, LocalReplica rep
     {
         Log.ReadFailed(environment.Log, failure, replica.Partition, Offset.None);
         if (!LogStorageException.IsStorageError(failure)) return;
-        replica.Actor.Tell(
-            LogStorageException.KindOf(failure) == LogStorageFailure.Damaged
-                ? new Replica.DamageFound(log.Epochs.Latest, Offset.None)
-                : new Replica.StorageFailed(failure),
-            ActorRefs.NoSender);
+        replica.Actor.Tell(new Replica.StorageFailed(failure), ActorRefs.NoSender);
     }
 }

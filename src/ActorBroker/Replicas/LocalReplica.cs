@@ -54,8 +54,8 @@ internal sealed class LocalReplica(TopicPartition partition, TopicId topic, IAct
     /// <summary>The value of <c>min.insync.replicas</c>.</summary>
     public int MinInSync { get; set; }
 
-    /// <summary>The size of the ISR by the newest metadata.</summary>
-    public int InSyncCount { get; set; }
+    /// <summary>The number of the partition's replicas by the newest metadata.</summary>
+    public int ReplicaCount { get; set; }
 
     /// <summary>True if the replica leads, and time alone may change its ISR. Other replicas get no
     /// <see cref="Replica.CheckInSync"/>.</summary>

@@ -1,3 +1,5 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -111,6 +113,21 @@ internal static partial class Log
         "{Partition}: {Work} failed. The log is recovered when it is opened again. If the partition was deleted, "
         + "the next start of the broker renames its folder")]
     public static partial void LastWorkFailed(ILogger log, Exception cause, TopicPartition partition, string work);
+
+    [LoggerMessage(2050, LogLevel.Error,
+        "{Partition} has lost records ({Cause}), and its log ends at offset {LogEnd}. The replica is not in sync until it has copied "
+        + "them from another one")]
+    public static partial void IsIncomplete(ILogger log, TopicPartition partition, ReplicaFaultKind cause, Offset logEnd);
+
+    [LoggerMessage(2051, LogLevel.Error,
+        "{Partition}: no available replica has the corrupt offsets {Offsets}. Start any replica that is down, or let consumers skip the "
+        + "offsets with 'actorbroker log accept-loss'")]
+    public static partial void Unrepairable(ILogger log, TopicPartition partition, OffsetRange offsets);
+
+    [LoggerMessage(2052, LogLevel.Error,
+        "{Partition}: leader {Leader} lacks the committed offsets {Offsets}, and there was no unclean election. This replica keeps them, "
+        + "and stops following. See 'actorbroker cluster status'")]
+    public static partial void KeepsCommitted(ILogger log, TopicPartition partition, OffsetRange offsets, BrokerId leader);
 
     [LoggerMessage(2101, LogLevel.Warning, "Fetching from broker {Leader} failed. The broker tries again: {Cause}")]
     public static partial void FetchFails(ILogger log, string cause, BrokerId leader);

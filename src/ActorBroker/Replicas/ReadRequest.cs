@@ -42,6 +42,9 @@ internal abstract class ReadRequest
     /// <summary>True if the broker itself reads, including records that are not committed.</summary>
     public bool ToLogEnd { get; set; }
 
+    /// <summary>True if the reader repairs its own log. It gets verified batches, including those without records.</summary>
+    public bool IsCopy { get; set; }
+
     public bool ReadsToLogEnd => IsFollower || ToLogEnd;
 
     /// <summary>True for the isolation level read_committed, which reads up to the last stable offset.</summary>
@@ -117,6 +120,9 @@ internal abstract class ReadRequest
 
     /// <summary>True if a thread of the disk has read the records into the page cache, and has sent this request again.</summary>
     internal bool IsLoaded { get; set; }
+
+    /// <summary>True if the batches must be verified even if they are in the page cache and this process has written them.</summary>
+    internal bool Distrusts { get; set; }
 
     /// <summary>Why that thread could not read the records. No serving thread repeats such a read, which may take many seconds.</summary>
     internal Exception? LoadFailure { get; set; }

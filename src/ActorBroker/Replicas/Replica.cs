@@ -1,7 +1,9 @@
+using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Epochs;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -20,6 +22,9 @@ internal static class Replica
         TopicPartition Partition, TopicId Topic, PartitionImage Image, LogConfig Log, TopicRecordRules Rules, int MinInSync)
     {
         public ReplicaThrottle Throttle { get; init; }
+
+        /// <summary>True if the controller records faults and compares logs (<see cref="MetadataVersion.V5"/>).</summary>
+        public bool TracksHealth { get; init; }
 
         public ReplicaId Id => new(Topic, Partition.Partition);
     }
@@ -42,9 +47,18 @@ internal static class Replica
     /// <summary>A read has failed, maybe because the disk has failed.</summary>
     public sealed record StorageFailed(Exception Cause);
 
-    /// <summary>The broker has read a damaged batch of this leader, and another replica is in sync. The replica goes offline.</summary>
-    /// <param name="At">The offset of the batch, or none if the key index has found the damage and has logged its position.</param>
-    public sealed record DamageFound(Epoch LeaderEpoch, Offset At);
+    /// <summary>A reader or the scrubber has found corruption.</summary>
+    /// <param name="At">An offset to verify, or none if the log's damage has the offsets already.</param>
+    public sealed record DamageFound(Offset At);
+
+    /// <summary>Lends the log to a step of its repair. The answer is <see cref="RepairStepDone"/>.</summary>
+    public sealed record RepairStep(PartitionLog Log, Func<bool> Work);
+
+    /// <param name="Succeeded">False if the work has failed, or this actor does not have the log.</param>
+    public sealed record RepairStepDone(bool Succeeded);
+
+    /// <summary>No replica that could be reached has these offsets.</summary>
+    public sealed record Unrepairable(ImmutableArray<OffsetRange> Ranges);
 
     /// <summary>A leader checks which followers are in sync.</summary>
     public sealed record CheckInSync

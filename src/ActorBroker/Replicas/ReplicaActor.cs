@@ -1,6 +1,7 @@
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas.Fetching;
@@ -11,7 +12,7 @@ namespace ActorBroker.Replicas;
 /// <summary>
 /// One replica of one partition. It runs <see cref="ReplicaState"/> on a log, whose only owner it is, and passes each message to
 /// the type that handles it: <see cref="LeaderAppends"/>, <see cref="IsrProposer"/>, <see cref="FollowerAppends"/>,
-/// <see cref="ReplicaReads"/>, <see cref="OffsetLookup"/>, <see cref="KeyLookup"/>, <see cref="ReplicaDisk"/>.
+/// <see cref="ReplicaHealth"/>, <see cref="ReplicaReads"/>, <see cref="OffsetLookup"/>, <see cref="KeyLookup"/>, <see cref="ReplicaDisk"/>.
 /// </summary>
 /// <remarks>
 /// It runs on <c>partition-dispatcher</c>, mostly on threads of connections, so it only writes to the page cache. Work that may wait
@@ -54,6 +55,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
     private ReplicaReads? _reads;
     private OffsetLookup? _offsets;
     private KeyLookup? _keys;
+    private ReplicaHealth? _health;
 
     // These fields are null until the replica first has the role. Afterwards they are kept, without requests.
     private LeaderAppends? _leaderAppends;
@@ -140,7 +142,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             case Replica.Assign assign: Assign(assign); break;
             case Replica.StorageFailed failed: _disk?.TakesOffline(failed.Cause); break;
             case Replica.RoomChanged: if (_state is not null) ReportStorage(); break;
-            case Replica.DamageFound damage: GiveWayToGoodCopy(damage); break;
+            case Replica.DamageFound damage: Verify(damage.At); break;
+            case Replica.RepairStep step: RunRepairStep(step); break;
+            case Replica.Unrepairable unrepairable: _health?.SetUnrepairable(unrepairable.Ranges); break;
             case RetryOpen: if (_state is null && _stop is null) Assign(_assigned!); break;
             case Replica.FindOffset find: FindOffset(find); break;
             case Replica.FindEpochEnd find:
@@ -188,7 +192,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             : _state.CheckAppend(append.Acks) is not ErrorCode.None and var refusal ? refusal
             : _state.CheckEpoch(append.KnownEpoch);
         var isFull = error == ErrorCode.None && _disk!.IsFull;
-        if (isFull) error = ErrorCode.KafkaStorageError;
+        if (isFull || (error == ErrorCode.None && _health!.LacksProducerState)) error = ErrorCode.KafkaStorageError;
         if (error == ErrorCode.None)
         {
             _leaderAppends!.Add(append);
@@ -257,7 +261,9 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _disk = new ReplicaDisk(_environment, _replica, GoOffline);
             _environment.Replicas.Add(_replica);
         }
-        (_replica.Rules, _replica.MinInSync, _replica.InSyncCount) = (assign.Rules, assign.MinInSync, assign.Image.Isr.Length);
+        _replica.Rules = assign.Rules;
+        _replica.MinInSync = assign.MinInSync;
+        _replica.ReplicaCount = assign.Image.Replicas.Length;
         if (_state is null) Open(_asker);
         else FlushAndTakeRole(_state, _asker);
     }
@@ -272,6 +278,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _reads = new ReplicaReads(_environment, _replica!, _disk);
             _offsets = new OffsetLookup(_environment, _replica!, _disk);
             _keys = new KeyLookup(_environment, _replica!, _disk);
+            _health = new ReplicaHealth(_environment, _replica!, _disk, _assigned);
             TakeRole(_state);
         }
         else if (!_disk.TakesOffline(failure))
@@ -314,6 +321,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         var (log, image) = (_disk!.PartitionLog!, _assigned!.Image);
         _reads!.ThrottlesFollowers = _assigned.Throttle.HasFlag(ReplicaThrottle.Leader);
         if (log.IsOffline) return;
+        _health!.Assigned(_assigned);
+        if (_health.IsIncomplete)
+        {
+            if (_health.IsLossRecorded) AcknowledgeLoss();
+            return;
+        }
         _keys!.CatchUp(isMaintenance: true);
         if (!state.ChangesRole(image))
         {
@@ -323,6 +336,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
                 known.SetMinInSync(_assigned.MinInSync);
             }
             else if (state is FollowerState) _followerAppends!.SetThrottled(IsThrottled);
+            _health.ReportPosition(state.HighWatermark);
             return;
         }
         _leaderAppends?.RefuseUnflushed(ErrorCode.NotLeaderOrFollower);
@@ -332,7 +346,19 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (_state is LeaderState leader) Lead(leader);
         else Follow((FollowerState)_state);
         if (_state is not OfflineState) SetOffline(false);
+        _health.ReportPosition(_state.HighWatermark);
     }
+
+    private void AcknowledgeLoss() => _disk!.Run("acknowledging lost records", _disk.PartitionLog!.AcknowledgeLostTail, failure =>
+    {
+        if (failure is not null)
+        {
+            _disk.GoOffline(failure);
+            return;
+        }
+        _health!.Acknowledge();
+        TakeRole(_state!);
+    });
 
     private void Lead(LeaderState leader)
     {
@@ -348,7 +374,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
 
     private void Follow(FollowerState follower)
     {
-        _followerAppends = new FollowerAppends(_environment, _replica!, follower, _disk!, _assigned!.Image.UncleanEpoch);
+        _followerAppends = new FollowerAppends(_environment, _replica!, follower, _disk!, _health!, _assigned!.Image.UncleanEpoch);
         _followerAppends.Start(IsThrottled);
     }
 
@@ -370,6 +396,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (WritesInBackground(Replica.Maintain.Instance)) return;
         PublishOffsets(_state); // Retention deletes no records above the high watermark.
         var log = _disk.PartitionLog!;
+        if (_disk.IsFull) log.Quarantine.Yield();
         _disk.TryRun("retention", () => log.ApplyRetention(_environment.NowMs), _ =>
         {
             _state!.AdvanceLogStart(log.LogStartOffset);
@@ -474,13 +501,31 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         }
     }
 
-    private void GiveWayToGoodCopy(Replica.DamageFound damage)
+    /// <summary>Finds out which offsets around this one are corrupt.</summary>
+    private void Verify(Offset at)
     {
-        if (_state is not LeaderState { IsrCount: > 1 } leader || leader.LeaderEpoch != damage.LeaderEpoch) return;
-        _disk!.GoOffline(new LogStorageException(
-            LogStorageFailure.Inaccessible, $"{_replica!.Partition}",
-            (damage.At.IsNone ? "A batch is damaged. " : $"The batch at offset {damage.At} is damaged. ")
-            + "Delete the partition's folder while this broker is stopped, and the broker copies the log again."));
+        if (_state is null or OfflineState || _isStopping || at.IsNone || _disk!.PartitionLog!.Damage.Contains(at)) return;
+        if (WritesInBackground(new Replica.DamageFound(at))) return;
+        var log = _disk.PartitionLog;
+        _disk.TryRun("verifying records", () => log.Verify(at, bytes: 1), static _ => { });
+    }
+
+    private void RunRepairStep(Replica.RepairStep step)
+    {
+        var asker = _asker;
+        if (_state is null or OfflineState || _isStopping || _disk!.PartitionLog != step.Log)
+        {
+            asker.Tell(new Replica.RepairStepDone(false), Self);
+            return;
+        }
+        if (WritesInBackground(step)) return;
+        var isDone = false;
+        _disk.TryRun("repairing", () => isDone = step.Work(), succeeded =>
+        {
+            _leaderAppends?.ForgetKeys(); // The known sequence numbers may lack those of the repaired records.
+            if (_state is FollowerState) _followerAppends!.ReportCleaned();
+            asker.Tell(new Replica.RepairStepDone(succeeded && isDone), Self);
+        });
     }
 
     /// <summary>Takes the replica offline after a log failure. Requests get an error, and the controller elects another leader.</summary>
@@ -529,6 +574,7 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         }
         if (state is LeaderState leader) _reads!.MarkFollowers(leader);
         PublishOffsets(state);
+        _health!.CheckDamage();
         _keys!.CatchUp(isMaintenance: false);
         _replica!.Waiting = (_leaderAppends?.UncommittedCount ?? 0, _reads!.DelayedCount, _deferred.Count);
         _replica.NeedsIsrCheck = state is LeaderState { AreFollowersComplete: false };

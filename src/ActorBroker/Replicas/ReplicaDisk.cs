@@ -1,6 +1,7 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
+using ActorBroker.Repair;
 using Akka.Actor;
 
 namespace ActorBroker.Replicas;
@@ -227,6 +228,8 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     public bool TakesOffline(Exception failure)
     {
         if (LogStorageException.IsFull(failure)) _reserve?.SetFull();
+        if (LogStorageException.KindOf(failure) == LogStorageFailure.Damaged && PartitionLog is { } suspect)
+            environment.Repairer.Tell(new LogScrubber.Suspect(suspect), replica.Actor);
         var isDirectory = environment.Logs.IsOffline(replica.Partition, failure);
         if (isDirectory || LogStorageException.KindOf(failure) == LogStorageFailure.Inaccessible) PartitionLog?.TakeOffline();
         if (!isDirectory && PartitionLog is not { IsOffline: true }) return false;

@@ -1,3 +1,4 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
@@ -23,6 +24,9 @@ internal sealed record ReplicaEnvironment(
 
     /// <summary>The <see cref="OfflineReplicas"/> actor.</summary>
     public IActorRef Offline { get; init; } = ActorRefs.Nobody;
+
+    /// <summary>The <see cref="Repair.LogRepairer"/> actor.</summary>
+    public IActorRef Repairer { get; init; } = ActorRefs.Nobody;
 
     /// <summary>The replication quotas, or null if nothing is throttled.</summary>
     public ReplicationQuotas? Quotas { get; init; }
@@ -69,6 +73,14 @@ internal interface IDataDirectories
     /// restarts.</summary>
     /// <param name="cause">A failure that may come from the directory.</param>
     bool IsOffline(TopicPartition partition, Exception cause) => false;
+
+    /// <summary>Returns whether the partition's data directory was replaced or rolled back before this start. Does not block.</summary>
+    ReplicaFaultKind LossOf(TopicPartition partition) => ReplicaFaultKind.None;
+
+    /// <summary>Forgets <see cref="LossOf"/>, after the controller has recorded it. Does not block.</summary>
+    void AcknowledgeLoss(TopicPartition partition)
+    {
+    }
 
     /// <summary>Deletes the partition's folder, if there is one. Its log must be closed.</summary>
     void Delete(TopicPartition partition, TopicId topic);

@@ -3,6 +3,7 @@ using ActorBroker.Core;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
@@ -14,10 +15,18 @@ namespace ActorBroker.Replicas;
 /// more.</summary>
 internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk)
 {
+    /// <summary>Consumers at the log's end ask for the same offset within a moment. A later request for it is a retry.</summary>
+    private static readonly TimeSpan RepetitionDelay = TimeSpan.FromMilliseconds(200);
+
     private readonly TicketTable<ReadRequest> _delayed = new();
 
     /// <summary>The delayed fetches of followers that found nothing, and have had no news since.</summary>
     private readonly List<ReadRequest> _idleFollowers = [];
+
+    /// <summary>The offset of the last read that had records to send, and when it was first requested again.</summary>
+    private Offset _lastFrom = Offset.None;
+
+    private TimeSpan? _repeatedSince;
 
     /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
     private PartitionLog PartitionLog => disk.PartitionLog!;
@@ -122,6 +131,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
                 if (error != ErrorCode.None) return error;
                 leader.FollowerCleaned(read.Follower, read.FollowerCleanedUpTo);
                 read.Compaction = BoundsOf(leader);
+                // No CRC covers a batch's offset and epoch, so a follower that catches up would copy wrong ones.
+                read.Distrusts = !leader.IsInSync(read.Follower) && read.From < leader.HighWatermark;
                 if (IsOverQuota(leader, read)) return NothingFor(read);
             }
             else if (HasPreferredReplica(leader, read)) return ErrorCode.None;
@@ -157,6 +168,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (read.From >= upTo) return NothingFor(read);
         try
         {
+            read.Distrusts |= !read.IsLoaded && (read.IsCopy || IsRepeated(read.From));
             if (read.LoadFailure is { } failure) ExceptionDispatchInfo.Throw(failure);
             if (Search(PartitionLog, read, upTo) is not var (from, range, aborted)) return ErrorCode.OffsetOutOfRange;
             read.From = from;
@@ -175,8 +187,9 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
-            Log.ReadFailed(environment.Log, e, replica.Partition, read.From);
             read.IsDamaged = LogStorageException.KindOf(e) == LogStorageFailure.Damaged;
+            if (read.IsDamaged && PartitionLog.Damage.Contains(read.From)) return ErrorCode.KafkaStorageError; // The repair has begun.
+            Log.ReadFailed(environment.Log, e, replica.Partition, read.From);
             // The failure is sent as a message, because the log may be lent now.
             replica.Actor.Tell(new Replica.StorageFailed(e), replica.Actor);
             return ErrorCode.KafkaStorageError;
@@ -224,9 +237,56 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         replica.Actor.Tell(read, ActorRefs.NoSender);
     });
 
-    /// <summary>Finds the records, and loads them into the page cache, so that the thread that sends them need not wait.</summary>
+    /// <summary>Returns whether a reader may have received corrupt batches. The broker does not see the bytes that it sends, but a reader
+    /// that finds a wrong checksum comes back for the same offset.</summary>
+    private bool IsRepeated(Offset from)
+    {
+        if (from != _lastFrom)
+        {
+            _lastFrom = from;
+            _repeatedSince = null;
+            return false;
+        }
+        _repeatedSince ??= environment.Now;
+        if (environment.Now - _repeatedSince < RepetitionDelay) return false;
+        _repeatedSince = null;
+        return true;
+    }
+
+    /// <summary>Finds the records, verifies those that can't be trusted, and loads them into the page cache, so that the thread that sends
+    /// them need not wait.</summary>
     /// <returns>Null if the offset is out of range.</returns>
     private static (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Search(
+        PartitionLog log, ReadRequest read, Offset upTo)
+    {
+        (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? found;
+        try
+        {
+            found = Locate(log, read, upTo);
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged && !read.IsLoaded && !log.Damage.Contains(read.From))
+        {
+            // The corrupt offsets become known, so the next search steps around them.
+            log.Verify(read.From, bytes: read.MaxBytes);
+            return Locate(log, read, upTo);
+        }
+        if (found is not var (from, range, _)) return null;
+        try
+        {
+            if (read.IsLoaded) range.Load();
+            if (read.IsLoaded || range.IsEmpty || (!read.Distrusts && range.IsTrusted())) return found;
+            log.Verify(from, range.LengthBytes);
+        }
+        catch // The caller receives no range, so this method must release the file.
+        {
+            range.Dispose();
+            throw;
+        }
+        range.Dispose();
+        return Locate(log, read, upTo);
+    }
+
+    private static (Offset From, LogRange Range, IReadOnlyList<AbortedTransaction> Aborted)? Locate(
         PartitionLog log, ReadRequest read, Offset upTo)
     {
         var from = read.SkipsDamage ? log.AfterDamage(read.From) : read.From;
@@ -234,17 +294,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (from >= upTo) return (from, LogRange.Empty(from), aborted);
         var isFound = read.OnlyCommitted
             ? log.TryReadCommitted(from, upTo, read.MaxBytes, read.MinOneBatch, out var range, out aborted)
-            : log.TryRead(from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.IsFollower);
-        if (!isFound) return null;
-        try
-        {
-            range.Load();
-            return (from, range, aborted);
-        }
-        catch // The caller receives no range, so this method must release the file.
-        {
-            range.Dispose();
-            throw;
-        }
+            : log.TryRead(from, upTo, read.MaxBytes, read.MinOneBatch, out range, skipsEmpty: !read.IsFollower && !read.IsCopy);
+        return isFound ? (from, range, aborted) : null;
     }
 }

@@ -44,6 +44,7 @@ internal sealed class UndeliveredRequests : ReceiveActor
             case ReadKeyRequest: sender.Tell(new ReadKeyResponse(error), ActorRefs.NoSender); break;
             case Replica.FindEpochEnd: sender.Tell(new Replica.EpochEndFound(error, EpochEnd.Unknown), ActorRefs.NoSender); break;
             case Replica.DeleteRecords: sender.Tell(new Replica.RecordsDeleted(error, Offset.None), ActorRefs.NoSender); break;
+            case Replica.RepairStep: sender.Tell(new Replica.RepairStepDone(false), ActorRefs.NoSender); break;
             case Replica.ReplaceSegments replace:
                 sender.Tell(new Replica.SegmentsReplaced(replace.By, false), ActorRefs.NoSender);
                 break;

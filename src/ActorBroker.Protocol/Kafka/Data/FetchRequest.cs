@@ -16,6 +16,10 @@ internal sealed partial record FetchRequest
     /// <c>ReplicaState</c>.</summary>
     public BrokerId ReplicaId { get; init; } = BrokerId.None;
 
+    /// <summary>The <see cref="ReplicaId"/> of a reader that copies the batches of any replica, up to its log end. Kafka calls it the
+    /// debugging consumer.</summary>
+    public static BrokerId AnyReplica => new(-2);
+
     /// <summary>The follower's broker epoch, from v15 on.</summary>
     public long ReplicaEpoch { get; init; } = -1;
 
@@ -94,7 +98,7 @@ internal sealed partial record FetchRequest
 
     private void WriteTags(WireWriter wire, short version)
     {
-        var hasReplicaState = version >= 15 && (!ReplicaId.IsNone || ReplicaEpoch != -1);
+        var hasReplicaState = version >= 15 && (ReplicaId != BrokerId.None || ReplicaEpoch != -1);
         wire.TagCount((ClusterId is null ? 0 : 1) + (hasReplicaState ? 1 : 0));
         if (ClusterId is not null)
         {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Journal;
+using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
@@ -58,6 +59,7 @@ internal sealed class VoterStore : IDisposable
                 FileDeleteDelayMs = 0,
             };
             var log = directory.OpenLog(Entries, TopicId.None, config, nowMs());
+            log.AcknowledgeLostTail(); // The voter compares the log with its own mark.
             var mark = FlushedMark.Open(files, Path.Combine(folder, MarkFile));
             return new VoterStore(files, folder, directory, log, mark, nowMs);
         }

@@ -21,6 +21,9 @@ internal readonly record struct FetchTerms(
         context.Version, request.ReplicaId, request.ReplicaEpoch, request.RackId, request.IsolationLevel, context.Rights,
         context.Rights is null ? null : replicas.Metadata.Current.Acls, replicas.Lease.IsHeld, replicas.StuckCount);
 
+    /// <summary>Uncommitted records are only for brokers. Any other client with that id is an ordinary consumer.</summary>
+    private bool IsCopy => Follower == FetchRequest.AnyReplica && Rights?.Check(Right.ClusterAction, AclMatching.ClusterName) != false;
+
     private bool IsById => Version >= FirstVersionWithTopicIds;
 
     /// <param name="maxBytes">The limit of the whole response.</param>
@@ -43,6 +46,8 @@ internal readonly record struct FetchTerms(
             KnownEpoch = asked.CurrentLeaderEpoch,
             LastFetchedEpoch = asked.LastFetchedEpoch,
             Follower = Follower,
+            IsCopy = IsCopy,
+            ToLogEnd = IsCopy,
             FollowerEpoch = FollowerEpoch,
             FollowerLogStart = asked.LogStartOffset,
             FollowerCleanedUpTo = asked.CleanedUpTo,
@@ -54,7 +59,7 @@ internal readonly record struct FetchTerms(
 
     private bool MayRead(FetchKey key, LocalReplicas replicas)
     {
-        if (Rights is null || !Follower.IsNone) return true;
+        if (Rights is null || !Follower.IsNone || IsCopy) return true;
         var image = replicas.Metadata.Current;
         return (IsById ? image.Topic(key.TopicId)?.Name : key.Topic) is not { } name || Access.MayRead(Rights, image, name);
     }

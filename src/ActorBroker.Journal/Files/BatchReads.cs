@@ -1,0 +1,20 @@
+namespace ActorBroker.Journal.Files;
+
+internal static class BatchReads
+{
+    /// <summary>Reads from a segment. A read error counts as corruption of these bytes, not as a failure of the disk: a bad sector is
+    /// repaired from another replica, and a disk that has failed also fails its next write.</summary>
+    /// <exception cref="LogStorageException">The bytes can't be read.</exception>
+    public static int ReadBatches(this ILogFile file, Span<byte> buffer, long position)
+    {
+        try
+        {
+            return file.Read(buffer, position);
+        }
+        catch (IOException e) when (LogStorageException.IsOfDisk(e))
+        {
+            throw new LogStorageException(
+                LogStorageFailure.Damaged, $"{file}", $"A segment can't be read at position {position}: {e.Message}", e);
+        }
+    }
+}

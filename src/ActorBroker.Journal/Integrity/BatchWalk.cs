@@ -1,0 +1,182 @@
+using ActorBroker.Journal.Epochs;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Journal.Integrity;
+
+/// <summary>What a <see cref="BatchWalk"/> knows about its segment without reading it.</summary>
+/// <param name="BaseOffset">The segment's base offset.</param>
+/// <param name="SizeBytes">The position at which the walk ends.</param>
+internal readonly record struct WalkBounds(Offset BaseOffset, long SizeBytes)
+{
+    /// <summary>The position of the first batch to read, and the lowest offset that it may have. By default the walk starts at the
+    /// segment's start.</summary>
+    public (long Position, Offset Offset)? Start { get; init; }
+
+    /// <summary>No batch ends after this offset, or null if that is unknown.</summary>
+    public Offset? EndOffset { get; init; }
+
+    /// <summary>The segment is closed, so its last batch ends exactly at <see cref="EndOffset"/>, even after compaction.</summary>
+    public bool IsClosed { get; init; }
+
+    /// <summary>The log's leader epochs, which are complete below <see cref="FlushedEnd"/>.</summary>
+    public LeaderEpochs Epochs { get; init; } = LeaderEpochs.Empty;
+
+    /// <summary>From this offset on, invalid bytes may be a torn write, so they end the walk.</summary>
+    public Offset FlushedEnd { get; init; } = new(long.MaxValue);
+
+    /// <summary>No batch has a lower leader epoch.</summary>
+    public Epoch FirstEpoch { get; init; } = Epoch.None;
+
+    /// <summary>The position after which the caller expects to stop, or null if it reads to the end.</summary>
+    public long? NeededEnd { get; init; }
+}
+
+/// <summary>Walks over the intact batches of a segment, and steps over corrupt bytes. Recovery, reads, the scrubber and repair all decide
+/// by this class what is intact.</summary>
+/// <remarks>A batch's CRC covers neither its offset nor its leader epoch. So these are checked against the batches on both sides, the end
+/// of the segment, and the log's leader epochs.</remarks>
+internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
+{
+    /// <summary>A follower of a compacted log starts a segment after a gap only if the gap is too large for an index entry.</summary>
+    private const long LargestMissingRange = int.MaxValue / 2;
+
+    private readonly ChunkReader _chunk = new(file, bounds.SizeBytes, bounds.NeededEnd);
+    private Epoch _epoch = bounds.FirstEpoch;
+
+    /// <summary>True if the last batch contradicts <see cref="WalkBounds.Epochs"/>.</summary>
+    private bool _contradictsEpochs;
+
+    /// <summary>The current batch.</summary>
+    public RecordBatchHeader Header { get; private set; }
+
+    /// <summary>The start of the current batch. After the last batch, it is the end of the segment.</summary>
+    public long Position { get; private set; }
+
+    /// <summary>The end of the last intact batch.</summary>
+    public long EndPosition { get; private set; } = bounds.Start?.Position ?? 0;
+
+    /// <summary>The offset after the last intact batch.</summary>
+    public Offset NextOffset { get; private set; } = bounds.Start?.Offset ?? bounds.BaseOffset;
+
+    /// <summary>The corrupt bytes directly before <see cref="Position"/>.</summary>
+    public long SkippedBytes { get; private set; }
+
+    /// <summary>The corrupt or missing offsets directly before <see cref="Position"/>. The range is usually empty.</summary>
+    public OffsetRange Gap { get; private set; }
+
+    /// <summary>The current batch's bytes, which are valid until the next call.</summary>
+    public ReadOnlySpan<byte> Bytes => _chunk.At(Position, (int)Header.TotalBytes)[..(int)Header.TotalBytes];
+
+    /// <returns>False after the last intact batch. <see cref="Gap"/> and <see cref="SkippedBytes"/> then describe the rest of the
+    /// segment.</returns>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public bool MoveNext()
+    {
+        var position = EndPosition;
+        var isFound = IsIntact(position, out var header, out var suspectEnd)
+            || (position < bounds.SizeBytes && NextOffset < bounds.FlushedEnd && Resynchronize(ref position, suspectEnd, out header));
+        Position = isFound ? position : bounds.SizeBytes;
+        SkippedBytes = Position - EndPosition;
+        if (!isFound)
+        {
+            var end = bounds.EndOffset ?? NextOffset;
+            var isMissing = SkippedBytes > 0 || (bounds.IsClosed && end - NextOffset <= LargestMissingRange);
+            Gap = new(NextOffset, isMissing ? end : NextOffset);
+            return false;
+        }
+        Gap = new(NextOffset, SkippedBytes > 0 ? header.BaseOffset : NextOffset);
+        Header = header;
+        EndPosition = position + header.TotalBytes;
+        NextOffset = header.NextOffset;
+        _epoch = header.LeaderEpoch;
+        _contradictsEpochs = ContradictsEpochs(header);
+        return true;
+    }
+
+    public void Dispose() => _chunk.Dispose();
+
+    /// <summary>Finds the next intact batch: where the corrupt batch says that it ends, or else at any byte.</summary>
+    /// <param name="suspectEnd">The end of batches that have valid CRCs and can't be trusted, or 0.</param>
+    private bool Resynchronize(ref long position, long suspectEnd, out RecordBatchHeader header)
+    {
+        var declaredEnd = suspectEnd > 0 ? suspectEnd : TryPeek(position, out var corrupt) ? position + corrupt.TotalBytes : 0;
+        if (suspectEnd > 0 && IsIntact(suspectEnd, out header, out _))
+        {
+            position = suspectEnd;
+            return true;
+        }
+        for (position = Math.Max(position + 1, suspectEnd); position + RecordBatchHeader.SizeBytes <= bounds.SizeBytes; position++)
+        {
+            var bytes = _chunk.At(position, RecordBatchHeader.SizeBytes);
+            if (bytes.Length < RecordBatchHeader.SizeBytes) break;
+            var distance = bytes[RecordBatchHeader.MagicAt..].IndexOf(RecordBatchHeader.CurrentMagic);
+            position += distance < 0 ? bytes.Length - RecordBatchHeader.MagicAt - 1 : distance;
+            if (distance < 0 || !IsIntact(position, out header, out _)) continue;
+            // A record's value may itself be a batch. Such a batch is not followed by another one.
+            var end = position + header.TotalBytes;
+            if (position == declaredEnd || end == bounds.SizeBytes || TryPeek(end, out _) || header.NextOffset == bounds.FlushedEnd)
+                return true;
+        }
+        header = default;
+        return false;
+    }
+
+    private bool IsIntact(long position, out RecordBatchHeader header, out long suspectEnd)
+    {
+        suspectEnd = 0;
+        if (!TryPeek(position, out header) || header.BaseOffset < NextOffset || header.LeaderEpoch < _epoch) return false;
+        if (header.NextOffset > bounds.EndOffset || header.LastOffset - bounds.BaseOffset > int.MaxValue) return false;
+        if (!HasValidCrc(position, header)) return false;
+        var skipsOffsets = header.BaseOffset > NextOffset;
+        var contradictsEpochs = ContradictsEpochs(header);
+        if (!skipsOffsets && !contradictsEpochs && header.LeaderEpoch == _epoch) return true;
+
+        suspectEnd = position + header.TotalBytes;
+        if (!TryPeek(suspectEnd, out var successor))
+            return (!contradictsEpochs || _contradictsEpochs) && !(skipsOffsets && position == EndPosition && OvershootsFlushed(header));
+        if (skipsOffsets && successor.BaseOffset < header.NextOffset)
+        {
+            // Either offset may be the wrong one, unless the successor fits the offset that this batch would have without its jump.
+            if (successor.BaseOffset != NextOffset + header.LastOffsetDelta + 1) suspectEnd += successor.TotalBytes;
+            return false;
+        }
+        // If several batches contradict the epochs, the file of the epochs is wrong.
+        if (contradictsEpochs) return _contradictsEpochs || (successor.LeaderEpoch >= header.LeaderEpoch && ContradictsEpochs(successor));
+        return successor.LeaderEpoch >= header.LeaderEpoch || header.LeaderEpoch == _epoch || !KnownEpochOf(header).IsNone;
+    }
+
+    /// <summary>A flush ends between two batches, so no batch can lie across its end.</summary>
+    private bool OvershootsFlushed(in RecordBatchHeader header) => NextOffset < bounds.FlushedEnd && header.NextOffset > bounds.FlushedEnd;
+
+    private Epoch KnownEpochOf(in RecordBatchHeader header) =>
+        header.LastOffset < bounds.FlushedEnd ? bounds.Epochs.At(header.LastOffset) : Epoch.None;
+
+    private bool ContradictsEpochs(in RecordBatchHeader header) =>
+        KnownEpochOf(header) is { IsNone: false } known && known != header.LeaderEpoch;
+
+    private bool TryPeek(long position, out RecordBatchHeader header)
+    {
+        header = default;
+        return position < bounds.SizeBytes
+            && RecordBatchHeader.TryRead(_chunk.At(position, RecordBatchHeader.SizeBytes), out header)
+            && BatchCursor.IsPlausible(header, bounds.SizeBytes - position);
+    }
+
+    /// <summary>Reads the batch in chunks, because a corrupt length may claim gigabytes.</summary>
+    private bool HasValidCrc(long position, in RecordBatchHeader header)
+    {
+        var crc = 0u;
+        for (long at = position + RecordBatchHeader.CrcCoversFrom, end = position + header.TotalBytes; at < end;)
+        {
+            var part = _chunk.At(at, 1);
+            if (part.IsEmpty) return false;
+            if (part.Length > end - at) part = part[..(int)(end - at)];
+            crc = Crc32C.Append(crc, part);
+            at += part.Length;
+        }
+        return crc == header.Crc;
+    }
+}

@@ -1,0 +1,79 @@
+using System.Buffers;
+using ActorBroker.Journal.Files;
+
+namespace ActorBroker.Journal.Integrity;
+
+/// <summary>Reads a file forward, in chunks. Blocks that the disk can't read appear as zeros, so they fail a checksum like any other
+/// corruption, and the blocks around them can be used.</summary>
+/// <param name="end">The position at which reading stops.</param>
+/// <param name="neededEnd">The caller expects to need few bytes after this position, so whole chunks are not read there.</param>
+internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = null) : IDisposable
+{
+    private const int ChunkBytes = 256 << 10;
+    private const int BlockBytes = 4 << 10;
+
+    /// <summary>Beyond this, the disk has failed as a whole. Each failed read may take seconds.</summary>
+    private const int MaxUnreadableBlocks = 256;
+
+    private byte[] _bytes = ArrayPool<byte>.Shared.Rent(ChunkBytes);
+    private long _start;
+    private int _count;
+    private int _unreadableBlocks;
+
+    /// <summary>Returns the buffered bytes from the position on, which are valid until the next call.</summary>
+    /// <returns>At least <paramref name="atLeast"/> bytes, unless the file ends before.</returns>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public ReadOnlySpan<byte> At(long position, int atLeast)
+    {
+        var within = position - _start;
+        if (within >= 0 && within + atLeast <= _count) return _bytes.AsSpan((int)within, _count - (int)within);
+        if (atLeast > _bytes.Length)
+        {
+            Dispose();
+            _bytes = ArrayPool<byte>.Shared.Rent(atLeast);
+        }
+        var wanted = Math.Max(Math.Clamp((neededEnd ?? end) - position + BlockBytes, BlockBytes, ChunkBytes), atLeast);
+        _start = position;
+        _count = 0;
+        _count = Read(_bytes.AsSpan(0, (int)Math.Clamp(end - position, 0, wanted)), position);
+        return _bytes.AsSpan(0, _count);
+    }
+
+    public void Dispose()
+    {
+        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
+        _bytes = [];
+        _count = 0;
+    }
+
+    private int Read(Span<byte> buffer, long position)
+    {
+        try
+        {
+            return file.Read(buffer, position);
+        }
+        catch (IOException e) when (LogStorageException.IsOfDisk(e))
+        {
+            return ReadBlocks(buffer, position);
+        }
+    }
+
+    private int ReadBlocks(Span<byte> buffer, long position)
+    {
+        for (var done = 0; done < buffer.Length;)
+        {
+            var block = buffer.Slice(done, (int)Math.Min(BlockBytes - ((position + done) % BlockBytes), buffer.Length - done));
+            try
+            {
+                var read = file.Read(block, position + done);
+                if (read < block.Length) return done + read;
+            }
+            catch (IOException e) when (LogStorageException.IsOfDisk(e) && ++_unreadableBlocks <= MaxUnreadableBlocks)
+            {
+                block.Clear();
+            }
+            done += block.Length;
+        }
+        return buffer.Length;
+    }
+}

@@ -1,0 +1,57 @@
+using ActorBroker.Journal.Epochs;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Journal.Integrity;
+
+/// <summary>Batches without records, which take the place of offsets that no replica has. Consumers and followers step over them, as they
+/// do over the empty batches that compaction leaves.</summary>
+internal static class EmptyBatches
+{
+    /// <summary>Gives up all that recovery has found corrupt or missing, for a log that has no other copy. The caller owns the
+    /// log.</summary>
+    /// <exception cref="IOException">The disk has failed or is full.</exception>
+    public static void ReplaceDamage(PartitionLog log, long nowMs)
+    {
+        log.AcknowledgeLostTail();
+        for (var isInstalled = true; isInstalled && log.Damage.Ranges is [var corrupt, ..];)
+        {
+            log.PrepareRepair(corrupt, nowMs);
+            using var repair = new SegmentRepair(log, corrupt.From, nowMs);
+            while (!repair.IsDone)
+            {
+                if (repair.Needed is not { } needed) repair.Continue();
+                else if (!repair.Fill(Of(needed, log.Epochs), needed.To)) repair.Leave(needed.To);
+            }
+            isInstalled = log.Install(repair, nowMs) && repair.Remaining.Count == 0;
+        }
+    }
+
+    /// <summary>Returns one batch for each leader epoch within the range.</summary>
+    public static byte[] Of(OffsetRange range, LeaderEpochs epochs)
+    {
+        List<Offset> starts = [range.From, .. epochs.Entries.Select(e => e.StartOffset).Where(at => at > range.From && at < range.To)];
+        var bytes = new byte[starts.Count * RecordBatchHeader.SizeBytes];
+        for (var i = 0; i < starts.Count; i++)
+        {
+            var end = i + 1 < starts.Count ? starts[i + 1] : range.To;
+            var batch = bytes.AsSpan(i * RecordBatchHeader.SizeBytes, RecordBatchHeader.SizeBytes);
+            var header = new RecordBatchHeader
+            {
+                BaseOffset = starts[i],
+                LengthAfterPrefix = RecordBatchHeader.SizeBytes - RecordBatchHeader.PrefixBytes,
+                LeaderEpoch = epochs.At(starts[i]),
+                Magic = RecordBatchHeader.CurrentMagic,
+                LastOffsetDelta = checked((int)(end - starts[i] - 1)),
+                BaseTimestampMs = -1,
+                MaxTimestampMs = -1,
+                ProducerId = -1,
+                ProducerEpoch = -1,
+                BaseSequence = -1,
+            };
+            header.Write(batch);
+            (header with { Crc = RecordBatchHeader.ComputeCrc(batch) }).Write(batch);
+        }
+        return bytes;
+    }
+}

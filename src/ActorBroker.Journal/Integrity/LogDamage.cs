@@ -1,0 +1,92 @@
+using System.Collections.Immutable;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Journal.Integrity;
+
+/// <summary>What is known to be wrong with one log. Any thread may read it and add a range.</summary>
+/// <remarks>Nothing here is stored. Corrupt bytes stay in their file until they are repaired, so the next process finds them
+/// again.</remarks>
+internal sealed class LogDamage
+{
+    private readonly Lock _gate = new();
+    private ImmutableArray<OffsetRange> _ranges = [];
+    private long _staleFrom = Offset.None.Value;
+    private volatile bool _isReindexing;
+
+    /// <summary>The corrupt or missing offsets, in ascending order. The ranges neither overlap nor touch.</summary>
+    public ImmutableArray<OffsetRange> Ranges => _ranges;
+
+    /// <summary>The end of the log that recovery found missing, until <see cref="PartitionLog.AcknowledgeLostTail"/>.</summary>
+    public LostTail? LostTail { get; internal set; }
+
+    /// <summary>The producer states and transaction indexes may lack batches from this offset on. None means that they are right.</summary>
+    public Offset StaleFrom => new(Volatile.Read(ref _staleFrom));
+
+    /// <summary>True while transaction indexes are rebuilt, so that a read_committed reader can't trust them.</summary>
+    public bool IsReindexing { get => _isReindexing; internal set => _isReindexing = value; }
+
+    /// <summary>Returns the first range that contains the offset or follows it.</summary>
+    public OffsetRange? FirstFrom(Offset offset)
+    {
+        foreach (var range in _ranges)
+            if (range.To > offset)
+                return range;
+        return null;
+    }
+
+    public bool Contains(Offset offset) => FirstFrom(offset) is { } range && range.Contains(offset);
+
+    public bool Overlaps(OffsetRange other) => FirstFrom(other.From) is { } range && range.Overlaps(other);
+
+    /// <param name="isCurrent">Runs within the lock. False means that the log has changed since the range was found.</param>
+    /// <returns>True if the range has offsets that were not known to be corrupt.</returns>
+    internal bool Add(OffsetRange range, Func<bool>? isCurrent = null)
+    {
+        lock (_gate)
+        {
+            if (range.IsEmpty || isCurrent?.Invoke() == false || _ranges.Any(known => known.Intersect(range) == range)) return false;
+            var touching = _ranges.Where(known => known.To >= range.From && known.From <= range.To).ToList();
+            var joined = touching.Aggregate(range, (a, b) => new(Offset.Min(a.From, b.From), Offset.Max(a.To, b.To)));
+            _ranges = [.. _ranges.Except(touching).Append(joined).OrderBy(each => each.From.Value)];
+            return true;
+        }
+    }
+
+    /// <summary>Replaces what is known about these offsets, in one step, so that no reader passes a range that remains.</summary>
+    internal void Replace(OffsetRange within, IEnumerable<OffsetRange> remaining)
+    {
+        lock (_gate)
+        {
+            var next = new LogDamage();
+            foreach (var known in _ranges)
+            {
+                next.Add(known with { To = Offset.Min(known.To, within.From) });
+                next.Add(known with { From = Offset.Max(known.From, within.To) });
+            }
+            foreach (var range in remaining) next.Add(range);
+            _ranges = next._ranges;
+        }
+    }
+
+    /// <summary>Forgets the offsets that the log no longer has.</summary>
+    internal void KeepOnly(OffsetRange log)
+    {
+        lock (_gate)
+            if (_ranges.Any(range => range.Intersect(log) != range))
+                _ranges = [.. _ranges.Select(range => range.Intersect(log)).Where(range => !range.IsEmpty)];
+    }
+
+    internal void MarkStale(Offset from)
+    {
+        lock (_gate) Volatile.Write(ref _staleFrom, (StaleFrom.IsNone ? from : Offset.Min(StaleFrom, from)).Value);
+    }
+
+    internal void ClearStale() => Volatile.Write(ref _staleFrom, Offset.None.Value);
+}
+
+/// <summary>Records that a log had at its end before it was opened.</summary>
+/// <param name="From">The log end offset after recovery.</param>
+/// <param name="Flushed">The log had flushed the records up to this offset. It is <paramref name="From"/> if all of those are left, and
+/// none if flushed records are lost and their end is unknown.</param>
+/// <param name="Committed">The records up to this offset were committed. It is <paramref name="From"/> if all of those are left.</param>
+internal sealed record LostTail(Offset From, Offset Flushed, Offset Committed);

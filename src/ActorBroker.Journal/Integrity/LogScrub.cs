@@ -1,0 +1,138 @@
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Journal.Integrity;
+
+/// <summary>Verifies the checksums, offsets and indexes of a log as the disk has them, in steps. What it finds goes to the log's
+/// <see cref="LogDamage"/>, and a wrong index is marked for rebuilding.</summary>
+/// <remarks>Any thread may run a step, but only one at a time. The log's owner goes on meanwhile.</remarks>
+/// <param name="offsets">The offsets to verify.</param>
+internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposable
+{
+    private const int StepBytes = 1 << 20;
+
+    /// <summary>A step counts as at least this many bytes, because it costs a seek.</summary>
+    private const int SeekBytes = 64 << 10;
+
+    private readonly TransactionIndexCheck _transactions = new();
+    private readonly Lock _gate = new();
+    private bool _isDisposed;
+    private SegmentWalk? _walk;
+    private IndexCheck? _indexes;
+
+    /// <summary>Reads only the last batches of each closed segment, which finds short and missing files.</summary>
+    public bool ChecksOnlyEnds { get; init; }
+
+    public PartitionLog Log => log;
+
+    /// <summary>The offsets below this one are verified.</summary>
+    public Offset Position { get; private set; } = offsets.From;
+
+    /// <summary>The sum of a hash of each intact batch that ends within the offsets. Replicas of a log that is not compacted have the same
+    /// sum for the same offsets, and the sums of adjacent ranges add up.</summary>
+    public long Digest { get; private set; }
+
+    /// <summary>True if an index does not match its segment. The log's next maintenance rebuilds it.</summary>
+    public bool HasFoundWrongIndex { get; private set; }
+
+    public bool IsDone =>
+        _isDisposed || log.IsClosed
+        || Position >= Offset.Min(offsets.To, ChecksOnlyEnds ? log.Segments.Active.BaseOffset : log.LogEndOffset);
+
+    /// <summary>Verifies about a megabyte.</summary>
+    /// <returns>The bytes that were read.</returns>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public long Continue()
+    {
+        lock (_gate) return _isDisposed ? 0 : ContinueLocked();
+    }
+
+    /// <summary>Closes the files. It waits for a step that is running.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _isDisposed = true;
+            EndSegment();
+        }
+    }
+
+    private long ContinueLocked()
+    {
+        if (_walk is { IsCurrent: false }) EndSegment();
+        Position = Offset.Max(Position, Offset.Max(log.LogStartOffset, log.FirstSegmentOffset));
+        if (IsDone) return 0;
+        var walk = _walk ?? BeginSegment();
+        try
+        {
+            return Math.Max(Step(walk), SeekBytes);
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e) && !walk.IsCurrent)
+        {
+            return SeekBytes; // The next step begins again, with the segment that now has these offsets.
+        }
+    }
+
+    private SegmentWalk BeginSegment()
+    {
+        var segments = log.Segments;
+        var from = ChecksOnlyEnds && segments.IndexOf(Position) + 1 is var next && next < segments.Count
+            ? segments.All[next].BaseOffset + -1
+            : Position;
+        _walk = new SegmentWalk(log, from, ChecksOnlyEnds ? SeekBytes : null, bypassesCache: true);
+        _indexes = ChecksOnlyEnds ? null : new IndexCheck(_walk.Segment, _walk.Batches.NextOffset);
+        return _walk;
+    }
+
+    private long Step(SegmentWalk walk)
+    {
+        var batches = walk.Batches;
+        var start = batches.EndPosition;
+        while (batches.EndPosition - start < StepBytes && Position < offsets.To)
+        {
+            if (!walk.MoveNext())
+            {
+                if (walk.IsClosed && batches.Gap.IsEmpty) _indexes?.End();
+                Position = Offset.Max(Position, walk.IsClosed || !batches.Gap.IsEmpty ? walk.Offsets.To : batches.NextOffset);
+                ReportIndexes(walk);
+                EndSegment();
+                return batches.Position - start;
+            }
+            Check(walk);
+        }
+        ReportIndexes(walk);
+        return batches.EndPosition - start;
+    }
+
+    private void Check(SegmentWalk walk)
+    {
+        var batches = walk.Batches;
+        var header = batches.Header;
+        if (batches.SkippedBytes > 0) _indexes = null; // The repair writes new indexes.
+        _indexes?.Add(header, batches.Position);
+        if (header.NextOffset <= Position) return;
+        Position = header.NextOffset;
+        if (header.NextOffset <= offsets.To) Digest += HashOf(header.BaseOffset, header.LeaderEpoch, header.Crc);
+        if (ChecksOnlyEnds || _transactions.Matches(walk, log.HighWatermark)) return;
+        if (!walk.IsCurrent || !log.Damage.Ranges.IsEmpty) return;
+        HasFoundWrongIndex = true;
+        log.Damage.MarkStale(walk.Segment.BaseOffset);
+    }
+
+    private void ReportIndexes(SegmentWalk walk)
+    {
+        if (_indexes is not { IsWrong: true } || !walk.IsCurrent) return;
+        HasFoundWrongIndex = true;
+        walk.Segment.MarkIndexesDamaged();
+    }
+
+    private void EndSegment()
+    {
+        _walk?.Dispose();
+        _walk = null;
+    }
+
+    /// <summary>The hash must be the same in all processes, which <see cref="HashCode"/> is not.</summary>
+    private static long HashOf(Offset offset, Epoch epoch, uint crc) =>
+        unchecked((long)(((ulong)offset.Value * 0x9E3779B97F4A7C15UL | 1) * ((ulong)(uint)epoch.Value << 32 | crc)));
+}

@@ -1,0 +1,33 @@
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Journal.Integrity;
+
+/// <summary>Checks that the transaction indexes have each aborted transaction whose records a walk has passed. Without its entry,
+/// read_committed consumers would get those records.</summary>
+internal sealed class TransactionIndexCheck
+{
+    /// <summary>For each producer, the first offset with records of its open transaction.</summary>
+    private readonly Dictionary<long, Offset> _open = [];
+
+    /// <returns>False if the walk's current batch is an abort marker that its segment's index does not describe.</returns>
+    public bool Matches(SegmentWalk walk, Offset committed)
+    {
+        var batch = walk.Batches.Header;
+        if (walk.Batches.SkippedBytes > 0) _open.Clear();
+        if (!batch.Attributes.IsTransactional) return true;
+        if (!batch.Attributes.IsControl)
+        {
+            if (batch.RecordCount > 0) _open.TryAdd(batch.ProducerId, batch.BaseOffset);
+            return true;
+        }
+        // An entry is added after its marker was written, but before the marker is committed.
+        if (!_open.Remove(batch.ProducerId, out var first) || batch.NextOffset > committed) return true;
+        if (ControlRecord.Of(walk.Batches.Bytes) is not { Type: ControlRecordType.Abort }) return true;
+        if (walk.Segment.Aborted is not { } index) return false;
+        var at = index.FirstFrom(batch.LastOffset);
+        if (at == index.Count) return false;
+        var entry = index[at];
+        return entry.ProducerId == batch.ProducerId && entry.LastOffset == batch.LastOffset && entry.FirstOffset <= first;
+    }
+}

@@ -1,0 +1,129 @@
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Producers;
+using ActorBroker.Journal.Recovery;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Journal;
+
+/// <summary>The owner's part in a repair. <see cref="SegmentRepair"/> writes the new segment beside the log.</summary>
+internal sealed partial class PartitionLog
+{
+    /// <summary>Notes corrupt offsets. Any thread may call it.</summary>
+    /// <inheritdoc cref="LogDamage.Add"/>
+    internal void MarkCorrupt(OffsetRange range, string file, Func<bool> isCurrent)
+    {
+        range = range.Intersect(new(LogStartOffset, LogEndOffset));
+        if (Damage.Add(range, isCurrent)) Log.Corrupt(_logger, file, range);
+    }
+
+    /// <summary>Forgets <see cref="LogDamage.LostTail"/>, after the owner has dealt with it. Until then the checkpoints keep their
+    /// offsets, so that the next process finds the loss again.</summary>
+    /// <exception cref="LogStorageException">The disk has failed.</exception>
+    public void AcknowledgeLostTail()
+    {
+        if (Damage.LostTail is null) return;
+        Guarded("Lowering the flushed offset of", () => _mark.Lower(LogEndOffset));
+        Damage.LostTail = null;
+        _checkpointIsTooHigh = true;
+    }
+
+    /// <summary>Closes and flushes the segments with these offsets, so that they no longer change and recovery trusts their
+    /// replacement.</summary>
+    /// <exception cref="LogStorageException">The disk has failed or is full.</exception>
+    public void PrepareRepair(OffsetRange range, long nowMs) => Guarded("Preparing the repair of", () =>
+    {
+        if (range.To > Active.BaseOffset && LogEndOffset > Active.BaseOffset)
+        {
+            TruncateTornTail();
+            Roll(LogEndOffset, Producers.ToSnapshot(), nowMs);
+        }
+        if (RecoveryPoint < Active.BaseOffset || _rollsSinceFlush > 0) Flush(nowMs);
+        // The copied batches may be less compacted than this log, so compaction must pass over them before it removes their tombstones.
+        var start = _segments.All[_segments.IndexOf(range.From)].BaseOffset;
+        Volatile.Write(ref _cleanedUpTo, Offset.Min(CleanedUpTo, Offset.Min(start, range.From)).Value);
+        _truncations++; // This ends a compaction that began before.
+        _saveCheckpoints?.Invoke(this);
+    });
+
+    /// <summary>Puts a repaired segment into the log. Readers of the old segment can go on.</summary>
+    /// <returns>False if the log has changed meanwhile.</returns>
+    /// <exception cref="LogStorageException">The disk has failed or is full.</exception>
+    public bool Install(SegmentRepair repair, long nowMs)
+    {
+        var segment = repair.Target;
+        var index = _segments.All.Count(each => each.BaseOffset < segment.BaseOffset);
+        var replaced = _segments.All.ElementAtOrDefault(index) is { } next && next.BaseOffset == segment.BaseOffset ? next : null;
+        if (repair.Truncations != _truncations || replaced != repair.Source || replaced == Active) return false;
+        if (repair.Offsets.To <= LogStartOffset) return false;
+        Guarded("Repairing", () =>
+        {
+            if (repair.HasMarkers)
+            {
+                var upToRepaired = _segments.UpTo(index).With(segment);
+                ProducerReplay.Run(_snapshots, upToRepaired, repair.Offsets.To, new ProducerStates(), nowMs, new(), segment.BaseOffset);
+                segment.FlushIndexes();
+            }
+            _epochs.Epochs = repair.Epochs.Aggregate(Epochs, (all, record) => all.Including(record)).TruncatedBefore(LogStartOffset);
+            SaveEpochs();
+        });
+
+        repair.IsOfLog = true;
+        // This log's compaction may have dropped the index entries of aborted records that it now has again.
+        if (repair.HasFilledTransactions && Config.CleanupCompact) Damage.MarkStale(segment.BaseOffset);
+        Swap(index, replaced is null ? 0 : 1, segment, flushesFolder: true, nowMs);
+        _truncations++;
+        Damage.Replace(repair.Offsets, repair.Remaining);
+        Damage.KeepOnly(new(LogStartOffset, LogEndOffset));
+        Guarded("Rebuilding the producers of", () => RebuildStaleProducers(nowMs));
+        return true;
+    }
+
+    /// <summary>Rebuilds the transaction indexes and producer states, once no batch is missing any more.</summary>
+    private void RebuildStaleProducers(long nowMs)
+    {
+        if (Damage.StaleFrom is not { IsNone: false } from || Damage.Overlaps(new(from, LogEndOffset))) return;
+        var first = _segments.IndexOf(from);
+        var stale = _segments.All[first..];
+        _isAsClosed = false;
+        _producersAtEnd = null;
+        Damage.IsReindexing = true;
+        try
+        {
+            Damage.ClearStale();
+            foreach (var segment in stale) segment.Aborted?.File.Clear();
+            // A replay of compacted segments finds the aborted records, but not the true states: it may lack markers.
+            ProducerReplay.Run(_snapshots, _segments, LogEndOffset, new ProducerStates(), nowMs, Damage, stale[0].BaseOffset);
+            foreach (var segment in stale) segment.Aborted?.File.Flush();
+            _files.FlushDirectory(Directory);
+            ProducerReplay.Run(_snapshots, _segments, LogEndOffset, Producers, nowMs, Damage);
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e))
+        {
+            Damage.MarkStale(from);
+            throw;
+        }
+        Damage.IsReindexing = false;
+        PublishTransactions();
+    }
+
+    /// <returns>The folder for the discarded segments, or null if the disk is full.</returns>
+    private string? BeginQuarantine(Offset from, long nowMs, Action<string>? copy = null)
+    {
+        try
+        {
+            var folder = Quarantine.Begin(nowMs);
+            copy?.Invoke(folder);
+            _files.FlushDirectory(folder);
+            Log.Quarantined(_logger, Directory, from.Value, folder);
+            return folder;
+        }
+        catch (IOException e) when (LogStorageException.IsFull(e))
+        {
+            Log.MaintenanceFailed(_logger, e, Directory, "Keeping the discarded records");
+            Quarantine.Clear();
+            return null;
+        }
+    }
+}

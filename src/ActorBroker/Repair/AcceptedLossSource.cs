@@ -1,0 +1,23 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Journal;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Repair;
+
+/// <summary>The source of last resort: empty batches for the offsets whose loss an operator has accepted.</summary>
+internal sealed class AcceptedLossSource(PartitionLog log, PartitionImage partition, BrokerId replica) : ILogSource
+{
+    public Task<SourceBatches?> ReadAsync(Offset from) => Task.FromResult(partition.Health.Faults
+        .Where(fault => fault.Is(replica, ReplicaFaultKind.Unrepairable) && fault.IsAccepted)
+        .Select(fault => new OffsetRange(Offset.Max(fault.From, from), fault.To))
+        .Where(range => !range.IsEmpty)
+        .Select(range => new SourceBatches(range.From, EmptyBatches.Of(range, log.Epochs), range.To))
+        .FirstOrDefault());
+
+    public void Dispose()
+    {
+    }
+
+    public override string ToString() => "accepted loss";
+}

@@ -1,0 +1,18 @@
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Repair;
+
+/// <summary>The batches of one partition, held somewhere else: by another replica, and later by another cluster or a backup.</summary>
+internal interface ILogSource : IDisposable
+{
+    /// <summary>Reads the first batches that the source has at or after an offset, unchanged and with their offsets.</summary>
+    /// <returns>Null if the source has none.</returns>
+    /// <exception cref="IOException">The source can't be reached, or can't serve the offset now.</exception>
+    Task<SourceBatches?> ReadAsync(Offset from);
+}
+
+/// <summary>Consecutive whole batches of an <see cref="ILogSource"/>.</summary>
+/// <param name="From">The source has no other records from this offset up to the end of the batches. It is above the requested offset if
+/// the source has deleted or lost the records in between. A gap after it is one that compaction has left.</param>
+/// <param name="Committed">The batches below this offset are known to be part of the partition's history. The others may diverge.</param>
+internal sealed record SourceBatches(Offset From, ReadOnlyMemory<byte> Batches, Offset Committed);

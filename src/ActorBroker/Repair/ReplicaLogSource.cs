@@ -1,0 +1,64 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Replicas.Fetching;
+
+namespace ActorBroker.Repair;
+
+/// <summary>Reads from another replica of the partition, in any role, by Fetch requests.</summary>
+internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, PartitionImage partition, BrokerId replica) : ILogSource
+{
+    private const int MaxBytes = 1 << 20;
+
+    public async Task<SourceBatches?> ReadAsync(Offset from)
+    {
+        while (true)
+        {
+            // The replica serves nothing at its own corrupt offsets. The faults are ordered by offset.
+            foreach (var fault in partition.Health.Faults)
+                if (fault.Is(replica, ReplicaFaultKind.AnyCorruption) && fault.From <= from && from < fault.To)
+                    from = fault.To;
+            var (head, batches) = await FetchAsync(from).ConfigureAwait(false);
+            switch (head.ErrorCode)
+            {
+                case ErrorCode.None when batches.Length > 0:
+                    // A replica outside of the ISR may have committed records that an unclean election has revoked.
+                    return new(from, batches, partition.Isr.Contains(replica) ? head.HighWatermark : Offset.Zero);
+                case ErrorCode.OffsetOutOfRange when head.LogStartOffset > from:
+                    from = head.LogStartOffset;
+                    break;
+                case ErrorCode.None or ErrorCode.OffsetOutOfRange or ErrorCode.OffsetNotAvailable:
+                    return null;
+                default:
+                    throw new IOException($"Broker {replica} returned {head.ErrorCode} for offset {from}.");
+            }
+        }
+    }
+
+    public void Dispose() => connection.Dispose();
+
+    public override string ToString() => $"broker {replica}";
+
+    private async Task<(FetchResponse.PartitionHead Head, byte[] Batches)> FetchAsync(Offset from)
+    {
+        var wanted = new FetchRequest.Partition { Index = partition.Index, FetchOffset = from, PartitionMaxBytes = MaxBytes };
+        var request = new FetchRequest
+        {
+            ReplicaId = FetchRequest.AnyReplica,
+            MaxWaitMs = 0,
+            MaxBytes = MaxBytes,
+            Topics = [new("", topic, [wanted])],
+        };
+        var (response, frame) = await connection.FetchAsync(request).ConfigureAwait(false);
+        try
+        {
+            return response is { ErrorCode: ErrorCode.None, Responses: [{ Partitions: [var (head, records)] }] }
+                ? (head, records.ToArray())
+                : throw new IOException($"Broker {replica} rejected the request: {response.ErrorCode}.");
+        }
+        finally
+        {
+            frame.ReturnIfUnused();
+        }
+    }
+}

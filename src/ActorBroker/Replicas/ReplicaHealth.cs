@@ -1,0 +1,161 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Controller;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Journal;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Protocol;
+using ActorBroker.Repair;
+using Akka.Actor;
+
+namespace ActorBroker.Replicas;
+
+/// <summary>Keeps the controller's record of one replica up to date: its faults, and its log position while there is no leader. It also
+/// asks for repairs.</summary>
+/// <remarks>It compares each new assignment with the log, and reports the difference. So a lost report is sent again.</remarks>
+internal sealed class ReplicaHealth
+{
+    private const ReplicaFaultKind OfLog = ReplicaFaultKind.AnyCorruption | ReplicaFaultKind.Diverged;
+
+    private readonly ReplicaEnvironment _environment;
+    private readonly LocalReplica _replica;
+    private readonly ReplicaDisk _disk;
+    private Replica.Assign _assigned;
+
+    /// <summary>What the log has lost before it was opened. The list is empty once the controller has recorded it.</summary>
+    private ImmutableArray<ReplicaFault> _incomplete;
+
+    /// <summary>The log's corrupt offsets when they were last reported.</summary>
+    private ImmutableArray<OffsetRange> _corrupt = [];
+
+    private ImmutableArray<OffsetRange> _unrepairable = [];
+
+    /// <summary>The committed offsets that the leader lacks, or null.</summary>
+    private OffsetRange? _diverged;
+
+    public ReplicaHealth(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk, Replica.Assign assigned)
+    {
+        _environment = environment;
+        _replica = replica;
+        _disk = disk;
+        _assigned = assigned;
+        _incomplete = [.. LossesAtOpening()];
+        foreach (var fault in _incomplete) Log.IsIncomplete(environment.Log, replica.Partition, fault.Kind, fault.From);
+        // A log does not store its damage, so the controller's record saves finding it again.
+        foreach (var fault in Recorded(ReplicaFaultKind.AnyCorruption))
+            PartitionLog.MarkCorrupt(RangeOf(fault), PartitionLog.Directory, static () => true);
+        _unrepairable = [.. Recorded(ReplicaFaultKind.Unrepairable).Select(RangeOf)];
+        _diverged = Recorded(ReplicaFaultKind.Diverged).Select(fault => (OffsetRange?)RangeOf(fault)).FirstOrDefault();
+    }
+
+    /// <summary>True until <see cref="Acknowledge"/>. Meanwhile the replica must take no role, because the controller may still count it as
+    /// complete.</summary>
+    public bool IsIncomplete => !_incomplete.IsEmpty;
+
+    /// <summary>True if the controller knows what the log has lost, or can't record it.</summary>
+    public bool IsLossRecorded =>
+        !_assigned.TracksHealth || _incomplete.All(fault => Recorded(ReplicaFaultKind.AnyIncomplete).Any(fault.IsSameAs));
+
+    /// <summary>True if the log can't tell a retry from a new batch until it is repaired. An only replica goes on, as no repair will
+    /// come.</summary>
+    public bool LacksProducerState => !PartitionLog.Damage.StaleFrom.IsNone && _assigned.Image.Replicas.Length > 1;
+
+    private PartitionLog PartitionLog => _disk.PartitionLog!;
+
+    private BrokerId Self => _environment.Broker;
+
+    public void Assigned(Replica.Assign assigned)
+    {
+        _assigned = assigned;
+        if (assigned.Image.Isr.Contains(Self) && !Recorded(ReplicaFaultKind.Diverged).Any()) _diverged = null;
+        if (!IsLossRecorded) Report(ReplicaFaultKind.AnyIncomplete, _incomplete);
+        _corrupt = PartitionLog.Damage.Ranges;
+        if (_corrupt.IsEmpty && _diverged is null && assigned.Image.Health.IsHealthy) return;
+        var faults = FaultsOfLog();
+        var recorded = Recorded(OfLog).ToList();
+        if (faults.Length != recorded.Count || !faults.All(fault => recorded.Exists(fault.IsSameAs))) Report(OfLog, faults);
+        RequestRepair(); // Another replica may have become available, or an operator may have accepted the loss.
+    }
+
+    public void Acknowledge()
+    {
+        _incomplete = [];
+        _environment.Logs.AcknowledgeLoss(_replica.Partition);
+    }
+
+    /// <summary>Reports corrupt offsets that are new or repaired. It runs after each message, so it is cheap without any.</summary>
+    public void CheckDamage()
+    {
+        var ranges = PartitionLog.Damage.Ranges;
+        if (ranges == _corrupt) return;
+        _corrupt = ranges;
+        _unrepairable = _unrepairable.RemoveAll(range => !ranges.Contains(range));
+        Report(OfLog, FaultsOfLog());
+        RequestRepair();
+    }
+
+    public void SetUnrepairable(ImmutableArray<OffsetRange> ranges)
+    {
+        if (ranges.SequenceEqual(_unrepairable)) return;
+        foreach (var range in ranges.Except(_unrepairable)) Log.Unrepairable(_environment.Log, _replica.Partition, range);
+        _unrepairable = ranges;
+        Report(OfLog, FaultsOfLog());
+    }
+
+    /// <summary>Decides whether the follower may discard these committed records, and reports a fault if not.</summary>
+    /// <param name="epoch">The leader epoch of the last of them.</param>
+    public bool MayDiscard(OffsetRange committed, Epoch epoch)
+    {
+        if (!_assigned.TracksHealth || epoch < _assigned.Image.UncleanEpoch) return true;
+        if (Recorded(ReplicaFaultKind.Diverged).Any(fault => fault.IsAccepted)) return true;
+        if (_diverged is not null) return false;
+        Log.KeepsCommitted(_environment.Log, _replica.Partition, committed, _assigned.Image.Leader);
+        _diverged = committed;
+        Report(OfLog, FaultsOfLog());
+        return false;
+    }
+
+    /// <summary>Reports the log's position if the partition has no leader and needs it. The log must not change in this leader
+    /// epoch.</summary>
+    public void ReportPosition(Offset highWatermark)
+    {
+        var image = _assigned.Image;
+        if (!_assigned.TracksHealth || !image.Leader.IsNone || image.Isr.Contains(Self) || image.Elr.Contains(Self)) return;
+        if (image.Replicas.Length == 1 && !image.Health.Has(Self, ReplicaFaultKind.AnyIncomplete)) return;
+        var epochs = PartitionLog.Epochs.Entries.TakeLast(LogPosition.MaxEpochs).Select(e => new EpochBoundary(e.Epoch, e.StartOffset));
+        var position = new LogPosition(Self, PartitionLog.LogEndOffset, highWatermark, [.. epochs]);
+        if (position != image.Health.PositionOf(Self))
+            _environment.Offline.Tell(new PositionReport(_replica.Topic, image.Index, image.LeaderEpoch, position), _replica.Actor);
+    }
+
+    private IEnumerable<ReplicaFault> LossesAtOpening()
+    {
+        if (_environment.Logs.LossOf(_replica.Partition) is not ReplicaFaultKind.None and var kind)
+            yield return new(Self, kind, PartitionLog.LogEndOffset, Offset.None);
+        if (PartitionLog.Damage.LostTail is not { } tail) yield break;
+        if (tail.Flushed != tail.From) yield return new(Self, ReplicaFaultKind.Truncated, tail.From, tail.Flushed);
+        if (tail.Committed != tail.From) yield return new(Self, ReplicaFaultKind.UnflushedLost, tail.From, tail.Committed);
+    }
+
+    private ImmutableArray<ReplicaFault> FaultsOfLog()
+    {
+        var corrupt = _corrupt.Select(range => new ReplicaFault(
+            Self, _unrepairable.Contains(range) ? ReplicaFaultKind.Unrepairable : ReplicaFaultKind.Corrupt, range.From, range.To));
+        if (_diverged is { } diverged) corrupt = corrupt.Prepend(new(Self, ReplicaFaultKind.Diverged, diverged.From, diverged.To));
+        return [.. corrupt.Take(PartitionHealth.MaxRanges)];
+    }
+
+    private IEnumerable<ReplicaFault> Recorded(ReplicaFaultKind kinds) => _assigned.Image.Health.Faults.Where(f => f.Is(Self, kinds));
+
+    private void Report(ReplicaFaultKind kinds, ImmutableArray<ReplicaFault> faults)
+    {
+        if (_assigned.TracksHealth)
+            _environment.Offline.Tell(new FaultReport(_replica.Topic, _replica.Partition.Partition, kinds, faults), _replica.Actor);
+    }
+
+    private void RequestRepair()
+    {
+        if (!_corrupt.IsEmpty) _environment.Repairer.Tell(new RepairRequest(_replica.Actor, PartitionLog, _assigned.Image), _replica.Actor);
+    }
+
+    private static OffsetRange RangeOf(ReplicaFault fault) => new(fault.From, fault.To);
+}
