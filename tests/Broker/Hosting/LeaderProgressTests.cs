@@ -29,6 +29,10 @@ public sealed class LeaderProgressTests
             await ProduceAsync(cluster, "during");
             Assert.True(cluster[3].Host.HasStalledDisk);
             Assert.False(cluster[1].Host.HasStalledDisk);
+            Assert.Equal(1, Measured.Of(cluster[3]).Single(each => each.Name == "actorbroker_disk_stalled").Value);
+            Assert.Contains(
+                Measured.Of(cluster[cluster.ControllerId()]).Where(each => each is { Name: "actorbroker_faulty_replicas", Value: 1 }),
+                each => each.Tags["broker_id"] is "3" && each.Tags["fault"] is "stalled");
             await AssertStatusAsync(cluster, "The disk of broker 3 has stalled (");
             if (call == "Flush") Assert.Equal(ErrorCode.NotLeaderOrFollower, await waiting);
         }

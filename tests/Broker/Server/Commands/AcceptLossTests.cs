@@ -3,6 +3,7 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;
+using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Support;
 
 namespace ActorBroker.Tests.Broker.Server.Commands;
@@ -21,7 +22,7 @@ public sealed class AcceptLossTests
         (exit, io) = await RunAsync(broker, "log accept-loss t --partition 1 --json");
         Assert.Equal((0, 5, 8), (exit, io.Json.GetProperty("firstOffset").GetInt32(), io.Json.GetProperty("lastOffset").GetInt32()));
         Assert.Contains("--execute", io.Error, StringComparison.Ordinal);
-        Assert.Equal(2, LossesIn(broker));
+        Assert.Equal(2, Measured.Of(broker).Single(each => each.Name == "actorbroker_data_loss_partitions").Value);
 
         (exit, io) = await RunAsync(broker, "log accept-loss t --partition 1 --execute");
         Assert.Equal((0, "t-1: loss accepted", 1), (exit, io.Lines[^1], LossesIn(broker)));
