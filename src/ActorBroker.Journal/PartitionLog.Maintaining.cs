@@ -13,7 +13,7 @@ internal sealed partial class PartitionLog
     /// <summary>Renamed segments whose files are removed after <c>file.delete.delay.ms</c>.</summary>
     private readonly Queue<DeletedSegment> _deleted = new();
 
-    /// <summary>The directory's checkpoint may have a higher recovery point, high watermark or log start, from before a truncation.</summary>
+    /// <summary>The directory's checkpoints may have higher offsets than the log, from before a truncation.</summary>
     private bool _checkpointIsTooHigh;
 
     /// <summary>Truncates the log at an offset, where a follower diverges from its leader.</summary>
@@ -33,7 +33,8 @@ internal sealed partial class PartitionLog
         {
             var (keep, position, end) = Locate(offset);
             _mark.Lower(end);
-            var folder = quarantines ? BeginQuarantine(end, nowMs, to => Quarantine.CopyTail(to, _segments.All[keep], position, end)) : null;
+            var kept = _segments.All[keep];
+            var folder = quarantines ? BeginQuarantine(end, nowMs, to => Quarantine.CopyTail(to, kept, position, end)) : null;
             // The last segment is deleted first, so that a crash in between leaves no gap.
             DeleteFrom(keep + 1, nowMs, folder);
             Volatile.Write(ref _logEnd, end.Value);
@@ -80,8 +81,9 @@ internal sealed partial class PartitionLog
             if (offset > RecoveryPoint) Flush(nowMs);
             MoveLogStart(offset);
             ApplyRetention(nowMs);
+            _epochs.Flush(); // Recovery believes the checkpoint only if the epochs agree with it.
+            _files.FlushDirectory(Directory);
             if (LogStartOffset > FirstSegmentOffset) _saveCheckpoints?.Invoke(this);
-            else _files.FlushDirectory(Directory); // The first segment's name has the log start.
         });
         return true;
     }
@@ -156,11 +158,12 @@ internal sealed partial class PartitionLog
         try
         {
             // The log must not end within corrupt offsets, so it ends after the last intact batch before them.
+            var isCorrupt = Damage.Overlaps(new(segment.BaseOffset, offset + 1));
             var last = new WalkBounds(segment.BaseOffset, segment.SizeBytes)
             {
-                Start = Damage.Overlaps(new(segment.BaseOffset, offset + 1)) ? null : segment.StartFor(file, offset + -1, segment.SizeBytes),
+                Start = isCorrupt ? null : segment.StartFor(file, offset + -1, segment.SizeBytes),
                 EndOffset = LogEndOffset,
-                NeededEnd = Damage.Ranges.IsEmpty ? 0 : null,
+                NeededEnd = isCorrupt ? null : 0,
             };
             using var batches = new BatchWalk(file, last);
             var kept = (Position: batches.EndPosition, End: batches.NextOffset);

@@ -54,7 +54,8 @@ internal sealed class Quarantine(ILogFileSystem files, string partitionFolder, b
         if (config.CleanupCompact) keptMs = Math.Min(keptMs, config.MaxCompactionLagMs);
         foreach (var entry in files.DirectoryExists(_path) ? files.List(_path) : [])
         {
-            if (!entry.IsDirectory || !long.TryParse(entry.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var sinceMs)) continue;
+            if (!entry.IsDirectory) continue;
+            if (!long.TryParse(entry.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var sinceMs)) continue;
             var folder = FolderOf(sinceMs);
             if (nowMs - sinceMs > keptMs || files.FileNames(folder).All(name => StartsBelow(name, logStart))) files.DeleteDirectory(folder);
         }

@@ -178,7 +178,7 @@ internal sealed class SegmentRepair : IDisposable
         if (!IsOfLog) _target?.Unlink();
     }
 
-    /// <summary>Returns the corrupt offsets around <paramref name="at"/> if they lie between intact segments, or before the first.</summary>
+    /// <summary>Returns the corrupt offsets around an offset if they lie between intact segments, or before the first.</summary>
     private static OffsetRange? MissingFileAt(PartitionLog log, Offset at)
     {
         if (at < log.FirstSegmentOffset) return new(log.LogStartOffset, log.FirstSegmentOffset);

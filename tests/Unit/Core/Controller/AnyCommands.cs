@@ -114,11 +114,17 @@ internal static class AnyCommands
         from id in Gens.Choose(1, 9)
         from partition in Gens.Choose(0, 3)
         from isOffline in Gens.Elements(false, true)
+        from kind in Gens.Elements(ReplicaFaultKind.None, ReplicaFaultKind.Corrupt, ReplicaFaultKind.Truncated, ReplicaFaultKind.Diverged)
+        from end in Gens.Choose(0, 3)
         select (ControllerCommand)new ControllerCommand.ReportReplicas(
             b, epoch, [new ReplicaStorage(new TopicId((UInt128)id), partition, isOffline)],
             isOffline
                 ? []
-                : [new LostRange(new TopicId((UInt128)id), partition, new Epoch(1), new Offset(3), new Offset(7), new Offset(5))]);
+                : [new LostRange(new TopicId((UInt128)id), partition, new Epoch(1), new Offset(3), new Offset(7), new Offset(5))])
+        {
+            Faults = kind == ReplicaFaultKind.None ? [] : [new(new TopicId((UInt128)id), partition, kind, [new(b, kind, new(1), new(4))])],
+            Positions = [new(new TopicId((UInt128)id), partition, Epoch.Zero, new(b, new(end), Offset.Zero, [default]))],
+        };
 
     private static FsCheck.Gen<ControllerCommand> Elect =>
         from type in Gens.Elements(Enum.GetValues<ElectionType>())
@@ -142,7 +148,13 @@ internal static class AnyCommands
         {
             var named = image.Topics.Values.OrderBy(t => t.Name, StringComparer.Ordinal)
                 .ElementAt((int)(ulong)replica.Topic.Value % image.Topics.Count);
-            return report with { Replicas = [replica with { Topic = named.Id }] };
+            var leaderEpoch = named.Partitions.ElementAtOrDefault(replica.Partition)?.LeaderEpoch ?? Epoch.Zero;
+            return report with
+            {
+                Replicas = [replica with { Topic = named.Id }],
+                Faults = [.. report.Faults.Select(faults => faults with { Topic = named.Id })],
+                Positions = [.. report.Positions.Select(position => position with { Topic = named.Id, LeaderEpoch = leaderEpoch })],
+            };
         }
         if (command is not ControllerCommand.AlterPartition { Partitions: [var change] } alter) return command;
         if (image.Topics.Count == 0) return command;

@@ -115,6 +115,20 @@ internal sealed record Clusters
             new BrokerId(broker), Image.Brokers[new BrokerId(broker)].Epoch,
             [new ReplicaStorage(Image.Topic(topic)!.Id, 0, isOffline, isOnlyFull)], []))).Error;
 
+    /// <summary>The broker reports where its log ends.</summary>
+    /// <param name="epochs">The log's leader epochs with their first offsets.</param>
+    public void ReportPosition(int broker, string topic, long end, long highWatermark, params (int Epoch, long Start)[] epochs)
+    {
+        var position = new LogPosition(
+            new(broker), new(end), new(highWatermark), [.. epochs.Select(each => new EpochBoundary(new(each.Epoch), new(each.Start)))]);
+        Do(ReportOf(broker) with { Positions = [new(Image.Topic(topic)!.Id, 0, Partition(topic).LeaderEpoch, position)] });
+    }
+
+    public void ReportFault(int broker, string topic, ReplicaFaultKind kind, long from = -1, long to = -1) =>
+        Do(ReportOf(broker) with { Faults = [new(Image.Topic(topic)!.Id, 0, kind, [new(new(broker), kind, new(from), new(to))])] });
+
+    public ControllerCommand.ReportReplicas ReportOf(int broker) => new(new(broker), Image.Brokers[new(broker)].Epoch, [], []);
+
     public ErrorCode Elect(ElectionType type, string topic) =>
         Assert.Single(Assert.IsType<ControllerCommand.ElectLeaders.Answer>(
             Do(new ControllerCommand.ElectLeaders(type, [new TopicPartition(topic, 0)]))).Partitions).Verdict.Error;
@@ -177,12 +191,12 @@ internal sealed record Clusters
             text.AppendLine(
                 CultureInfo.InvariantCulture,
                 $"{b.Id} {b.Epoch} {b.Rack} {string.Join(",", b.Endpoints)} {b.Incarnation}"
-                + $" {b.IsFenced} {b.IsStopping} {b.IsDraining} {b.Versions}");
+                + $" {b.IsFenced} {b.IsStopping} {b.IsDraining} {b.Versions} {string.Join(",", b.Directories)}");
         foreach (var t in image.Topics.Values.OrderBy(t => t.Name, StringComparer.Ordinal))
         {
             Assert.Same(t, image.Topic(t.Id));
             text.AppendLine(CultureInfo.InvariantCulture, $"{t.Name} {t.Id}");
-            foreach (var p in t.Partitions) text.AppendLine(CultureInfo.InvariantCulture, $"  {Show(p)}");
+            foreach (var p in t.Partitions) text.AppendLine(CultureInfo.InvariantCulture, $"  {Show(p)} {p.Health}");
         }
         foreach (var (resource, configs) in image.Configs.OrderBy(c => (c.Key.Type, c.Key.Name)))
             text.AppendLine(CultureInfo.InvariantCulture, $"{resource.Type} {resource.Name}: {string.Join(",", configs)}");

@@ -53,7 +53,7 @@ public class LeaderElectionTests
     }
 
     [Fact]
-    public void A_replica_that_may_have_lost_records_is_not_eligible_except_the_last_leader()
+    public void A_replica_that_may_have_lost_records_is_not_eligible_until_the_logs_are_compared()
     {
         var cluster = With("2");
         foreach (var id in new[] { 2, 1, 0 }) cluster.Change(id, BrokerChange.Fence);
@@ -62,6 +62,8 @@ public class LeaderElectionTests
         cluster.Register(2);
         Expect(cluster, "[0,1,2] isr [] elr [0] leader -1 epoch 1");
         cluster.Register(0);
+        Expect(cluster, "[0,1,2] isr [] elr [] leader -1 epoch 1");
+        for (var id = 0; id < 3; id++) cluster.ReportPosition(id, "t", end: 5, highWatermark: 5, (0, 0));
         Expect(cluster, "[0,1,2] isr [0] elr [] leader 0 epoch 2");
     }
 
@@ -92,6 +94,7 @@ public class LeaderElectionTests
         cluster.Alter("t", 0);
         cluster.Change(0, BrokerChange.Fence);
         Expect(cluster, "[0,1,2] isr [] elr [0] leader -1 epoch 1");
+        for (var id = 1; id < 3; id++) cluster.ReportPosition(id, "t", end: 5, highWatermark: 5, (0, 0));
         Assert.DoesNotContain(cluster.Events, e => e is MetadataEvent.UncleanElection);
         cluster.Configure(
             ConfigResource.Topic("t"), false,

@@ -86,6 +86,7 @@ public class OnlyControllerTests
         cluster.Change(1, BrokerChange.Fence);
         cluster.Change(0, BrokerChange.Fence);
         cluster.Change(1, BrokerChange.Unfence);
+        cluster.ReportPosition(1, "t", end: 0, highWatermark: 0);
         Assert.Equal(leader, cluster.Partition("t").Leader.Value);
     }
 

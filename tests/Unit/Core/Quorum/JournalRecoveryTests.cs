@@ -60,6 +60,12 @@ public sealed class JournalRecoveryTests
             Do(new ControllerCommand.RegisterBroker(id, Clusters.Endpoints, null, "", IsFenced: true)
             { Versions = MetadataVersions.Supported });
             Do(new ControllerCommand.ChangeBroker(id, state.Image.Brokers[id].Epoch, BrokerChange.Unfence));
+            // Only the recovered broker still has records.
+            var log = id.Value == 0 ? new LogPosition(id, new(5), new(5), [new(Epoch.Zero, Offset.Zero)]) : new(id, new(0), new(0), []);
+            Do(new ControllerCommand.ReportReplicas(id, state.Image.Brokers[id].Epoch, [], [])
+            {
+                Positions = [.. state.Image.Topics.Values.Select(t => new PositionReport(t.Id, 0, t.Partitions[0].LeaderEpoch, log))],
+            });
         }
         Assert.Equal([0, 0, 1], [LeaderOf("led-elsewhere"), LeaderOf("behind"), LeaderOf("gone")]);
         Assert.All(state.Image.Topics.Values, topic => Assert.True(topic.Partitions[0].LeaderEpoch > new Epoch(10_000)));

@@ -59,7 +59,8 @@ internal sealed class ReplicationWorld
                 foreach (var other in _brokers)
                     if (((argument >> other.Id.Value) & 1) == 1) other.Apply(MinInSync, _now);
                 break;
-            case < 54: Propose(argument); break;
+            case < 53: Propose(argument); break;
+            case < 54: ReportPosition(broker, argument / Brokers); break;
             case < 56: _now += TimeSpan.FromSeconds(argument % 9); break;
             case < 57 when argument / Brokers % 3 == 0 && MayFail(broker):
                 Command(new ControllerCommand.ChangeBroker(broker.Id, EpochOf(broker), BrokerChange.Fence));
@@ -95,6 +96,7 @@ internal sealed class ReplicationWorld
             {
                 for (var i = 0; i < 50; i++) broker.Apply(MinInSync, _now);
                 Fetch(broker, 7);
+                ReportPosition(broker, 0);
                 while (_network.Count > 0) Deliver(0);
                 Propose(0);
             }
@@ -147,6 +149,19 @@ internal sealed class ReplicationWorld
         }
     }
 
+    private void ReportPosition(SimulatedBroker broker, int argument)
+    {
+        if (argument % 3 == 2) Command(new ControllerCommand.EndLogComparisons());
+        if (!broker.IsRunning || broker.State is not FollowerState { Leader.IsNone: true } follower) return;
+        var epochs = broker.Log.Records.Select((record, offset) => new EpochBoundary(record.Epoch, new(offset))).DistinctBy(e => e.Epoch);
+        var position = new LogPosition(broker.Id, broker.Log.End, follower.HighWatermark, [.. epochs.TakeLast(LogPosition.MaxEpochs)]);
+        var report = new ControllerCommand.ReportReplicas(broker.Id, broker.Epoch, [], [])
+        {
+            Positions = [new(_cluster.Image.Topic("t")!.Id, 0, follower.LeaderEpoch, position)],
+        };
+        Send(argument, () => Command(report));
+    }
+
     /// <summary>The message arrives once, twice or never.</summary>
     private void Send(int random, Action message)
     {
@@ -173,8 +188,7 @@ internal sealed class ReplicationWorld
     }
 
     /// <summary>The controller treats a crashed broker as one that may have lost records. Once a broker has lost some, another
-    /// replica with all committed records must remain. Otherwise the controller elects the last leader, even if it
-    /// lacks records.</summary>
+    /// replica with all committed records must remain. Otherwise none of the logs that the controller compares may have them.</summary>
     private bool MayFail(SimulatedBroker broker) => OthersHaveAll(broker) || !_brokers.Any(b => b.HasLostRecords);
 
     private bool OthersHaveAll(SimulatedBroker broker) =>

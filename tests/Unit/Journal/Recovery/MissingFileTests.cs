@@ -1,5 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Tests.Unit.Journal.Support;
 using Microsoft.Extensions.Logging;
@@ -49,8 +50,10 @@ public sealed class MissingFileTests
         var (lost, next) = RemoveSecondSegment();
 
         using var log = _disk.OpenClean(Small, errors);
-        Assert.Contains($"from offset {lost} up to {next} are lost", Assert.Single(errors.Messages), StringComparison.Ordinal);
         AssertLost(log, lost, next);
+        using var scrub = new LogScrub(log, new(log.LogStartOffset, log.LogEndOffset)) { ChecksOnlyEnds = true };
+        while (!scrub.IsDone) scrub.Continue();
+        Assert.Contains($"offsets {lost} to {next - 1} are corrupt or missing", Assert.Single(errors.Messages), StringComparison.Ordinal);
         Assert.Equal(Batches, log.LogEndOffset.Value);
     }
 
@@ -78,12 +81,12 @@ public sealed class MissingFileTests
     }
 
     [Fact]
-    public void In_a_compacted_log_a_gap_is_no_error()
+    public void A_missing_segment_of_a_compacted_log_is_not_taken_for_a_gap()
     {
         Filled().Close(clean: true);
         var (lost, next) = RemoveSecondSegment();
         using var log = _disk.OpenClean(Small with { CleanupCompact = true });
-        Assert.Equal(next, log.Read(lost).FirstOffset.Value);
+        AssertLost(log, lost, next);
     }
 
     /// <summary>Seed 106: a power cut kept a segment and lost the last batches of the one before it. The replica never fetched them
@@ -130,7 +133,7 @@ public sealed class MissingFileTests
     {
         Assert.Equal(lost - 1, log.Read(lost - 1).FirstOffset.Value);
         var error = Assert.Throws<LogStorageException>(() => log.Read(lost));
-        Assert.Contains($"from offset {lost} up to {next} are lost", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"from offset {lost} up to {next} are missing", error.Message, StringComparison.Ordinal);
         Assert.False(LogStorageException.IsOfDisk(error));
         Assert.Equal(next, log.Read(next).FirstOffset.Value);
     }

@@ -134,7 +134,7 @@ public sealed class ReadingTests
 
         using var reopened = _disk.OpenClean(config);
         Assert.Equal(0, reopened.Read(0).FirstOffset.Value);
-        Assert.Contains("damaged", Assert.Throws<LogStorageException>(() => reopened.Read(5)).Message, StringComparison.Ordinal);
+        Assert.Contains("corrupt", Assert.Throws<LogStorageException>(() => reopened.Read(5)).Message, StringComparison.Ordinal);
         Assert.Equal(50, reopened.Read(50).FirstOffset.Value);
         // Retention still deletes the segment.
         reopened.HighWatermark = reopened.LogEndOffset;

@@ -1,0 +1,186 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Unit.Journal.Support;
+
+namespace ActorBroker.Tests.Unit.Journal.Integrity;
+
+/// <summary>What recovery, reads and the scrubber make of files that have changed behind the log's back.</summary>
+public sealed class CorruptionTests
+{
+    private static readonly int BatchBytes = TestBatch.Of(1).Length;
+    private static readonly LogConfig Flushed = new() { SegmentBytes = 10 * BatchBytes, FlushMessages = 1, IndexIntervalBytes = 200 };
+
+    private readonly TestDisk _disk = new();
+
+    [Fact]
+    public void Corruption_in_flushed_records_is_reported_and_the_records_after_it_stay()
+    {
+        Filled(25).Dispose();
+        _disk.Files.FlipBit(_disk.PathOf(20), 8 * ((2 * BatchBytes) + 70));
+        using var log = _disk.Open(Flushed);
+        Assert.Equal([(22, 23)], log.Corrupt());
+        Assert.Equal(25, log.LogEndOffset.Value);
+        Assert.Equal(22, log.Read(20).EndOffset.Value);
+        Assert.Throws<LogStorageException>(() => log.Read(22));
+        Assert.Equal(23, log.Read(23).FirstOffset.Value);
+    }
+
+    [Fact]
+    public void The_same_bytes_after_the_last_flush_are_a_torn_tail()
+    {
+        using (var filled = Filled(22)) filled.AppendMany(3);
+        _disk.Files.FlipBit(_disk.PathOf(20), 8 * ((2 * BatchBytes) + 70));
+        using var log = _disk.Open(Flushed);
+        Assert.Empty(log.Corrupt());
+        Assert.Null(log.Damage.LostTail);
+        Assert.Equal(22, log.LogEndOffset.Value);
+    }
+
+    [Fact]
+    public void A_lost_tail_is_found_again_until_it_is_acknowledged()
+    {
+        Filled(25).Close(clean: true);
+        _disk.Files.DeleteFile(_disk.PathOf(20));
+        using (var first = _disk.OpenClean(Flushed))
+        {
+            Assert.Equal(new LostTail(new(20), new(25), new(20)), first.Damage.LostTail);
+            first.Close(clean: true);
+            Assert.False(first.IsClosedCleanly);
+        }
+        using (var second = _disk.Open(Flushed))
+        {
+            Assert.NotNull(second.Damage.LostTail);
+            second.AcknowledgeLostTail();
+        }
+        using var third = _disk.Open(Flushed);
+        Assert.Null(third.Damage.LostTail);
+    }
+
+    [Fact]
+    public void A_missing_first_segment_is_damage_and_one_that_retention_deleted_is_not()
+    {
+        using (var filled = Filled(35))
+        {
+            filled.HighWatermark = new(35);
+            filled.AdvanceLogStart(new(10), TestBatch.Time);
+        }
+        using (var intact = _disk.Open(Flushed)) Assert.Empty(intact.Corrupt());
+        _disk.Files.DeleteFile(_disk.PathOf(10));
+        using var log = _disk.Open(Flushed);
+        Assert.Equal(10, log.LogStartOffset.Value);
+        Assert.Equal([(10, 20)], log.Corrupt());
+    }
+
+    [Fact]
+    public void A_checkpoint_alone_does_not_raise_the_log_start()
+    {
+        Filled(25).Close(clean: true);
+        using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { LogStartOffset = new(17) });
+        Assert.Equal(0, log.LogStartOffset.Value);
+    }
+
+    [Fact]
+    public void The_scrubber_finds_any_flipped_bit_of_a_segment_and_blames_at_most_its_neighbor_too()
+    {
+        using var log = Filled(25);
+        for (var bit = 0; bit < 8 * 10 * BatchBytes; bit++)
+        {
+            _disk.Files.FlipBit(_disk.PathOf(10), bit);
+            log.Scrub();
+            var (from, to) = Assert.Single(log.Corrupt());
+            Assert.InRange(10 + (bit / 8 / BatchBytes), from, to - 1);
+            Assert.InRange(to - from, 1, 2);
+            _disk.Files.FlipBit(_disk.PathOf(10), bit);
+            log.Damage.KeepOnly(default);
+        }
+    }
+
+    [Theory]
+    [InlineData(SegmentName.OffsetIndex)]
+    [InlineData(SegmentName.TimeIndex)]
+    public void The_scrubber_finds_a_wrong_index_and_maintenance_rebuilds_it(string suffix)
+    {
+        using var log = Filled(25);
+        Assert.False(log.Scrub().HasFoundWrongIndex);
+        _disk.Files.FlipBit(_disk.PathOf(10, suffix), 8 * 7);
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+        log.ApplyRetention(TestBatch.Time);
+        Assert.False(log.Scrub().HasFoundWrongIndex);
+    }
+
+    [Fact]
+    public void Bytes_of_an_earlier_process_are_trusted_only_after_they_were_verified()
+    {
+        Filled(25).Close(clean: true);
+        using var log = _disk.OpenClean(Flushed);
+        log.AppendMany(1);
+        Assert.True(log.Read(25).IsTrusted());
+        Assert.False(log.Read(10).IsTrusted());
+        log.Verify(new(10), 10 * BatchBytes);
+        Assert.True(log.Read(10).IsTrusted());
+    }
+
+    [Fact]
+    public void A_segment_that_can_not_be_read_is_corrupt_and_not_a_failed_disk()
+    {
+        using var log = Filled(25);
+        log.Read(10).Dispose(); // The file stays open, so only its reads fail.
+        _disk.Files.Fault = path => path == _disk.PathOf(10) ? FaultyFileSystem.InputOutputError(path) : null;
+        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => log.Read(10)).Failure);
+        log.Verify(new(10), bytes: 1);
+        Assert.Equal([(10, 20)], log.Corrupt());
+    }
+
+    [Fact]
+    public void A_truncation_within_corrupt_offsets_ends_the_log_at_its_last_intact_batch()
+    {
+        using var log = Filled(25);
+        _disk.Truncate(_disk.PathOf(10), 3 * BatchBytes);
+        log.Scrub();
+        Assert.Equal(new Offset(13), log.TruncateTo(new(17), TestBatch.Time));
+        Assert.Empty(log.Corrupt());
+    }
+
+    [Fact]
+    public void Discarded_records_stay_in_the_quarantine_until_their_time_has_passed()
+    {
+        using var log = Filled(25);
+        log.Config = Flushed with { QuarantineMs = 1000, RetentionMs = -1, FileDeleteDelayMs = 0 };
+        var discarded = log.ReadAll()[13..].SelectMany(batch => batch).ToArray();
+        log.TruncateTo(new(13), TestBatch.Time, quarantines: true);
+        log.ApplyRetention(TestBatch.Time + 1000);
+        var folder = Path.Combine(TestDisk.Folder, Quarantine.FolderName, $"{TestBatch.Time}");
+        var files = _disk.Files.List(folder).Select(file => Path.Combine(folder, file.Name)).Order(StringComparer.Ordinal);
+        Assert.Equal(discarded, files.SelectMany(_disk.Files.ReadAll));
+
+        log.ApplyRetention(TestBatch.Time + 1001);
+        Assert.False(_disk.Files.DirectoryExists(folder));
+    }
+
+    [Fact]
+    public void The_quarantine_yields_to_a_full_disk_and_to_a_deletion_of_its_offsets()
+    {
+        var folder = Path.Combine(TestDisk.Folder, Quarantine.FolderName, $"{TestBatch.Time}");
+        using var log = Filled(25);
+        log.TruncateTo(new(20), TestBatch.Time, quarantines: true);
+        log.Quarantine.Yield();
+        log.ApplyRetention(TestBatch.Time);
+        Assert.False(_disk.Files.DirectoryExists(folder));
+
+        log.TruncateTo(new(13), TestBatch.Time, quarantines: true);
+        log.AppendMany(5);
+        log.AdvanceLogStart(new(15), TestBatch.Time);
+        Assert.False(_disk.Files.DirectoryExists(folder));
+    }
+
+    private PartitionLog Filled(int batches)
+    {
+        var log = _disk.Open(Flushed);
+        for (var i = 0; i < batches; i++) log.Append(TestBatch.Of(1), epoch: i / 4);
+        log.Flush();
+        return log;
+    }
+}

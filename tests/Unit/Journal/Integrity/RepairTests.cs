@@ -1,0 +1,185 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Journal.Support;
+
+namespace ActorBroker.Tests.Unit.Journal.Integrity;
+
+public sealed class RepairTests
+{
+    private const int Batches = 40;
+
+    private static readonly int BatchBytes = TestBatch.Of(1).Length;
+    private static readonly LogConfig Config = new() { SegmentBytes = 10 * BatchBytes, FlushMessages = 1, IndexIntervalBytes = 200 };
+
+    private readonly TestDisk _disk = new();
+    private readonly TestDisk _otherDisk = new();
+
+    [Fact]
+    public void Two_logs_that_are_damaged_in_different_places_repair_each_other() => Seeds.ForAnySeed(seed =>
+    {
+        var random = new Random(seed);
+        TestDisk[] disks = [new(), new()];
+        // The segments of the two logs begin at different offsets.
+        LogConfig[] configs = [Config, Config with { SegmentBytes = 7 * BatchBytes }];
+        List<byte[]> expected = [];
+        for (var i = 0; i < 2; i++)
+        {
+            using var filled = Filled(disks[i], configs[i]);
+            expected = filled.ReadAll();
+            filled.Close(clean: true);
+        }
+        for (var i = 0; i < 2; i++)
+            for (var faults = random.Next(1, 4); faults > 0; faults--)
+                Damage(disks[i], random);
+
+        var isClean = random.Next(2) == 0;
+        var logs = disks.Select((disk, i) => isClean ? disk.OpenClean(configs[i]) : disk.Open(configs[i])).ToArray();
+        foreach (var log in logs) log.Scrub();
+        var lost = Enumerable.Range(0, Batches).Where(offset => logs.All(log => log.Damage.Contains(new(offset)))).ToArray();
+        logs[0].RepairFrom(logs[1]);
+        logs[1].RepairFrom(logs[0]);
+
+        for (var i = 0; i < 2; i++)
+        {
+            logs[i].Dispose();
+            disks[i].Files.CutPower(random);
+            using var log = disks[i].Open(configs[i], CheckpointedOffsets.None with { RecoveryPoint = new(Batches) });
+            log.Scrub();
+            Assert.Equal(lost, Enumerable.Range(0, Batches).Where(offset => log.Damage.Contains(new(offset))));
+            foreach (var offset in Enumerable.Range(0, Batches).Except(lost))
+                Assert.Equal(expected[offset], log.Read(offset, maxBytes: 1).ToArray());
+        }
+    });
+
+    [Fact]
+    public void One_corrupt_batch_is_repaired_by_copying_that_batch()
+    {
+        using var log = Filled(_disk, Config);
+        using var other = Filled(_otherDisk, Config);
+        _disk.Files.FlipBit(_disk.PathOf(30), 8 * ((3 * BatchBytes) + 70));
+        log.Scrub();
+        Assert.Equal(BatchBytes, log.RepairFrom(other));
+        Assert.Equal(other.ReadAll(), log.ReadAll());
+    }
+
+    [Fact]
+    public void A_log_that_has_diverged_is_no_source()
+    {
+        using var log = Filled(_disk, Config);
+        using var stale = _otherDisk.Open(Config);
+        stale.AppendMany(Batches); // All in the first epoch.
+        stale.HighWatermark = stale.LogEndOffset;
+        _disk.Files.DeleteFile(_disk.PathOf(10));
+        log.Scrub();
+        log.RepairFrom(stale);
+        Assert.Equal([(10, 20)], log.Corrupt());
+    }
+
+    [Fact]
+    public void A_log_that_has_compacted_the_records_away_closes_the_gap_without_them()
+    {
+        using var log = Filled(_disk, Config with { CleanupCompact = true });
+        using var compacted = _otherDisk.Open(Config with { CleanupCompact = true });
+        var kept = log.ReadAll().Where((_, offset) => offset is < 12 or >= 23).SelectMany(batch => batch).ToArray();
+        Assert.True(compacted.TryStageFromLeader(kept, TestBatch.Time));
+        compacted.WriteStaged(TestBatch.Time);
+        _disk.Files.DeleteFile(_disk.PathOf(10));
+        log.Scrub();
+        log.RepairFrom(compacted);
+        log.Scrub();
+        Assert.Empty(log.Corrupt());
+        Assert.Equal(Batches - 8, log.ReadAll().Sum(batch => TestBatch.Header(batch).RecordCount));
+    }
+
+    [Fact]
+    public void Offsets_that_are_given_up_become_batches_without_records()
+    {
+        using var log = Filled(_disk, Config);
+        _disk.Files.DeleteFile(_disk.PathOf(10));
+        log.Scrub();
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+        log.Scrub();
+        Assert.Empty(log.Corrupt());
+        Assert.Equal(Batches - 10, log.ReadAll().Sum(batch => TestBatch.Header(batch).RecordCount));
+    }
+
+    [Fact]
+    public void The_producers_are_stale_until_the_batches_that_recovery_skipped_are_repaired()
+    {
+        using var other = _otherDisk.Open(Config);
+        using (var filled = _disk.Open(Config))
+        {
+            foreach (var each in new[] { filled, other })
+            {
+                each.Append(TestBatch.Idempotent(producerId: 7, epoch: 0, sequence: 0));
+                each.AppendMany(2);
+                each.Flush();
+            }
+        }
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * 65);
+        using var log = _disk.Open(Config);
+        Assert.Equal(Offset.Zero, log.Damage.StaleFrom);
+
+        log.RepairFrom(other);
+        Assert.True(log.Damage.StaleFrom.IsNone);
+        Assert.True(log.Producers.Check(TestBatch.Header(TestBatch.Idempotent(producerId: 7, epoch: 0, sequence: 0))).IsDuplicate);
+    }
+
+    [Fact]
+    public void A_lost_transaction_index_is_found_and_rebuilt_and_a_repair_keeps_it()
+    {
+        using var other = WithAbortedTransaction(_otherDisk);
+        WithAbortedTransaction(_disk).Close(clean: true);
+        _disk.Files.DeleteFile(_disk.PathOf(0, SegmentName.TransactionIndex));
+        using var log = _disk.Open(Config, new(IsClean: true, other.LogEndOffset, Offset.Zero, other.LogEndOffset));
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+        log.ApplyRetention(TestBatch.Time);
+        AssertAborted();
+
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * 65);
+        log.Scrub();
+        log.RepairFrom(other);
+        AssertAborted();
+
+        void AssertAborted()
+        {
+            Assert.True(log.TryReadCommitted(Offset.Zero, log.LogEndOffset, int.MaxValue, true, out var range, out var aborted));
+            range.Dispose();
+            Assert.Equal(7, Assert.Single(aborted).ProducerId);
+        }
+    }
+
+    private static PartitionLog WithAbortedTransaction(TestDisk disk)
+    {
+        var log = disk.Open(Config);
+        using var builder = new RecordBatchBuilder(new() { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true });
+        builder.Append(TestBatch.Time, default, "value"u8.ToArray());
+        log.Append(builder.Build());
+        log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, 7, producerEpoch: 0));
+        log.AppendMany(20);
+        return log;
+    }
+
+    private static PartitionLog Filled(TestDisk disk, LogConfig config)
+    {
+        var log = disk.Open(config);
+        for (var i = 0; i < Batches; i++) log.Append(TestBatch.Of(1), epoch: i / 6);
+        log.Flush();
+        return log;
+    }
+
+    /// <summary>Damages a closed segment. A log that has lost its end is copied again instead.</summary>
+    private static void Damage(TestDisk disk, Random random)
+    {
+        if (disk.Names()[..^1] is not { Length: > 0 } closed) return;
+        var path = Path.Combine(TestDisk.Folder, closed[random.Next(closed.Length)]);
+        var length = disk.Files.ReadAll(path).Length;
+        if (length == 0 || random.Next(4) == 0) disk.Files.DeleteFile(path);
+        else if (random.Next(3) == 0) disk.Truncate(path, random.Next(length));
+        else disk.Files.FlipBit(path, random.Next(8 * length));
+        disk.Files.FlushDirectory(TestDisk.Folder);
+    }
+}
