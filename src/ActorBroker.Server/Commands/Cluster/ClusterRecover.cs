@@ -84,7 +84,8 @@ internal static class ClusterRecover
         var image = journal.Recovery.Image;
         var addresses = journal.Voter.Voters!.Addresses(image.Voters.Voters).Where(voter => voter.IsKnown)
             .Concat(image.Brokers.Values.SelectMany(b => b.Endpoints.Select(e => new VoterAddress(b.Id, e.Host, e.Port))))
-            .Where(address => address.Id != journal.Broker).ToList();
+            // A listener on all interfaces has no host to connect to, unless it is advertised.
+            .Where(address => address.Id != journal.Broker && address.Host.Length > 0).ToList();
         var accepted = await Task.WhenAll(addresses.Select(address => AcceptsAsync(address, cancellation)));
         return [.. addresses.Where((_, i) => accepted[i]).Select(address => address.Id).Distinct().Order()];
     }
@@ -102,6 +103,10 @@ internal static class ClusterRecover
         catch (Exception e) when (e is SocketException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             return false; // A broker that refuses the connection, or does not answer in time, counts as stopped.
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            return false; // The advertised address is invalid, or this machine does not support its address family.
         }
     }
 }

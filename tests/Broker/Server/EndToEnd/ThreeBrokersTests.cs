@@ -20,12 +20,12 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
     }
 
     /// <returns>The server.properties of a broker. Besides broker.id only ports and log.dir differ between brokers.</returns>
-    private async Task<string> WriteAsync(int id, int place)
+    private async Task<string> WriteAsync(int id, int place, string listeners = "PLAINTEXT://127.0.0.1:0")
     {
         var file = Path.Combine(_folder, $"server-{place}.properties");
         await File.WriteAllTextAsync(file, $"""
             broker.id={id}
-            listeners=PLAINTEXT://127.0.0.1:0
+            listeners={listeners}
             log.dir={DataOf(place)}
             controller.quorum.voters={string.Join(",", _ports[..3].Select((port, voter) => $"{voter}@127.0.0.1:{port}"))}
             akka.actor.provider=cluster
@@ -129,6 +129,20 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
         await RunAsync(verify);
         var (_, refused) = await TestIo.RunAsync("", $"kafka-cluster.sh unregister --id 2 {at}".Split(' '));
         Assert.Contains("is running", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Recovery_works_if_another_broker_had_a_listener_on_all_interfaces()
+    {
+        await _brokers[2].DisposeAsync();
+        var config = await WriteAsync(2, place: 2, listeners: "PLAINTEXT://127.0.0.1:0,AKKA://0.0.0.0:0");
+        _brokers[2] = await EmbeddedBroker.StartAsync(BrokerOptions.Load(config));
+        await _brokers[1].DisposeAsync(); // The next change needs the first voter, so its journal has the registration.
+        await RunAsync($"topics create t --bootstrap-server {_brokers[0].BootstrapServers} --replica-assignment 0");
+        await Task.WhenAll(_brokers.Select(broker => broker.DisposeAsync().AsTask()));
+
+        var (exit, io) = await TestIo.RunAsync("", "cluster", "recover", "--data", DataOf(0), "--execute");
+        Assert.True(exit == 0, io.Error);
     }
 
     [Fact]
