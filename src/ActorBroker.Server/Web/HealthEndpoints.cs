@@ -39,15 +39,18 @@ internal static class HealthEndpoints
             var check = await CheckAsync(services, cancellation);
             return check.Behind > 0 ? NotNow($"Replicas on this broker that are not in sync: {check.Behind}")
                 : check.LacksVote ? NotNow("The vote of this broker does not count yet.")
-                : check.Harm is { } harm ? NotNow(harm)
+                : check.TemporaryHarm is { } harm ? NotNow(harm)
                 : Results.Text("A rolling update can continue with the next broker.");
         });
 
-        Task<StopCheck> CheckAsync(IServiceProvider services, CancellationToken cancellation) => checks.GetAsync(() =>
-            broker.Host.Options.IsOnlyController
-                ? StopCheck.OfControllerAsync(broker.Host)
-                : StopCheck.ReadAsync(services.GetRequiredService<KafkaClient>(), new(broker.Id), CancellationToken.None))
-            .WaitAsync(cancellation);
+        async Task<StopCheck> CheckAsync(IServiceProvider services, CancellationToken cancellation)
+        {
+            var check = await checks.GetAsync(() => broker.Host.Options.IsOnlyController
+                    ? StopCheck.OfControllerAsync(broker.Host)
+                    : StopCheck.ReadAsync(services.GetRequiredService<KafkaClient>(), new(broker.Id), CancellationToken.None))
+                .WaitAsync(cancellation);
+            return check with { HidesNames = true };
+        }
     }
 
     private static IResult NotNow(string why) => Results.Text(why, statusCode: StatusCodes.Status503ServiceUnavailable);

@@ -12,17 +12,29 @@ internal static class ClusterStatus
         var command = new ClusterVerb(io, "status", "Show problems of the cluster and how to solve them; ends with 1 if there are any");
         var canStop = command.Flag<int?>(
             "--can-stop",
-            "Fail if this broker can't be stopped now: a partition would have fewer than min.insync.replicas, or the cluster no controller",
+            "Fail if stopping this broker would take a partition offline or below min.insync.replicas, or leave no controller",
             "ID");
+        var allowUnreplicated = command.Switch(
+            "--allow-unreplicated", "With --can-stop: let partitions with a single replica go offline");
         return command.Runs(async (client, output, cancellation) =>
         {
             if (canStop.Value is { } stopping)
             {
                 var check = await StopCheck.ReadAsync(client, new BrokerId(stopping), cancellation);
+                var isSafe = (allowUnreplicated.Value ? check.TemporaryHarm : check.Harm) is null;
+                var conclusion = isSafe ? $"Broker {stopping} can be stopped."
+                    : check.TemporaryHarm ?? $"Add replicas with 'topics reassign', or accept the outage with {allowUnreplicated.Name}.";
                 output.Result(
-                    new { broker = stopping, canStop = check.Harm is null, neededBy = check.NeededBy, endsCluster = check.EndsCluster },
-                    check.Harm ?? $"Broker {stopping} can be stopped.");
-                return check.Harm is null ? ExitCode.Ok : ExitCode.Failed;
+                    new
+                    {
+                        broker = stopping,
+                        canStop = isSafe,
+                        neededBy = check.NeededBy,
+                        endsCluster = check.EndsCluster,
+                        offlinePartitions = check.Offline.Select(partition => partition.ToString()).ToArray(),
+                    },
+                    check.UnreplicatedWarning is { } warning ? $"{warning}\n{conclusion}" : conclusion);
+                return isSafe ? ExitCode.Ok : ExitCode.Failed;
             }
 
             var admin = new ClusterAdmin(client);

@@ -16,13 +16,38 @@ namespace ActorBroker.Server.Commands;
 internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
 {
     private const string VotersKey = "controller.quorum.voters";
+    private const int MaxNamedPartitions = 20;
+
+    /// <summary>The replicated partitions that would go offline, because this broker has their last in-sync replica.</summary>
+    public TopicPartition[] LastInSync { get; init; } = [];
+
+    /// <summary>The partitions that would go offline, because this broker has their only replica. Waiting does not change that.</summary>
+    public TopicPartition[] Unreplicated { get; init; } = [];
+
+    /// <summary>True if the cluster has no other broker, so no partition could stay online.</summary>
+    public bool IsOnlyBroker { get; init; }
+
+    /// <summary>True if messages only count partitions, because the reader may not be allowed to know the names of topics.</summary>
+    public bool HidesNames { get; init; }
+
+    /// <summary>All partitions that would go offline.</summary>
+    public IEnumerable<TopicPartition> Offline => LastInSync.Concat(Unreplicated);
 
     /// <summary>True if the broker is a voter whose vote does not count yet.</summary>
     public bool LacksVote { get; init; }
 
     /// <summary>The harm of a stop as a sentence, or null if the broker can be stopped.</summary>
-    public string? Harm =>
+    public string? Harm => TemporaryHarm ?? (IsOnlyBroker ? null : UnreplicatedWarning);
+
+    /// <summary>Names the <see cref="Unreplicated"/> partitions, or is null if there are none.</summary>
+    public string? UnreplicatedWarning =>
+        Unreplicated.Length == 0 ? null
+        : $"Partitions that would go offline, as this broker has their only replica: {Describe(Unreplicated)}";
+
+    /// <summary>The harm that ends when the other brokers are running and in sync, or null. Rolling updates wait only for this.</summary>
+    public string? TemporaryHarm =>
         EndsCluster ? "Without this broker, a majority of the voters would be missing, and the cluster would refuse clients."
+        : LastInSync.Length > 0 ? $"Partitions that would go offline, as this broker has their last in-sync replica: {Describe(LastInSync)}"
         : NeededBy > 0 ? $"Partitions that would have fewer than min.insync.replicas without this broker: {NeededBy}"
         : null;
 
@@ -64,8 +89,8 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
             [.. voters.Where(voter => !voter.Counts || !image.IsServing(voter.Address.Id)).Select(voter => voter.Address.Id)], [], []);
     }
 
-    /// <summary>Computes the check. A partition that needs all of its replicas does not count, nor does a quorum that needs all of its
-    /// voters. Otherwise their brokers could never be stopped.</summary>
+    /// <summary>Computes the check. <see cref="NeededBy"/> excludes partitions that need all of their replicas, and
+    /// <see cref="EndsCluster"/> a quorum that needs all of its voters. Otherwise their brokers could never be stopped.</summary>
     /// <param name="notCounting">The voters whose votes do not count now.</param>
     /// <param name="minimum">The min.insync.replicas of each topic.</param>
     public static StopCheck Of(
@@ -81,7 +106,23 @@ internal sealed record StopCheck(int NeededBy, bool EndsCluster, int Behind)
             topics.Sum(t => t.Partitions.Count(p => p.ReplicaNodes.Contains(broker) && !p.IsrNodes.Contains(broker))))
         {
             LacksVote = notCounting.Contains(broker),
+            LastInSync = Where(p => p.ReplicaNodes.Length > 1 && p.IsrNodes.SequenceEqual([broker])),
+            Unreplicated = Where(p => p.ReplicaNodes.SequenceEqual([broker]) && p.IsrNodes.Contains(broker)),
+            IsOnlyBroker = cluster.Brokers.All(b => b.BrokerId == broker),
         };
+
+        TopicPartition[] Where(Func<MetadataResponse.Partition, bool> matches) =>
+        [
+            .. topics.OrderBy(t => t.Name, StringComparer.Ordinal)
+                .SelectMany(t => t.Partitions.Where(matches).Select(p => new TopicPartition(t.Name!, p.Index))),
+        ];
+    }
+
+    private string Describe(TopicPartition[] partitions)
+    {
+        if (HidesNames) return $"{partitions.Length}";
+        var more = partitions.Length > MaxNamedPartitions ? ", ..." : "";
+        return $"{partitions.Length} ({string.Join(", ", partitions.Take(MaxNamedPartitions))}{more})";
     }
 
     /// <summary>Reads the voters from the configs if the cluster can't describe them. Below metadata.version 2 they never change.</summary>

@@ -146,6 +146,20 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Stopping_the_only_replica_of_a_partition_must_be_allowed_explicitly()
+    {
+        var at = $"--bootstrap-server {_brokers[1].BootstrapServers}";
+        await RunAsync($"topics create orders --replica-assignment 1 {at}");
+        await UntilAsync(async () => (await CanStopAsync("--allow-unreplicated")).Exit == 0); // All votes must count first.
+        var (exit, io) = await CanStopAsync("--json");
+        Assert.Equal(1, exit);
+        Assert.Equal("orders-0", io.Json.GetProperty("offlinePartitions")[0].GetString());
+
+        Task<(int Exit, TestIo Io)> CanStopAsync(string option) =>
+            TestIo.RunAsync("", $"cluster status --can-stop 1 {option} {at}".Split(' '));
+    }
+
+    [Fact]
     public async Task Two_of_three_voters_must_keep_running()
     {
         var one = _brokers[0].BootstrapServers;

@@ -26,7 +26,7 @@ public sealed class StopCheckTests
     [InlineData("023", true)] // Broker 1 is no voter.
     [InlineData("123", false)]
     public void A_quorum_that_needs_all_voters_does_not_count(string voters, bool canStop) =>
-        Assert.Equal(canStop, Check(1, voters, running: "012", "1", "1", 1).Harm is null);
+        Assert.Equal(canStop, Check(1, voters, running: "012", "12", "12", 1).Harm is null);
 
     [Fact]
     public void A_running_voter_whose_vote_does_not_count_is_no_part_of_the_majority()
@@ -34,6 +34,22 @@ public sealed class StopCheckTests
         Assert.True(Check(1, "012", "012", "1", "1", 1, notCounting: "0").EndsCluster);
         Assert.True(Check(0, "012", "012", "1", "1", 1, notCounting: "0") is { EndsCluster: false, LacksVote: true });
     }
+
+    [Fact]
+    public void The_only_replica_of_a_partition_prevents_a_stop_but_not_a_rolling_update()
+    {
+        var check = Check(1, "012", "012", replicas: "1", isr: "1", 1);
+        Assert.Contains("orders-0", check.Harm, StringComparison.Ordinal);
+        Assert.Null(check.TemporaryHarm);
+        Assert.DoesNotContain("orders", (check with { HidesNames = true }).Harm, StringComparison.Ordinal);
+        Assert.Null(Check(0, "012", "012", replicas: "1", isr: "1", 1).Harm);
+    }
+
+    [Theory]
+    [InlineData("012")]
+    [InlineData("01")] // The partition needs all of its replicas for writes, but it still serves reads.
+    public void The_last_in_sync_replica_of_a_partition_is_named(string replicas) =>
+        Assert.Contains("orders-0", Check(1, "012", "012", replicas, isr: "1", 2).TemporaryHarm, StringComparison.Ordinal);
 
     [Fact]
     public void Replicas_that_are_not_in_sync_are_counted()
