@@ -6,13 +6,15 @@ namespace ActorBroker.Controller;
 /// <summary>Runs <see cref="QuorumCandidate"/>: campaigns, and sends requests to the voters.</summary>
 internal sealed partial class ControllerActor
 {
-    private const int CampaignsPerWarning = 5;
+    private const int TimeoutsPerWarning = 5;
 
     private readonly QuorumCandidate _quorum;
     private readonly long _started;
-    private TimeSpan _campaigned;
+    private readonly ElectionTimer _electionTimer;
+
+    /// <summary>When the last warning about a missing controller was logged, or zero.</summary>
+    private TimeSpan _warnedAt;
     private int _campaigns;
-    private int _lostElections;
     private bool _isElected;
 
     private sealed record Tick;
@@ -46,17 +48,28 @@ internal sealed partial class ControllerActor
 
     private void CampaignAgainOrTick()
     {
-        if (!_isElected && Now - _campaigned > _parts.ElectionTimeout) StartCampaign();
+        if (!_isElected && _electionTimer.TryExpire(Now, _quorum.AwaitsResponse)) StartCampaign();
         else _quorum.Tick(Now);
         if (_quorum.MayAppend) TickVoters();
+    }
+
+    private void Answered(QuorumAnswer answer)
+    {
+        var stage = _quorum.Stage;
+        _quorum.Receive(answer, Now);
+        if (_quorum.Stage != stage) _electionTimer.Restart(Now);
     }
 
     private void StartCampaign()
     {
         if (_isElected) return;
-        if (_campaigns > 0 && _campaigns % CampaignsPerWarning == 0) Log.NotElected(_log, _campaigns, _quorum.Describe());
+        if (_campaigns > 0 && Now - _warnedAt >= TimeoutsPerWarning * _parts.ElectionTimeout)
+        {
+            _warnedAt = Now;
+            Log.NotElected(_log, _campaigns, _quorum.Describe());
+        }
         _campaigns++;
-        _campaigned = Now;
+        _electionTimer.Restart(Now);
         _quorum.Campaign(_parts.Voters(), Now);
         Log.Campaigns(_log, _quorum.Epoch);
     }
@@ -95,10 +108,8 @@ internal sealed partial class ControllerActor
             Context.Stop(Self);
             return;
         }
-        // The first refusal only reveals the epoch of the last controller. A second refusal means that a rival campaigns, so each broker
-        // then pauses for a different time.
-        if (_lostElections++ == 0) StartCampaign();
-        else Timers.StartSingleTimer(
-            new Campaign(), new Campaign(), _parts.ElectionTimeout / 2 * (1 + (_parts.Self.Value % 5 / 5.0)));
+        var pause = _electionTimer.Lost(Now);
+        if (pause == TimeSpan.Zero) StartCampaign();
+        else Timers.StartSingleTimer(new Campaign(), new Campaign(), pause);
     }
 }

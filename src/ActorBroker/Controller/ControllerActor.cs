@@ -18,7 +18,7 @@ namespace ActorBroker.Controller;
 /// <param name="VoterAt">Finds the actor of a voter.</param>
 /// <param name="Retry">The time after which a <see cref="ControllerClient"/> retries a request.</param>
 /// <param name="RequestTimeout">The time after which a request to a voter is retried.</param>
-/// <param name="ElectionTimeout">The time after which an election without a winner is repeated.</param>
+/// <param name="ElectionTimeout">The initial timeout of an election; see <see cref="ElectionTimer"/>.</param>
 /// <param name="RecoveryFailed">Is called when the journal can't be read.</param>
 internal sealed record ControllerParts(
     BrokerId Self, ControllerPolicy Policy, Func<long> NewRun, Func<ImmutableArray<VoterAddress>> Voters,
@@ -92,9 +92,10 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         _started = parts.Time.GetTimestamp();
         _requests = new WaitingRequests(parts.Retry, parts.Time);
         _quorum = new QuorumCandidate(new CandidateId(parts.Self, parts.NewRun()), parts.RequestTimeout, parts.Limits);
+        _electionTimer = new ElectionTimer(parts.Self, parts.ElectionTimeout);
         if (parts.Node is { } here && new BrokerSessions(_policy.BrokerSessionTimeout) is var ofBrokers)
             _cluster = (ofBrokers, new NodeRules(ofBrokers, here.ToString()));
-        Receive<QuorumAnswer>(answer => _quorum.Receive(answer, Now));
+        Receive<QuorumAnswer>(Answered);
         Receive<Tick>(_ => CampaignAgainOrTick());
         Receive<Campaign>(_ => StartCampaign());
         Receive<Request>(request =>

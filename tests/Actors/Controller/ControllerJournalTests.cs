@@ -95,6 +95,27 @@ public class ControllerJournalTests : TestKit
     }
 
     [Fact]
+    public void A_controller_is_elected_although_a_vote_takes_longer_than_the_election_timeout()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        Stop(controller);
+        Allocate(Start(2, voter => new SlowVotes(voter, Sys.Scheduler, delay: 12 * Soon)));
+    }
+
+    [Fact]
+    public void A_controller_whose_own_voter_hangs_commits_and_is_elected_through_the_others()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        StopVoter(Voters[0]);
+        Sys.ActorOf(Akka.TestKit.TestActors.BlackHoleActor.Props, "voter-1-hanging"); // A voter that is blocked in a flush never responds.
+        Allocate(controller, 3);
+        Stop(controller);
+        Allocate(Start(1));
+    }
+
+    [Fact]
     public void A_replaced_controller_stops()
     {
         Allocate(Start(1));
@@ -319,11 +340,11 @@ public class ControllerJournalTests : TestKit
     }
 
     /// <summary>Starts a controller. Its node does not start another one when this one has stopped.</summary>
-    private IActorRef Start(int broker) => Sys.ActorOf(ControllerNode.Props(new ControllerNodeParts(
+    private IActorRef Start(int broker, Func<ICanTell, ICanTell>? link = null) => Sys.ActorOf(ControllerNode.Props(new ControllerNodeParts(
         new BrokerId(broker), ControllerActor.Props(new ControllerParts(
             new BrokerId(broker), ControllerPolicy.From(Reference.Settings), () => Interlocked.Increment(ref _unique),
             () => [.. Voters.Select(v => new VoterAddress(v, "host", 1))],
-            v => Sys.ActorSelection($"/user/voter-{v.Id}-*"), Patience, Soon, 5 * Soon,
+            v => (link ?? (direct => direct))(Sys.ActorSelection($"/user/voter-{v.Id}-*")), Patience, Soon, 5 * Soon,
             QuorumLimits.Default with { LargestEntryBytes = MaxEntryBytes }, TimeProvider.System, _ => { }, _log)),
         RestartDelay: TimeSpan.FromHours(1), Cluster: null, Patience, static _ => { }, TimeProvider.System, _log)));
 
@@ -366,4 +387,13 @@ public class ControllerJournalTests : TestKit
     private static string VotesOf(int voter) => $"Voter {voter} has all committed changes";
 
     private void StopVoter(BrokerId id) => Stop(_voters[id]);
+
+    private sealed class SlowVotes(ICanTell voter, IScheduler scheduler, TimeSpan delay) : ICanTell
+    {
+        public void Tell(object message, IActorRef sender)
+        {
+            if (message is QuorumRequest.Vote) scheduler.ScheduleTellOnce(delay, voter, message, sender);
+            else voter.Tell(message, sender);
+        }
+    }
 }

@@ -72,6 +72,9 @@ internal sealed partial class QuorumCandidate
     /// <summary>True from <see cref="CandidateEffect.Won"/> until <see cref="CandidateEffect.Lost"/>.</summary>
     public bool MayAppend => Stage == CandidateStage.Leading && Committed > _epochStart;
 
+    /// <summary>True if a voter has not responded to its last request.</summary>
+    public bool AwaitsResponse => _voters.Values.Any(voter => voter.Awaited != 0);
+
     /// <summary>Returns entries of the candidate's log, for tests.</summary>
     internal ImmutableArray<QuorumEntry> Between(Offset start, Offset end) => _log.Between(start, end);
 
