@@ -40,6 +40,9 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
     /// <summary>Checks if another broker's process has ended.</summary>
     public IsRefused IsRefused { get; init; } = PortProbe.IsRefusedAsync;
 
+    /// <summary>Resolves the broker's own host names. It is null if the network has no DNS, as in a simulation.</summary>
+    public ResolveOwnHost? ResolveOwnHost { get; init; }
+
     /// <summary>Runs work outside of actors.</summary>
     public WorkPool Pool { get; init; } = WorkPool.Real;
 
@@ -57,6 +60,7 @@ internal sealed record BrokerEnvironment(ILogFileSystem Files, TimeProvider Time
         new(files, time ?? TimeProvider.System, logging ?? NullLoggerFactory.Instance, RandomId)
         {
             ClientTime = TimeProvider.System,
+            ResolveOwnHost = OwnAddresses.ResolveAsync,
         };
 
     private static UInt128 RandomId()

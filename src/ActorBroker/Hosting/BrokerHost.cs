@@ -136,6 +136,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         environment = environment with { Logging = LoggerLevels.Of(environment.Logging) };
         var log = environment.Logging.CreateLogger<BrokerHost>();
         foreach (var warning in options.Warnings) Log.ConfigWarning(log, warning);
+        var bound = await OwnAddresses.WaitAsync(options, environment, log, cancellation).ConfigureAwait(false);
 
         var topicIds = new TopicIds(environment.NewId);
         var foundId = DataDirectories.ClusterIdOf(environment.Files, options.Logs.Directories);
@@ -161,6 +162,7 @@ internal sealed class BrokerHost : IAsyncDisposable
                 options, environment, directories, metadata, new LocalReplicas { Lease = lease, Metadata = metadata },
                 new LocalCoordinators(TopicImage.ConsumerOffsets), system);
             host = new BrokerHost(parts, metadataFolder);
+            if (bound is not null) system.Start(AddressWatch.Props(parts, bound, environment.ResolveOwnHost!), AddressWatch.Name);
             host.PlanStop();
             using var stop = cancellation.Register(host.BeginStop);
             var stopped = Task.WhenAny(system.Stopped, host._guardianEnded); // The guardian stops at once if it can't start.

@@ -38,6 +38,11 @@ internal static partial class Log
     [LoggerMessage(5091, LogLevel.Error, "Broker {Broker} can't join the cluster again yet: {Reason}")]
     public static partial void RejoinWaits(ILogger log, Protocol.BrokerId broker, string reason);
 
+    [LoggerMessage(5092, LogLevel.Warning,
+        "Host name '{Host}' does not resolve to an address of this machine; retrying. If this persists, check DNS and the settings "
+        + "listeners and akka.remote.dot-netty.tcp.hostname")]
+    public static partial void WaitsForDns(ILogger log, string host);
+
     [LoggerMessage(5012, LogLevel.Error,
         "Broker {Broker} does not vote in the metadata quorum, because its copy of the journal may be in a data directory that has "
         + "failed")]

@@ -44,6 +44,9 @@ internal sealed class BrokerCluster : IAsyncDisposable
     /// <summary>Configs of all brokers that start later.</summary>
     public Dictionary<string, string?> Configs { get; } = [];
 
+    /// <summary>The name resolution of all brokers that start later.</summary>
+    public ResolveOwnHost ResolveOwnHost { get; set; } = OwnAddresses.ResolveAsync;
+
     /// <summary>The log lines of all processes with this broker id.</summary>
     public LogLines LogOf(int id) => _logs[id];
 
@@ -153,7 +156,12 @@ internal sealed class BrokerCluster : IAsyncDisposable
                     ? FaultyFileSystem.InputOutputError(path)
                     : null,
         };
-        var environment = BrokerEnvironment.Real(files, _logs[id]) with { Time = _times[id], AmqpListener = AmqpListener.Bind };
+        var environment = BrokerEnvironment.Real(files, _logs[id]) with
+        {
+            Time = _times[id],
+            AmqpListener = AmqpListener.Bind,
+            ResolveOwnHost = ResolveOwnHost,
+        };
         return EmbeddedBroker.StartAsync(BrokerOptions.Load(null, keys), environment);
     }
 }
