@@ -71,3 +71,15 @@ tests:
           - exp_labels: { severity: warning, instance: kafka, broker: b1, directory: /d }
             exp_annotations: { summary: The disk with /d of broker b1 will be full within 3 days. }
       - { eval_time: 10h, alertname: KafkaDiskAlmostFull, exp_alerts: [] }
+
+  - name: One clock is behind, and one is only slightly off
+    interval: 1m
+    input_series:
+      - { series: 'actorbroker_clock_skew_seconds{instance="kafka", broker="b1"}', values: "-90x10" }
+      - { series: 'actorbroker_clock_skew_seconds{instance="kafka", broker="b2"}', values: "0.2x10" }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: KafkaClockSkew
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: kafka, broker: b1 }
+            exp_annotations: { summary: "The clock of broker b1 differs from the cluster's by 90 s. Check time synchronization (NTP)." }

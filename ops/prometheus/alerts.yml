@@ -72,3 +72,10 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Broker {{ $labels.broker }} has lost records after an unclean election. Its log names them.
+
+      - alert: KafkaClockSkew
+        expr: abs(actorbroker_clock_skew_seconds) > 5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The clock of broker {{ $labels.broker }} differs from the cluster's by {{ $value }} s. Check time synchronization (NTP).

@@ -68,7 +68,7 @@ internal sealed partial class PartitionLog
             if (offset > RecoveryPoint) Flush(nowMs);
             MoveLogStart(offset);
             UnlessDiskIsFull(SaveEpochs);
-            ApplyRetention(nowMs);
+            ApplyRetention(nowMs, expiryMs: 0); // Only the periodic maintenance deletes by age.
             if (LogStartOffset > FirstSegmentOffset) _saveCheckpoints?.Invoke(this);
             else _files.FlushDirectory(Directory); // The first segment's name has the log start.
         });
@@ -77,14 +77,15 @@ internal sealed partial class PartitionLog
 
     /// <summary>Does the periodic maintenance: it deletes segments by retention, closes a segment that is overdue for compaction, removes
     /// the files of deleted segments after their delay, rebuilds damaged indexes, closes idle files, and expires idle producers.</summary>
-    public void ApplyRetention(long nowMs)
+    /// <param name="expiryMs">The time by which segments and producers expire, or null for <paramref name="nowMs"/>.</param>
+    public void ApplyRetention(long nowMs, long? expiryMs = null)
     {
         ThrowIfUnusable();
         try
         {
             UnlinkDeleted(nowMs); // The next steps may need the room.
             var (count, reason) = RetentionPolicy.Expired(
-                _segments.All, LogStartOffset, LogEndOffset, HighWatermark, Config, nowMs);
+                _segments.All, LogStartOffset, LogEndOffset, HighWatermark, Config, expiryMs ?? nowMs);
             if (count > 0) DeleteOldest(count, reason, nowMs);
             if (MustRollForCompaction(nowMs))
             {
@@ -94,7 +95,7 @@ internal sealed partial class PartitionLog
             RebuildDamagedIndexes();
             UnlinkDeleted(nowMs);
             foreach (var segment in _segments.All) segment.CloseIdleFiles();
-            Producers.Expire(nowMs, Config.ProducerIdExpirationMs);
+            Producers.Expire(expiryMs ?? nowMs, Config.ProducerIdExpirationMs);
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {

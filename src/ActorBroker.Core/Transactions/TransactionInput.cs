@@ -43,7 +43,8 @@ internal abstract record TransactionInput
     public sealed record StopWaiting : TransactionInput;
 
     /// <summary>The actor sends this periodically, to abort transactions that are open for too long and to remove unused ids.</summary>
-    public sealed record CheckTimeouts : TransactionInput;
+    /// <param name="ExpiryTime">The time by which an idle transactional id expires, or null for the current time.</param>
+    public sealed record CheckTimeouts(DateTimeOffset? ExpiryTime = null) : TransactionInput;
 }
 
 /// <param name="Producer">The producer's id and epoch from now on. Only replies to InitProducerId and EndTxn have them.</param>

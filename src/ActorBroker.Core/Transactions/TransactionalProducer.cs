@@ -73,7 +73,7 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
                 if (hasNewLeader) _tries = 0;
                 RetryMarkers();
                 break;
-            case TransactionInput.CheckTimeouts: CheckTimeouts(); break;
+            case TransactionInput.CheckTimeouts check: CheckTimeouts(check.ExpiryTime ?? _now); break;
             case TransactionInput.Verify(var to, var producer, var partitions): Reply(to, Verify(producer, partitions)); break;
             case TransactionInput.StopWaiting: RefuseWaiting(ErrorCode.ConcurrentTransactions); break;
             default: HandleOrWait(input); break;
@@ -303,14 +303,14 @@ internal sealed class TransactionalProducer(TransactionSettings settings)
     private static ProducerIdentity ProducerAfter(TransactionState ending) =>
         ending.NextProducerId >= 0 ? new(ending.NextProducerId, 0) : ending.Producer;
 
-    private void CheckTimeouts()
+    private void CheckTimeouts(DateTimeOffset expiryTime)
     {
         if (IsBusy || State is not { } state) return;
         if (state.Status is TransactionStatus.Ongoing)
         {
             if (_now - state.StartedAt > state.Timeout) Abort(state, isReplaced: false);
         }
-        else if (_now - state.UpdatedAt > settings.Expiration) Append(null, static _ => { });
+        else if (expiryTime - state.UpdatedAt > settings.Expiration) Append(null, static _ => { });
     }
 
     private void Append(TransactionState? next, Action<ErrorCode> then)

@@ -5,8 +5,8 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Controller;
 
-/// <summary>Metrics of the whole cluster. Only the controller's broker reports them, except for the controller's id, which each broker
-/// reports as it knows it.</summary>
+/// <summary>Metrics of the whole cluster. Only the controller's broker reports them, except for the controller's id and the clock
+/// skew, which each broker reports for itself.</summary>
 internal static class ClusterMetrics
 {
     public static void AddTo(Meter meter, MetadataCache metadata, BrokerId self)
@@ -38,6 +38,10 @@ internal static class ClusterMetrics
             "actorbroker_controller_id",
             () => metadata.Controller.Value,
             description: "Id of the broker that runs the controller; -1: none answers this broker");
+        meter.CreateObservableGauge(
+            "actorbroker_clock_skew_seconds",
+            () => metadata.Clock.Skew?.TotalSeconds ?? 0,
+            description: "Seconds by which this broker's clock is ahead of the median of all brokers; negative if it is behind");
         meter.CreateObservableCounter(
             "kafka_controller_kafkacontroller_newactivecontrollerscount",
             () => metadata.ControllerChanges,

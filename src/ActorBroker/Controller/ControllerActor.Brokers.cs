@@ -19,6 +19,7 @@ internal sealed partial class ControllerActor
     private const int StallTimeouts = 6;
 
     private readonly MetadataHistory _history = new(RememberedEvents);
+    private readonly BrokerClocks _clocks = new();
 
     /// <summary>The <see cref="Metadata.MetadataFollower"/> of each node, the version that it had at its last heartbeat, and the number
     /// of its next heartbeats at which the changes are not sent again.</summary>
@@ -59,7 +60,13 @@ internal sealed partial class ControllerActor
         var orders = session?.Report is null ? null : _cluster?.Nodes.OrdersFor(session, _state.Image);
         // The journal was restored or recovered while that broker ran. The next changes would not fit its image.
         if (orders is not null && heartbeat.Version > _state.Image.Version) orders = orders with { Step = NodeStep.Rejoin };
-        Sender.Tell(new BrokerHeartbeatResponse(_state.Image.Version) { SentAt = heartbeat.SentAt, Orders = orders });
+        _clocks.Report(heartbeat.Broker, heartbeat.ClockMs, Now);
+        Sender.Tell(new BrokerHeartbeatResponse(_state.Image.Version)
+        {
+            SentAt = heartbeat.SentAt,
+            Orders = orders,
+            Time = _clocks.TimeAt(Now, _state.Image.Brokers.Count),
+        });
         if (session is not null) UnfenceIfReady(heartbeat);
     }
 
@@ -104,6 +111,7 @@ internal sealed partial class ControllerActor
         change(sessions);
         foreach (var node in _followers.Keys)
             if (!sessions.Has(node)) _followers.Remove(node);
+        _clocks.Retain(broker => _state.Image.Brokers.ContainsKey(broker) || sessions.All.Any(session => session.Broker == broker));
         if (!ReferenceEquals(_committing, _watched.Decided)) _watched = (_committing, sessions.Now);
         var isStalled = _committing is not null && sessions.Now - _watched.Since > StallTimeouts * sessions.Timeout;
         if (sessions.HasQuorum(_policy.Voters) && !isStalled)

@@ -45,6 +45,9 @@ internal static partial class ControllerMessages
 
         /// <summary>The node's report, or null if the broker has no cluster or runs the previous release.</summary>
         [Tag(1)] public NodeReport? Node { get; init; }
+
+        /// <summary>The broker's wall clock in milliseconds since 1970, or 0 if it has no cluster or runs an older release.</summary>
+        [Tag(2)] public long ClockMs { get; init; }
     }
 
     /// <param name="Version">The version of the controller's image.</param>
@@ -59,6 +62,9 @@ internal static partial class ControllerMessages
 
         /// <summary>Why the broker gets no metadata and must not start, or null.</summary>
         [Tag(2)] public string? Refusal { get; init; }
+
+        /// <summary>The cluster's time, or null if the broker must rely on its own clock.</summary>
+        [Tag(3)] public ClusterTime? Time { get; init; }
     }
 
     /// <summary>One broker sends this probe to another broker, which answers with <see cref="Pong"/>.</summary>

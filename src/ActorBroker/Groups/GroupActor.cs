@@ -61,7 +61,13 @@ internal sealed class GroupActor(Group group, ImmutableArray<GroupEffect> start,
         }
     }
 
-    private void Step(GroupInput input) => Run(group.Step(input, environment.Time.GetUtcNow(), environment.Metadata.Current));
+    private void Step(GroupInput input)
+    {
+        var clock = environment.Metadata.Clock;
+        var own = environment.Time.GetUtcNow();
+        var now = input is GroupInput.ExpireOffsets ? clock.ExpiryTime(own) : clock.Timestamp(own);
+        Run(group.Step(input, now, environment.Metadata.Current));
+    }
 
     private void Run(ImmutableArray<GroupEffect> effects)
     {

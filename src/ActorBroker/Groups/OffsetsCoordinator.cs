@@ -126,7 +126,7 @@ internal sealed class OffsetsCoordinator(Leadership leadership, GroupsEnvironmen
     private void RestoreGroup(StoredGroup stored)
     {
         var (group, start) = Group.Restore(
-            stored, environment.Settings, environment.Time.GetUtcNow(), environment.Metadata.Current);
+            stored, environment.Settings, environment.Metadata.Clock.Timestamp(environment.Time.GetUtcNow()), environment.Metadata.Current);
         if (!group.IsUnknown) _listings[group.Id] = group.List(); // The group's actor reports its listing only later.
         StartGroup(group, start);
     }

@@ -75,7 +75,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         Subscribe(fetchers, alterPartition, offline, transactions);
         Start(
             LogManager.Props(
-                parts.Directories, parts.Disks, region, parts.Options.Logs, parts.Environment.Time, parts.LogOf<LogManager>()),
+                parts.Directories, parts.Disks, region, parts.Options.Logs, parts.Environment.Time, parts.LogOf<LogManager>(), parts.Clock),
             "logs");
         if (parts.Directories.All.Length > 1)
             Start(
@@ -158,6 +158,7 @@ internal sealed class BrokerGuardian : ReceiveActor
     {
         IsActive = id => parts.Metadata.Current.IsActive(id),
         MaxLag = MaxLagOf(parts),
+        Clock = parts.Clock,
         Quotas = parts.Quotas,
         RackOf = ReadsFromNearest(parts) ? broker => RackOf(parts.Metadata.Current, broker) : null,
     };
@@ -206,6 +207,8 @@ internal sealed class BrokerGuardian : ReceiveActor
             parts.LogOf<MetadataFollower>())
         {
             Lease = parts.Metadata.Lease,
+            Clock = parts.Clock,
+            Time = parts.Environment.Time,
             Voters = [.. parts.Options.Cluster.Voters.Select(v => v.Id)],
             Unregistered = () => ControllerStart.Rejoin(parts, "it was unregistered while it was away"),
             Refused = why => parts.StartFailed.Set(new BrokerConfigException([$"broker.id = {parts.Options.Id}: {why}"])),
@@ -321,6 +324,8 @@ internal sealed record BrokerParts(
     public LogAppender Appender { get; } = new(
         Options.Id, Replicas, new(BrokerConfigs.ScheduledRecordsMax.Of(Options.Settings)), Environment.Time,
         Environment.Logging.CreateLogger<LogAppender>());
+
+    public ClusterClock Clock => Metadata.Clock;
 
     public WaitingRecords Waiting => Appender.Waiting;
 

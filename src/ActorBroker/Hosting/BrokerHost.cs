@@ -157,7 +157,8 @@ internal sealed class BrokerHost : IAsyncDisposable
             var lease = options.Cluster.IsClustered
                 ? new ServingLease(options.Id, options.Cluster.SessionTimeout, environment.Time, environment.Pool)
                 : ServingLease.Always;
-            var metadata = new MetadataCache(environment.Pool) { Lease = lease };
+            var clock = options.Cluster.IsClustered ? new ClusterClock(environment.Time) : ClusterClock.Standalone;
+            var metadata = new MetadataCache(environment.Pool) { Lease = lease, Clock = clock };
             var parts = new BrokerParts(
                 options, environment, directories, metadata, new LocalReplicas { Lease = lease, Metadata = metadata },
                 new LocalCoordinators(TopicImage.ConsumerOffsets), system);

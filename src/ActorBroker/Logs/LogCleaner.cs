@@ -3,6 +3,7 @@ using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Compaction;
 using ActorBroker.Journal.Files;
+using ActorBroker.Metadata;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Regions;
 using Akka.Actor;
@@ -93,7 +94,8 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
 
     private TimeSpan Now => _parts.Time.MonotonicNow();
 
-    private long NowMs => _parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    /// <summary>A wrong clock must not shorten <c>delete.retention.ms</c> or <c>min.compaction.lag.ms</c>.</summary>
+    private long NowMs => _parts.Clock.CorrectedMs(_parts.Time.GetUtcNow().ToUnixTimeMilliseconds());
 
     protected override void PreStart() => Timers.StartPeriodicTimer(Tick.Search, Tick.Search, _options.Backoff);
 
@@ -231,4 +233,7 @@ internal sealed class LogCleaner : ReceiveActor, IWithTimers
 /// <param name="Quota">Limits the bytes per second that all cleaners of the broker read and write.</param>
 internal sealed record CleanerParts(
     string Directory, Func<IEnumerable<PartitionLog>> Logs, DiskQueues Disks, IReplicaRegion Region, RateQuota Quota, TimeProvider Time,
-    ILogger Log);
+    ILogger Log)
+{
+    public ClusterClock Clock { get; init; } = ClusterClock.Standalone;
+}

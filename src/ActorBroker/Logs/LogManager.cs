@@ -3,6 +3,7 @@ using ActorBroker.Core.Replicas;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
+using ActorBroker.Metadata;
 using ActorBroker.Replicas;
 using ActorBroker.Replicas.Regions;
 using Akka.Actor;
@@ -43,17 +44,21 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
     private readonly IReplicaRegion _region;
     private readonly LogOptions _options;
     private readonly TimeProvider _time;
+    private readonly ClusterClock _clock;
     private readonly ILogger _log;
 
     private sealed record Done(LogDirectory Directory, Tick Tick);
 
     public static Props Props(
-        DataDirectories directories, DiskQueues disks, IReplicaRegion region, LogOptions options, TimeProvider time, ILogger log) =>
-        Akka.Actor.Props.Create(() => new LogManager(directories, disks, region, options, time, log));
+        DataDirectories directories, DiskQueues disks, IReplicaRegion region, LogOptions options, TimeProvider time, ILogger log,
+        ClusterClock clock) =>
+        Akka.Actor.Props.Create(() => new LogManager(directories, disks, region, options, time, log, clock));
 
     public LogManager(
-        DataDirectories directories, DiskQueues disks, IReplicaRegion region, LogOptions options, TimeProvider time, ILogger log)
+        DataDirectories directories, DiskQueues disks, IReplicaRegion region, LogOptions options, TimeProvider time, ILogger log,
+        ClusterClock clock)
     {
+        _clock = clock;
         (_directories, _disks, _region, _options, _time, _log) = (directories, disks, region, options, time, log);
         Receive<DirectoryFailed>(On);
         Receive<Done>(done =>
@@ -112,8 +117,8 @@ internal sealed class LogManager : ReceiveActor, IWithTimers
         {
             var directory = _directories.All[i];
             IEnumerable<PartitionLog> Logs() => _directories.HasFailed(directory.Path) ? [] : directory.Logs;
-            Context.ActorOf(
-                LogCleaner.Props(new CleanerParts(directory.Path, Logs, _disks, _region, quota, _time, _log), options), $"cleaner-{i}");
+            var parts = new CleanerParts(directory.Path, Logs, _disks, _region, quota, _time, _log) { Clock = _clock };
+            Context.ActorOf(LogCleaner.Props(parts, options), $"cleaner-{i}");
         }
     }
 

@@ -32,4 +32,8 @@ internal static partial class Log
 
     [LoggerMessage(8008, LogLevel.Information, "{Count} replicas on this broker answer again; one is {Partition}")]
     public static partial void NoLongerStuck(ILogger log, int count, TopicPartition partition);
+
+    [LoggerMessage(8090, LogLevel.Warning,
+        "Clock skew: the clock of broker {Broker} is {Seconds} s {Direction} the cluster's. Check time synchronization (NTP)")]
+    public static partial void ClockSkew(ILogger log, BrokerId broker, long seconds, string direction);
 }

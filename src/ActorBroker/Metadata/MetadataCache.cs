@@ -29,6 +29,9 @@ internal sealed class MetadataCache(WorkPool? pool = null)
     /// <summary>Decides whether this broker may serve the partitions that it leads according to the image.</summary>
     public ServingLease Lease { get; init; } = ServingLease.Always;
 
+    /// <summary>Checks this broker's wall clock against the clocks of the other brokers.</summary>
+    public ClusterClock Clock { get; init; } = ClusterClock.Standalone;
+
     /// <summary>The broker that runs the controller, or none while the controller does not answer this broker. Only
     /// <see cref="ActorBroker.Controller.ControllerNode"/> sets it.</summary>
     public BrokerId Controller

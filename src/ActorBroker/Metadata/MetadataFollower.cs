@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Core.Metadata;
+using ActorBroker.Hosting;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -19,6 +20,11 @@ internal sealed record FollowerParts(
     Action<MetadataImage> FirstImage, Action<BrokerImage> Replaced, ILogger Log)
 {
     public ServingLease Lease { get; init; } = ServingLease.Always;
+
+    public ClusterClock Clock { get; init; } = ClusterClock.Standalone;
+
+    /// <summary>The broker's own wall clock.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public ImmutableArray<BrokerId> Voters { get; init; } = [];
 
@@ -41,7 +47,10 @@ internal sealed record FollowerParts(
 /// </summary>
 internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
 {
+    private static readonly TimeSpan SkewWarningInterval = TimeSpan.FromMinutes(5);
+
     private readonly FollowerParts _parts;
+    private readonly RepeatedEvent _skewWarnings;
     private readonly MetadataLoader _loader = new();
     private long _sentVersion = -1;
     private long _publishedVersion;
@@ -57,6 +66,7 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
     public MetadataFollower(FollowerParts parts)
     {
         _parts = parts;
+        _skewWarnings = new RepeatedEvent(parts.Time, SkewWarningInterval);
         _lease = new BrokerLease(parts.Lease.Limit, parts.Voters);
         Receive<MetadataDelta>(delta => Loaded(_loader.TryLoad(delta)));
         Receive<MetadataSnapshotPart>(part => Loaded(_loader.TryLoad(part, Sender)));
@@ -68,6 +78,7 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
                 parts.Refused(why);
                 return;
             }
+            UpdateClock(response);
             if (response.Version <= Image.Version) CaughtUp();
             UpdateLease(lease => lease.ControllerAnswered(
                 TimeSpan.FromTicks(response.SentAt), response.Version, Sender.Path.Address.HasLocalScope, Now));
@@ -97,6 +108,8 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
 
     private MetadataImage Image => _loader.Image;
 
+    private long ClockMs => _parts.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
     protected override void PreStart()
     {
         _parts.Metadata.Tell(new MetadataActor.Subscribe(Self));
@@ -109,7 +122,16 @@ internal sealed partial class MetadataFollower : ReceiveActor, IWithTimers
         {
             SentAt = Now.Ticks,
             Versions = MetadataVersions.Supported,
+            ClockMs = _parts.Clock == ClusterClock.Standalone ? 0 : ClockMs,
         });
+
+    private void UpdateClock(BrokerHeartbeatResponse response)
+    {
+        var clock = _parts.Clock;
+        clock.Update(response.Time, ClockMs, roundTrip: Now - TimeSpan.FromTicks(response.SentAt));
+        if (!clock.IsSkewed || clock.Skew is not { } skew || !_skewWarnings.Occurred(out _)) return;
+        Log.ClockSkew(_parts.Log, _parts.Broker, (long)skew.Duration().TotalSeconds, skew > TimeSpan.Zero ? "ahead of" : "behind");
+    }
 
     private void Loaded(bool isComplete)
     {

@@ -45,7 +45,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
 
     private TimeProvider Time => _queues.Parts.Environment.Time;
 
-    private QueueTime Now => new(Time.MonotonicNow(), Time.GetUtcNow().ToUnixTimeMilliseconds());
+    private QueueTime Now => new(Time.MonotonicNow(), _queues.Parts.Clock.CorrectedMs(Time.GetUtcNow().ToUnixTimeMilliseconds()));
 
     public void Dispose()
     {

@@ -370,7 +370,8 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         if (WritesInBackground(Replica.Maintain.Instance)) return;
         PublishOffsets(_state); // Retention deletes no records above the high watermark.
         var log = _disk.PartitionLog!;
-        _disk.TryRun("retention", () => log.ApplyRetention(_environment.NowMs), _ =>
+        var expiryMs = _environment.ExpiryMs(_assigned!.Image.Replicas.Length);
+        _disk.TryRun("retention", () => log.ApplyRetention(_environment.NowMs, expiryMs), _ =>
         {
             _state!.AdvanceLogStart(log.LogStartOffset);
             _disk.FlushIfDue(); // Maintenance may have closed a segment, which is compacted only after a flush.

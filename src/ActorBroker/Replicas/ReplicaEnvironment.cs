@@ -2,6 +2,7 @@ using ActorBroker.Hosting;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
+using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using Akka.Actor;
 using Microsoft.Extensions.Logging;
@@ -48,7 +49,13 @@ internal sealed record ReplicaEnvironment(
     /// <summary>The time since an arbitrary start, which is the same for all replicas.</summary>
     public TimeSpan Now => Time.MonotonicNow();
 
-    public long NowMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
+    public ClusterClock Clock { get; init; } = ClusterClock.Standalone;
+
+    /// <summary>The wall clock, which also stamps <c>LogAppendTime</c>; see <see cref="ClusterClock.TimestampMs"/>.</summary>
+    public long NowMs => Clock.TimestampMs(Time.GetUtcNow().ToUnixTimeMilliseconds());
+
+    /// <summary>The time by which records and idle producers expire in a partition with this many replicas.</summary>
+    public long ExpiryMs(int replicas) => replicas > 1 ? Clock.ExpiryMs(NowMs) : NowMs;
 }
 
 /// <summary>The data directories, as replicas use them. Calls may block, and run on <c>log-dispatcher</c>.</summary>

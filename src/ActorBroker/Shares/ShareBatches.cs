@@ -1,4 +1,5 @@
 using ActorBroker.Core.Shares;
+using ActorBroker.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records.Compression;
@@ -14,7 +15,8 @@ internal static class ShareBatches
     /// <param name="from">The offset at which that read began.</param>
     /// <returns>The batches with these records.</returns>
     public static Acquisition Acquire(
-        AcquireRecords acquire, LogReader reader, Offset from, SharePartition partition, TimeToLive timeToLive, TimeProvider time)
+        AcquireRecords acquire, LogReader reader, Offset from, SharePartition partition, TimeToLive timeToLive, TimeProvider time,
+        ClusterClock clock)
     {
         var batches = new PooledBuffer(initialBytes: reader.Answer.Range?.LengthBytes ?? 0);
         List<AcquiredRecords> acquired = [];
@@ -26,7 +28,7 @@ internal static class ShareBatches
             partition.Skip(cursor, header.Attributes.IsControl ? header.NextOffset : header.BaseOffset);
             if (!header.Attributes.IsControl)
             {
-                timeToLive.Check(batch, cursor, time.GetUtcNow());
+                timeToLive.Check(batch, cursor, clock.Corrected(time.GetUtcNow()));
                 var taken = partition.Acquire(
                     acquire.Member, Offset.Max(header.BaseOffset, cursor), header.NextOffset, now, acquired, acquire.Size,
                     acquire.RangeSize);

@@ -102,7 +102,7 @@ internal sealed class ShareReads(
         if (answer.LogStart > from) partition.LogStartsAt(answer.LogStart);
         var found = answer.Error is not ErrorCode.None ? new(ClientErrorOf(answer.Error), default, [])
             : acquire.IsCancelled ? Acquisition.None
-            : ShareBatches.Acquire(acquire, _reader, from, partition, _timeToLive, environment.Time);
+            : ShareBatches.Acquire(acquire, _reader, from, partition, _timeToLive, environment.Time, environment.Metadata.Clock);
         _read = null; // If the file can't be read, Stop answers the request.
         _reader.Dispose();
 

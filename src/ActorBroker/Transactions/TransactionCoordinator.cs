@@ -84,7 +84,8 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
             case RetryMarkers(var id): Step(id, new TransactionInput.Retry()); break;
             case StopWaiting(var id): Step(id, new TransactionInput.StopWaiting()); break;
             case CheckTimeouts:
-                foreach (var id in _producers.Keys.ToList()) Step(id, new TransactionInput.CheckTimeouts());
+                var check = new TransactionInput.CheckTimeouts(environment.Metadata.Clock.ExpiryTime(Now));
+                foreach (var id in _producers.Keys.ToList()) Step(id, check);
                 break;
         }
     }
@@ -125,7 +126,7 @@ internal sealed class TransactionCoordinator(Leadership leadership, Transactions
         return ticket;
     }
 
-    private DateTimeOffset Now => environment.Time.GetUtcNow();
+    private DateTimeOffset Now => environment.Metadata.Clock.Timestamp(environment.Time.GetUtcNow());
 
     private void Step(string id, TransactionInput input)
     {
