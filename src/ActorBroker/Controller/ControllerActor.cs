@@ -28,6 +28,9 @@ internal sealed record ControllerParts(
 {
     /// <summary>The address of this broker's actor system, or null if the broker runs without a cluster.</summary>
     public Address? Node { get; init; }
+
+    /// <summary>Returns how long a new candidate waits for all votes; see <see cref="QuorumCandidate.AwaitsAllVotesUntil"/>.</summary>
+    public Func<TimeSpan> AllVotesTimeout { get; init; } = static () => TimeSpan.Zero;
 }
 
 /// <summary>The controller, or a candidate for it. It runs <see cref="QuorumCandidate"/> until it wins the election, restores
@@ -91,7 +94,10 @@ internal sealed partial class ControllerActor : ReceiveActor, IWithTimers
         (_parts, _policy, _log) = (parts, parts.Policy, parts.Log);
         _started = parts.Time.GetTimestamp();
         _requests = new WaitingRequests(parts.Retry, parts.Time);
-        _quorum = new QuorumCandidate(new CandidateId(parts.Self, parts.NewRun()), parts.RequestTimeout, parts.Limits);
+        _quorum = new QuorumCandidate(new CandidateId(parts.Self, parts.NewRun()), parts.RequestTimeout, parts.Limits)
+        {
+            AwaitsAllVotesUntil = parts.AllVotesTimeout(),
+        };
         _electionTimer = new ElectionTimer(parts.Self, parts.ElectionTimeout);
         if (parts.Node is { } here && new BrokerSessions(_policy.BrokerSessionTimeout) is var ofBrokers)
             _cluster = (ofBrokers, new NodeRules(ofBrokers, here.ToString()));

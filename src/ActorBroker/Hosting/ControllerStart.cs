@@ -23,6 +23,10 @@ internal static class ControllerStart
 
     private const int RestartSteps = 10;
 
+    /// <summary>How long a broker that has just started waits for the remaining voters, although a majority has voted. A broker that has
+    /// already had a controller does not wait, so failover is not delayed.</summary>
+    private static readonly TimeSpan ColdStartTimeout = TimeSpan.FromSeconds(5);
+
     /// <param name="metadataFolder">The folder of the controller's journal.</param>
     /// <returns>The actor that forwards messages to the controller.</returns>
     public static IActorRef Start(BrokerParts parts, string metadataFolder)
@@ -44,6 +48,7 @@ internal static class ControllerStart
             cluster.QuorumLimits, environment.Time, cause => StartFailed(parts, cause), environment.Logging.CreateLogger<ControllerActor>())
         {
             Node = cluster.IsClustered ? Cluster.Get(system).SelfAddress : null,
+            AllVotesTimeout = () => parts.FirstImage.Task.IsCompleted ? TimeSpan.Zero : ColdStartTimeout,
         });
         return parts.System.Start(
             ControllerNode.Props(new ControllerNodeParts(

@@ -214,6 +214,32 @@ public class ControllerJournalTests : TestKit
     }
 
     [Fact]
+    public void Voters_whose_journals_are_all_damaged_do_not_start_an_empty_one()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        Stop(controller);
+        foreach (var voter in Voters)
+        {
+            StopVoter(voter);
+            using (var file = _files.Open($"{voter}/quorum-state", LogFileMode.CreateEmpty)) file.Write([1, 2, 3], 0);
+            StartVoter(voter);
+        }
+        controller = Start(1);
+        AwaitCondition(() => _log.Has("3 has set its corrupt journal aside"), Patience, Often);
+        Stop(controller);
+
+        var warnings = _log.Count("No controller was elected");
+        foreach (var voter in Voters)
+        {
+            StopVoter(voter); // A restart must not make a voter forget that it had a journal.
+            StartVoter(voter);
+        }
+        Start(1);
+        AwaitCondition(() => _log.Count("No controller was elected") > warnings, Patience, Often);
+    }
+
+    [Fact]
     public void Half_a_batch_that_a_crash_has_left_is_no_damage()
     {
         var controller = Start(1);

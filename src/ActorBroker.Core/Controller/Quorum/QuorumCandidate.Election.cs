@@ -14,6 +14,11 @@ internal sealed partial class QuorumCandidate
     private ImmutableArray<VoterAddress> _expected = [];
     private readonly SnapshotParts _snapshot = new();
 
+    /// <summary>Until this time, a majority is not enough to win. A voter that was rolled back can't know it, and with a voter that lags
+    /// behind it would form a majority without the newest entries. So after a restart of all voters, the last one gets time to
+    /// start.</summary>
+    public TimeSpan AwaitsAllVotesUntil { get; init; }
+
     /// <summary>Requests votes from the voters that have not been asked yet, or were asked at another address.</summary>
     private void RequestVotes(ImmutableArray<VoterAddress> voters, TimeSpan now)
     {
@@ -29,6 +34,11 @@ internal sealed partial class QuorumCandidate
     private void Voted(VoterProgress voter, QuorumAnswer.Voted vote, TimeSpan now)
     {
         voter.Vote = vote;
+        CountVotes(now);
+    }
+
+    private void CountVotes(TimeSpan now)
+    {
         if (Stage != CandidateStage.Voting) return;
         var votes = _voters.Values.Where(v => v.Vote is not null).Select(v => v.Vote!).ToList();
         // There is only one journal, unless a voter has another cluster's disk or one from before a recovery.
@@ -44,13 +54,14 @@ internal sealed partial class QuorumCandidate
             RequestVotes(voters.Addresses([.. _voters.Values.Select(v => v.Address)]), now);
             // A disk that does not count gives no vote. The candidate may still copy its log, because leaders wrote that log.
             if (votes.Count(v => voters.Counts(v.Voter.Id, v.Voter.Disk, v.Voter.IsConfirmed)) < voters.Majority) continue;
+            if (now < AwaitsAllVotesUntil && voters.Disks.Keys.Any(id => _voters[id].Vote is null)) return;
             Stage = CandidateStage.Fetching;
             (_source, _sourceTail) = (_voters[newest.Voter.Id], newest.Tail);
             _snapshot.Clear();
             Fetch(now);
             return;
         }
-        if (journals.Count == 0 && votes.Count == _voters.Count)
+        if (journals.Count == 0 && votes.Count == _voters.Count && !votes.Exists(vote => vote.HasLostJournal))
             Lead(VoterSet.Founding(votes.Select(v => KeyValuePair.Create(v.Voter.Id, v.Voter.Disk))), now);
     }
 
@@ -69,6 +80,7 @@ internal sealed partial class QuorumCandidate
             ?? UInt128.Zero;
         return string.Join("; ", _voters.Values.Select(v => $"{v.Id} " + (
             v.Disk is null ? v.Address.IsKnown ? "does not answer" : "has no address in controller.quorum.voters"
+            : v.Vote is { HasLostJournal: true } ? "has set its corrupt journal aside"
             : v.Journal == UInt128.Zero ? "has an empty disk"
             : _journals.Any(other => JournalId.Replaces(other, v.Journal)) ? "has the journal from before a recovery"
             : v.Journal != journal ? "has another cluster's disk"

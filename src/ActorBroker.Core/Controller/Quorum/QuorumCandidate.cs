@@ -11,7 +11,7 @@ namespace ActorBroker.Core.Controller.Quorum;
 /// <list type="table">
 /// <listheader><term>stage</term><description>transitions</description></listheader>
 /// <item><term>Idle</term><description><see cref="Campaign"/> → Voting</description></item>
-/// <item><term>Voting</term><description>votes of a majority → Fetching. All voters have empty disks → Leading, with a new
+/// <item><term>Voting</term><description>votes of a majority → Fetching. All voters have new disks → Leading, with a new
 /// journal. A vote names further voters → they are asked too</description></item>
 /// <item><term>Fetching</term><description>the newest log is complete → Leading</description></item>
 /// <item><term>Leading</term><description>the first entry of the epoch is committed → <see cref="CandidateEffect.Won"/>, and
@@ -166,6 +166,7 @@ internal sealed partial class QuorumCandidate
     public void Tick(TimeSpan now)
     {
         if (now - _change?.RepeatedAt > Patience) EndChange();
+        if (AwaitsAllVotesUntil > TimeSpan.Zero) CountVotes(now);
         foreach (var voter in _voters.Values)
         {
             if (now - voter.SentAt < _requestTimeout) continue;

@@ -62,7 +62,11 @@ internal abstract record QuorumAnswer(VoterInfo Voter, Epoch Epoch, long Number)
     /// <param name="Voters">The newest voters in the voter's log, or null if the log never had an entry.</param>
     [Message("answer:voted")]
     public sealed record Voted(VoterInfo Voter, Epoch Epoch, long Number, LogTail Tail, VoterSet? Voters)
-        : QuorumAnswer(Voter, Epoch, Number);
+        : QuorumAnswer(Voter, Epoch, Number)
+    {
+        /// <summary>True if the voter's log is empty because its journal was corrupt, not because the cluster is new.</summary>
+        [Tag(0)] public bool HasLostJournal { get; init; }
+    }
 
     /// <param name="Part">A part of the snapshot if the snapshot has the requested entries, or null. The later entries come with the last
     /// part.</param>

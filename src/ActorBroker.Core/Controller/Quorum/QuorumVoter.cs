@@ -52,6 +52,9 @@ internal sealed class QuorumVoter
 
     public VoterMeta Meta { get; private set; }
 
+    /// <summary>True if this disk took the place of a corrupt journal.</summary>
+    public bool HadCorruptJournal { get; init; }
+
     /// <summary>All entries before this offset are committed, as far as this voter knows since it started.</summary>
     public Offset Committed { get; private set; }
 
@@ -97,7 +100,10 @@ internal sealed class QuorumVoter
         switch (request)
         {
             case QuorumRequest.Vote:
-                Answer(request, new QuorumAnswer.Voted(Info, request.Epoch, request.Number, _log.Tail, _log.Voters));
+                Answer(request, new QuorumAnswer.Voted(Info, request.Epoch, request.Number, _log.Tail, _log.Voters)
+                {
+                    HasLostJournal = HadCorruptJournal && _log.Voters is null,
+                });
                 break;
             case QuorumRequest.Fetch fetch: Fetch(fetch); break;
             case QuorumRequest.Append append: Append(append); break;

@@ -74,7 +74,8 @@ internal sealed class QuorumVoterActor : ReceiveActor
             if (request is not null && voter.IsReplacedBy(request))
             {
                 _open = null;
-                Log.OutdatedJournal(_parts.Log, _parts.Folder, RenameFolder(store, "replaced"));
+                store.Dispose();
+                Log.OutdatedJournal(_parts.Log, _parts.Folder, RenameFolder("replaced"));
                 _open = Open();
                 (store, voter) = _open.Value;
             }
@@ -88,11 +89,10 @@ internal sealed class QuorumVoterActor : ReceiveActor
         }
     }
 
-    /// <summary>Closes the journal and keeps its files under another name, so that the voter continues with an empty disk.</summary>
+    /// <summary>Keeps the files of the closed journal under another name, so that the voter continues with an empty disk.</summary>
     /// <returns>The new name.</returns>
-    private string RenameFolder(VoterStore store, string reason)
+    private string RenameFolder(string reason)
     {
-        store.Dispose();
         var newName = string.Create(CultureInfo.InvariantCulture, $"{_parts.Folder}-{reason}-{NowMs}");
         _parts.Files.RenameDirectory(_parts.Folder, newName);
         (_durableEnd, _isConfirmed) = (null, false);
@@ -139,13 +139,28 @@ internal sealed class QuorumVoterActor : ReceiveActor
 
     private (VoterStore, QuorumVoter) Open()
     {
+        try
+        {
+            return Open(isReplacement: false);
+        }
+        catch (InvalidDataException e) when (_parts.OpenFailed is null)
+        {
+            // As after the loss of a disk, the voter gets a new disk number, so its vote does not count until it has the journal again.
+            Log.DamagedJournal(_parts.Log, e, _parts.Folder, RenameFolder("damaged"));
+            return Open(isReplacement: true);
+        }
+    }
+
+    private (VoterStore, QuorumVoter) Open(bool isReplacement)
+    {
         // While the disk fails, each attempt would log the same recovery.
         var store = VoterStore.Open(
             _parts.Files, _parts.Folder, () => NowMs, _backoff.HasFailed ? NullLogger.Instance : _parts.Log);
         try
         {
+            if (isReplacement) store.MarkAsReplacement();
             if (_durableEnd is { } end) store.TruncateTo(end);
-            var voter = Load(ref store);
+            var voter = Load(store);
             RunEffects(store, voter);
             return (store, voter);
         }
@@ -156,25 +171,15 @@ internal sealed class QuorumVoterActor : ReceiveActor
         }
     }
 
-    private QuorumVoter Load(ref VoterStore store)
+    private QuorumVoter Load(VoterStore store)
     {
-        try
+        if (store.Load() is { } stored)
         {
-            if (store.Load() is { } stored)
-            {
-                if (!_backoff.HasFailed)
-                    Log.VoterOpened(_parts.Log, stored.Entries.Length, stored.LogStart + stored.Entries.Length);
-                _isConfirmed = stored.Meta.IsConfirmed;
-                return new QuorumVoter(_parts.Self, stored, _parts.Limits);
-            }
-        }
-        catch (InvalidDataException e) when (_parts.OpenFailed is null)
-        {
-            // As after the loss of a disk, the voter gets a new disk number, so its vote does not count until it has the journal again.
-            Log.DamagedJournal(_parts.Log, e, _parts.Folder, RenameFolder(store, "damaged"));
-            store = VoterStore.Open(_parts.Files, _parts.Folder, () => NowMs, _parts.Log);
+            if (!_backoff.HasFailed) Log.VoterOpened(_parts.Log, stored.Entries.Length, stored.LogStart + stored.Entries.Length);
+            _isConfirmed = stored.Meta.IsConfirmed;
+            return new QuorumVoter(_parts.Self, stored, _parts.Limits) { HadCorruptJournal = store.IsReplacement };
         }
         if (!_backoff.HasFailed) Log.VoterIsNew(_parts.Log);
-        return new QuorumVoter(_parts.Self, _parts.NewDisk(), _parts.Limits);
+        return new QuorumVoter(_parts.Self, _parts.NewDisk(), _parts.Limits) { HadCorruptJournal = store.IsReplacement };
     }
 }

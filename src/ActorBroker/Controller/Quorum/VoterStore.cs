@@ -19,6 +19,7 @@ internal sealed class VoterStore : IDisposable
     private const string StateFile = "quorum-state";
     private const string SnapshotFile = "quorum-snapshot";
     private const string MarkFile = "quorum-flushed";
+    private const string ReplacementFile = "replaces-corrupt-journal";
     private const int MaxReadBytes = 1 << 20;
     private const int SegmentBytes = 64 << 20;
 
@@ -37,6 +38,9 @@ internal sealed class VoterStore : IDisposable
     /// left by a process that crashed or whose flush failed.</summary>
     private bool _isDurable;
 
+    /// <summary>True if the folder of the log did not exist when this store was opened.</summary>
+    private bool _isLogNew;
+
     private VoterStore(
         ILogFileSystem files, string folder, LogDirectory directory, PartitionLog log, FlushedMark mark, Func<long> nowMs) =>
         (_files, _folder, _directory, _log, _mark, _nowMs) = (files, folder, directory, log, mark, nowMs);
@@ -44,9 +48,15 @@ internal sealed class VoterStore : IDisposable
     /// <summary>The flushed end of the log, or null before the first flush.</summary>
     public Offset? DurableEnd => _isDurable ? _mark.End : null;
 
+    /// <summary>True if this folder took the place of a corrupt journal.</summary>
+    public bool IsReplacement => _files.FileExists(Path.Combine(_folder, ReplacementFile));
+
     /// <exception cref="LogStorageException">The folder is in use, or can't be read.</exception>
+    /// <exception cref="InvalidDataException">A file is corrupt.</exception>
     public static VoterStore Open(ILogFileSystem files, string folder, Func<long> nowMs, ILogger logger)
     {
+        CheckIdentity(files, folder);
+        var isLogNew = !files.DirectoryExists(Path.Combine(folder, Entries.ToString()));
         var directory = LogDirectory.Open(files, folder, Owner, logger);
         try
         {
@@ -59,7 +69,12 @@ internal sealed class VoterStore : IDisposable
             };
             var log = directory.OpenLog(Entries, TopicId.None, config, nowMs());
             var mark = FlushedMark.Open(files, Path.Combine(folder, MarkFile));
-            return new VoterStore(files, folder, directory, log, mark, nowMs);
+            return new VoterStore(files, folder, directory, log, mark, nowMs) { _isLogNew = isLogNew };
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            directory.Dispose();
+            throw new InvalidDataException(e.Message, e);
         }
         catch // The directory must be unlocked for the next attempt.
         {
@@ -67,6 +82,9 @@ internal sealed class VoterStore : IDisposable
             throw;
         }
     }
+
+    /// <summary>Records durably that this folder takes the place of a corrupt journal.</summary>
+    public void MarkAsReplacement() => WholeFile.Write(_files, Path.Combine(_folder, ReplacementFile), [], durable: true);
 
     /// <summary>Truncates entries that a failed flush has left in the page cache. The operating system marks them as written, so no later
     /// flush would write them. They were never acknowledged.</summary>
@@ -100,7 +118,12 @@ internal sealed class VoterStore : IDisposable
             if (_log.LogEndOffset < _mark.End)
                 throw new InvalidDataException(
                     $"The log in {_folder} ends at offset {_log.LogEndOffset}, and was flushed up to {_mark.End}: entries are lost.");
-            return new StoredVoter(meta, snapshot, _log.LogStartOffset, ReadEntries());
+            if (_isLogNew && meta.IsConfirmed) throw Damaged(Entries.ToString());
+            var entries = ReadEntries();
+            // A voter stores its vote before it accepts entries or a snapshot of that epoch.
+            if (snapshot?.LastEpoch > meta.VotedEpoch || entries.Any(entry => entry.Epoch > meta.VotedEpoch))
+                throw new InvalidDataException($"{Path.Combine(_folder, StateFile)} is older than the log, so votes are lost.");
+            return new StoredVoter(meta, snapshot, _log.LogStartOffset, entries);
         }
         catch (WireException e)
         {
@@ -151,6 +174,19 @@ internal sealed class VoterStore : IDisposable
     {
         _mark.Dispose();
         _directory.Dispose();
+    }
+
+    /// <summary>All journals have the same identity, so any other content of <c>meta.properties</c> is corruption.</summary>
+    private static void CheckIdentity(ILogFileSystem files, string folder)
+    {
+        try
+        {
+            if (files.DirectoryExists(folder)) DirectoryOwnership.Check(files, folder, Owner);
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Directory)
+        {
+            throw new InvalidDataException($"{Path.Combine(folder, MetaProperties.FileName)} is corrupt.", e);
+        }
     }
 
     private void Changed(Action change)
@@ -218,6 +254,8 @@ internal sealed class VoterStore : IDisposable
     public static byte[]? Content(ReadOnlySpan<byte> batch)
     {
         if (!RecordBatchHeader.IsWholeBatch(batch)) return null;
+        RecordBatchHeader.TryRead(batch, out var header);
+        if (header.Magic != RecordBatchHeader.CurrentMagic) return null; // The CRC does not cover this field.
         using var records = RecordBatchReader.Open(batch, int.MaxValue);
         foreach (var record in records) return record.Value.ToArray();
         return null;

@@ -32,12 +32,15 @@ internal sealed class QuorumCluster
     /// <summary>Adds a broker that is no voter.</summary>
     public void AddNode() => Nodes.Add(new VoterNode(new(Nodes.Count), ++_disk));
 
+    /// <summary>The <see cref="QuorumCandidate.AwaitsAllVotesUntil"/> of the candidates that are created later.</summary>
+    public TimeSpan AwaitsAllVotesUntil { get; set; }
+
     public QuorumCandidate Candidate(params int[] reaches) => CandidateOn(_candidates.Count, reaches);
 
     public QuorumCandidate CandidateOn(int broker, params int[] reaches)
     {
         var id = new CandidateId(new(broker), _candidates.Count + 1);
-        var candidate = new QuorumCandidate(id, Timeout, VoterNode.Limits);
+        var candidate = new QuorumCandidate(id, Timeout, VoterNode.Limits) { AwaitsAllVotesUntil = AwaitsAllVotesUntil };
         _candidates.Add(id, (candidate, [.. reaches]));
         return candidate;
     }

@@ -264,6 +264,38 @@ public sealed class QuorumTests
     }
 
     [Fact]
+    public void After_a_cold_start_voters_that_were_rolled_back_do_not_outvote_the_intact_one()
+    {
+        var cluster = new QuorumCluster();
+        var leader = cluster.Candidate(0, 1, 2);
+        cluster.Win(leader);
+        Action[] rollbacks = [cluster.Nodes[1].Backup(), cluster.Nodes[2].Backup()];
+        Assert.True(cluster.Append(leader, "a"));
+        foreach (var rollBack in rollbacks) rollBack();
+        cluster.Nodes[0].Restart();
+
+        cluster.AwaitsAllVotesUntil = cluster.Now + TimeSpan.FromSeconds(5);
+        var next = cluster.Candidate(1, 2);
+        Assert.False(cluster.Win(next));
+        cluster.Reach(next, 0, 1, 2);
+        cluster.Tick(next);
+        Assert.True(next.MayAppend);
+        for (var voter = 0; voter < 3; voter++) Assert.Equal(["a"], cluster.Committed(voter));
+    }
+
+    [Fact]
+    public void After_a_cold_start_a_majority_elects_when_the_wait_for_the_last_voter_ends()
+    {
+        var cluster = new QuorumCluster();
+        cluster.Win(cluster.Candidate(0, 1, 2));
+        cluster.AwaitsAllVotesUntil = cluster.Now + TimeSpan.FromSeconds(5);
+        var next = cluster.Candidate(1, 2);
+        Assert.False(cluster.Win(next));
+        cluster.Tick(next, times: 5);
+        Assert.True(next.MayAppend);
+    }
+
+    [Fact]
     public void A_voter_that_was_restored_without_its_snapshot_gets_it_again()
     {
         var cluster = new QuorumCluster();

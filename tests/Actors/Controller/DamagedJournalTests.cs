@@ -1,0 +1,121 @@
+using ActorBroker.Controller.Quorum;
+using ActorBroker.Core.Controller.Quorum;
+using ActorBroker.Hosting.Options;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.TestKit.Xunit2;
+
+namespace ActorBroker.Tests.Actors.Controller;
+
+/// <summary>Damages each file of one voter's journal in many ways. The voter must always vote again: either with everything that it has
+/// acknowledged, or as a new disk, whose vote does not count until the other voters have repaired it.</summary>
+public sealed class DamagedJournalTests() : TestKit(
+    ConfigurationFactory.ParseString("akka.test.single-expect-default = 30s").WithFallback(Reference.Document.Akka))
+{
+    private const string Folder = "metadata/quorum";
+    private const int Entries = 4;
+
+    private static readonly BrokerId Id = new(1);
+    private static readonly CandidateId Leader = new(new(2), 1);
+    private static readonly Epoch LeaderEpoch = new(5);
+    private static readonly UInt128 OldDisk = 1;
+    private static readonly UInt128 NewDisk = 2;
+    private static readonly VoterSet Voters = VoterSet.Founding([KeyValuePair.Create(Id, OldDisk)]);
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void A_voter_with_any_damaged_file_is_complete_or_counts_as_a_new_disk(bool hasSnapshot, bool hasCrashed)
+    {
+        var template = Journal(hasSnapshot, hasCrashed);
+        foreach (var path in FilesIn(template, Folder))
+        {
+            Check($"{path} is missing", files => files.DeleteFile(path));
+            var bytes = WholeFile.Read(template, path);
+            for (var at = 0; at < Math.Min(bytes.Length, 1000); at++)
+            {
+                var flipped = bytes.ToArray();
+                flipped[at] ^= (byte)(1 << (at % 8));
+                Check($"{path} has a flipped bit at {at}", files => WholeFile.Write(files, path, flipped, durable: false));
+                var truncated = bytes[..at];
+                if (at % 7 == 0) Check($"{path} ends at {at}", files => WholeFile.Write(files, path, truncated, durable: false));
+            }
+        }
+        Check("the log and its flushed mark are missing", files =>
+        {
+            files.DeleteDirectory($"{Folder}/entries-0");
+            files.DeleteFile($"{Folder}/quorum-flushed");
+        });
+
+        void Check(string fault, Action<InMemoryFileSystem> damage)
+        {
+            var files = Journal(hasSnapshot, hasCrashed);
+            damage(files);
+            var vote = Vote(files, fault);
+            Assert.True(vote.Voter.Disk == NewDisk || vote.Tail == new LogTail(LeaderEpoch, new(Entries)), $"{fault}: {vote}");
+        }
+    }
+
+    [Fact]
+    public void A_vote_file_that_is_older_than_the_log_counts_as_damage()
+    {
+        var files = Journal(hasSnapshot: false, hasCrashed: false);
+        using (var store = VoterStore.Open(files, Folder, static () => 0, new LogLines()))
+            store.Run(new VoterEffect.SaveMeta(new(OldDisk, new Epoch(2), Leader, IsConfirmed: true)));
+        Assert.Equal(NewDisk, Vote(files, "the vote is rolled back").Voter.Disk);
+    }
+
+    [Fact]
+    public void A_flipped_bit_in_the_list_of_voters_does_not_fail_the_start()
+    {
+        var files = new InMemoryFileSystem(TimeProvider.System);
+        files.CreateDirectory("metadata");
+        var bytes = VoterStore.Batch(RecordedVoters.None.Write, timestampMs: 0);
+        for (var at = 0; at < bytes.Length; at++)
+        {
+            var flipped = bytes.ToArray();
+            flipped[at] ^= 1;
+            WholeFile.Write(files, $"metadata/{VotersFile.FileName}", flipped, durable: false);
+            Assert.Empty(VotersFile.Read(files, "metadata", new LogLines()).Voters);
+        }
+    }
+
+    private static InMemoryFileSystem Journal(bool hasSnapshot, bool hasCrashed)
+    {
+        var files = new InMemoryFileSystem(TimeProvider.System);
+        var store = VoterStore.Open(files, Folder, static () => 1000, new LogLines());
+        store.Run(new VoterEffect.SaveMeta(new(OldDisk, LeaderEpoch, Leader, IsConfirmed: true)));
+        store.Run(new VoterEffect.Write(
+            Offset.Zero, [.. Enumerable.Range(0, Entries).Select(i => new QuorumEntry(LeaderEpoch, new byte[i], i == 0 ? Voters : null))]));
+        store.Flush();
+        if (hasSnapshot)
+        {
+            store.Run(new VoterEffect.SaveSnapshot(new(new(2), LeaderEpoch, Voters, new byte[3])));
+            store.Run(new VoterEffect.DropBefore(new(2)));
+        }
+        if (hasCrashed) store.Abandon();
+        else store.Dispose();
+        return files;
+    }
+
+    private static IEnumerable<string> FilesIn(InMemoryFileSystem files, string folder) => files.List(folder)
+        .SelectMany(entry => entry.IsDirectory ? FilesIn(files, $"{folder}/{entry.Name}") : [$"{folder}/{entry.Name}"]);
+
+    private QuorumAnswer.Voted Vote(InMemoryFileSystem files, string fault)
+    {
+        var log = new LogLines();
+        var voter = Sys.ActorOf(
+            QuorumVoterActor.Props(new VoterParts(Id, files, Folder, () => NewDisk, QuorumLimits.Default, TimeProvider.System, log)));
+        voter.Tell(new QuorumRequest.Vote(Leader, new Epoch(9), 1), TestActor);
+        voter.Tell(new Identify(0), TestActor); // Its response comes first if the voter ignores the request.
+        var vote = ExpectMsg<object>() as QuorumAnswer.Voted;
+        Assert.True(vote is not null, $"The voter does not respond if {fault}.");
+        ExpectMsg<ActorIdentity>();
+        Sys.Stop(voter);
+        return vote;
+    }
+}
