@@ -80,7 +80,7 @@ internal sealed partial class PartitionLog
             // After a power cut the checkpointed start must not be above the log's end: see LogRecovery.
             if (offset > RecoveryPoint) Flush(nowMs);
             MoveLogStart(offset);
-            ApplyRetention(nowMs);
+            ApplyRetention(nowMs, expiryMs: 0); // Only the periodic maintenance deletes by age.
             _epochs.Flush(); // Recovery believes the checkpoint only if the epochs agree with it.
             _files.FlushDirectory(Directory);
             if (LogStartOffset > FirstSegmentOffset) _saveCheckpoints?.Invoke(this);
@@ -90,15 +90,16 @@ internal sealed partial class PartitionLog
 
     /// <summary>Does the periodic maintenance: it deletes segments by retention, closes a segment that is overdue for compaction, removes
     /// the files of deleted segments after their delay, rebuilds damaged indexes, closes idle files, and expires idle producers.</summary>
-    public void ApplyRetention(long nowMs)
+    /// <param name="expiryMs">The time by which segments and producers expire, or null for <paramref name="nowMs"/>.</param>
+    public void ApplyRetention(long nowMs, long? expiryMs = null)
     {
         ThrowIfUnusable();
         try
         {
             UnlinkDeleted(nowMs); // The next steps may need the room.
-            Quarantine.Expire(Config, LogStartOffset, nowMs);
+            Quarantine.Expire(Config, LogStartOffset, expiryMs ?? nowMs);
             var (count, reason) = RetentionPolicy.Expired(
-                _segments.All, LogStartOffset, LogEndOffset, HighWatermark, Config, nowMs);
+                _segments.All, LogStartOffset, LogEndOffset, HighWatermark, Config, expiryMs ?? nowMs);
             if (count > 0) DeleteOldest(count, reason, nowMs);
             if (MustRollForCompaction(nowMs))
             {
@@ -110,7 +111,7 @@ internal sealed partial class PartitionLog
             _mark.CloseIfIdle();
             UnlinkDeleted(nowMs);
             foreach (var segment in _segments.All) segment.CloseIdleFiles();
-            Producers.Expire(nowMs, Config.ProducerIdExpirationMs);
+            Producers.Expire(expiryMs ?? nowMs, Config.ProducerIdExpirationMs);
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
