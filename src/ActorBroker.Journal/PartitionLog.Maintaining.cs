@@ -13,7 +13,7 @@ internal sealed partial class PartitionLog
     /// <summary>Renamed segments whose files are removed after <c>file.delete.delay.ms</c>.</summary>
     private readonly Queue<DeletedSegment> _deleted = new();
 
-    /// <summary>The directory's checkpoint may have a higher recovery point, high watermark or log start, from before a truncation.</summary>
+    /// <summary>The directory's checkpoints may have higher offsets than the log, from before a truncation.</summary>
     private bool _checkpointIsTooHigh;
 
     /// <summary>Truncates the log at an offset, where a follower diverges from its leader.</summary>
@@ -33,7 +33,8 @@ internal sealed partial class PartitionLog
         {
             var (keep, position, end) = Locate(offset);
             _mark.Lower(end);
-            var folder = quarantines ? BeginQuarantine(end, nowMs, to => Quarantine.CopyTail(to, _segments.All[keep], position, end)) : null;
+            var kept = _segments.All[keep];
+            var folder = quarantines ? BeginQuarantine(end, nowMs, to => Quarantine.CopyTail(to, kept, position, end)) : null;
             // The last segment is deleted first, so that a crash in between leaves no gap.
             DeleteFrom(keep + 1, nowMs, folder);
             Volatile.Write(ref _logEnd, end.Value);
@@ -79,24 +80,26 @@ internal sealed partial class PartitionLog
             // After a power cut the checkpointed start must not be above the log's end: see LogRecovery.
             if (offset > RecoveryPoint) Flush(nowMs);
             MoveLogStart(offset);
-            ApplyRetention(nowMs);
+            ApplyRetention(nowMs, expiryMs: 0); // Only the periodic maintenance deletes by age.
+            _epochs.Flush(); // Recovery believes the checkpoint only if the epochs agree with it.
+            _files.FlushDirectory(Directory);
             if (LogStartOffset > FirstSegmentOffset) _saveCheckpoints?.Invoke(this);
-            else _files.FlushDirectory(Directory); // The first segment's name has the log start.
         });
         return true;
     }
 
     /// <summary>Does the periodic maintenance: it deletes segments by retention, closes a segment that is overdue for compaction, removes
     /// the files of deleted segments after their delay, rebuilds damaged indexes, closes idle files, and expires idle producers.</summary>
-    public void ApplyRetention(long nowMs)
+    /// <param name="expiryMs">The time by which segments and producers expire, or null for <paramref name="nowMs"/>.</param>
+    public void ApplyRetention(long nowMs, long? expiryMs = null)
     {
         ThrowIfUnusable();
         try
         {
             UnlinkDeleted(nowMs); // The next steps may need the room.
-            Quarantine.Expire(Config, LogStartOffset, nowMs);
+            Quarantine.Expire(Config, LogStartOffset, expiryMs ?? nowMs);
             var (count, reason) = RetentionPolicy.Expired(
-                _segments.All, LogStartOffset, LogEndOffset, HighWatermark, Config, nowMs);
+                _segments.All, LogStartOffset, LogEndOffset, HighWatermark, Config, expiryMs ?? nowMs);
             if (count > 0) DeleteOldest(count, reason, nowMs);
             if (MustRollForCompaction(nowMs))
             {
@@ -108,7 +111,7 @@ internal sealed partial class PartitionLog
             _mark.CloseIfIdle();
             UnlinkDeleted(nowMs);
             foreach (var segment in _segments.All) segment.CloseIdleFiles();
-            Producers.Expire(nowMs, Config.ProducerIdExpirationMs);
+            Producers.Expire(expiryMs ?? nowMs, Config.ProducerIdExpirationMs);
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
@@ -156,11 +159,12 @@ internal sealed partial class PartitionLog
         try
         {
             // The log must not end within corrupt offsets, so it ends after the last intact batch before them.
+            var isCorrupt = Damage.Overlaps(new(segment.BaseOffset, offset + 1));
             var last = new WalkBounds(segment.BaseOffset, segment.SizeBytes)
             {
-                Start = Damage.Overlaps(new(segment.BaseOffset, offset + 1)) ? null : segment.StartFor(file, offset + -1, segment.SizeBytes),
+                Start = isCorrupt ? null : segment.StartFor(file, offset + -1, segment.SizeBytes),
                 EndOffset = LogEndOffset,
-                NeededEnd = Damage.Ranges.IsEmpty ? 0 : null,
+                NeededEnd = isCorrupt ? null : 0,
             };
             using var batches = new BatchWalk(file, last);
             var kept = (Position: batches.EndPosition, End: batches.NextOffset);

@@ -84,7 +84,7 @@ internal sealed class BrokerGuardian : ReceiveActor
         Subscribe(fetchers, alterPartition, offline, transactions);
         Start(
             LogManager.Props(
-                parts.Directories, parts.Disks, region, parts.Options.Logs, parts.Environment.Time, parts.LogOf<LogManager>()),
+                parts.Directories, parts.Disks, region, parts.Options.Logs, parts.Environment.Time, parts.LogOf<LogManager>(), parts.Clock),
             "logs");
         if (parts.Directories.All.Length > 1)
             Start(
@@ -167,6 +167,7 @@ internal sealed class BrokerGuardian : ReceiveActor
     {
         IsActive = id => parts.Metadata.Current.IsActive(id),
         MaxLag = MaxLagOf(parts),
+        Clock = parts.Clock,
         Quotas = parts.Quotas,
         RackOf = ReadsFromNearest(parts) ? broker => RackOf(parts.Metadata.Current, broker) : null,
     };
@@ -228,6 +229,8 @@ internal sealed class BrokerGuardian : ReceiveActor
             parts.LogOf<MetadataFollower>())
         {
             Lease = parts.Metadata.Lease,
+            Clock = parts.Clock,
+            Time = parts.Environment.Time,
             Voters = [.. parts.Options.Cluster.Voters.Select(v => v.Id)],
             Unregistered = () => ControllerStart.Rejoin(parts, "it was unregistered while it was away"),
             Refused = why => parts.StartFailed.Set(new BrokerConfigException([$"broker.id = {parts.Options.Id}: {why}"])),
@@ -349,6 +352,8 @@ internal sealed record BrokerParts(
     public LogAppender Appender { get; } = new(
         Options.Id, Replicas, new(BrokerConfigs.ScheduledRecordsMax.Of(Options.Settings)), Environment.Time,
         Environment.Logging.CreateLogger<LogAppender>());
+
+    public ClusterClock Clock => Metadata.Clock;
 
     public WaitingRecords Waiting => Appender.Waiting;
 

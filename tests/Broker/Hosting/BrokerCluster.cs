@@ -4,6 +4,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
+using ActorBroker.Replicas.Fetching;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Broker.Hosting;
@@ -43,6 +44,9 @@ internal sealed class BrokerCluster : IAsyncDisposable
 
     /// <summary>Configs of all brokers that start later.</summary>
     public Dictionary<string, string?> Configs { get; } = [];
+
+    /// <summary>The name resolution of all brokers that start later.</summary>
+    public ResolveOwnHost ResolveOwnHost { get; set; } = OwnAddresses.ResolveAsync;
 
     /// <summary>The log lines of all processes with this broker id.</summary>
     public LogLines LogOf(int id) => _logs[id];
@@ -159,11 +163,13 @@ internal sealed class BrokerCluster : IAsyncDisposable
                     ? FaultyFileSystem.InputOutputError(path)
                     : null,
         };
-        var environment = BrokerEnvironment.Real(files, _logs[id]) with { Time = _times[id], AmqpListener = AmqpListener.Bind };
-        var sources = environment.FetchSources;
-        environment = environment with
+        var environment = BrokerEnvironment.Real(files, _logs[id]) with
         {
-            FetchSources = (options, time) => new FirewalledSources(sources(options, time), leader => leader.Port == BlockedPort),
+            Time = _times[id],
+            AmqpListener = AmqpListener.Bind,
+            ResolveOwnHost = ResolveOwnHost,
+            FetchSources = (options, time) =>
+                new FirewalledSources(new SocketFetchSources(options, time), leader => leader.Port == BlockedPort),
         };
         return EmbeddedBroker.StartAsync(BrokerOptions.Load(null, keys), environment);
     }

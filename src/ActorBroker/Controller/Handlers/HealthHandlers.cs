@@ -28,7 +28,7 @@ internal sealed class DescribeHealthHandler(BrokerId self, MetadataCache metadat
             });
 
     /// <summary>Returns one page of unhealthy partitions, and the first one of the next page if there is one.</summary>
-    internal static DescribeHealthResponse.Partition[] Find(MetadataImage image, DescribeHealthRequest request) =>
+    private static DescribeHealthResponse.Partition[] Find(MetadataImage image, DescribeHealthRequest request) =>
     [
         .. (request.Topics?.Distinct(StringComparer.Ordinal).Select(image.Topic).OfType<TopicImage>() ?? image.Topics.Values)
             .Where(topic => string.CompareOrdinal(topic.Name, request.StartTopic) >= 0)
@@ -43,7 +43,8 @@ internal sealed class DescribeHealthHandler(BrokerId self, MetadataCache metadat
     protected override ValueTask<DescribeHealthResponse> HandleAsync(DescribeHealthRequest request, RequestContext context)
     {
         var found = Find(metadata.Shown, request);
-        var broker = new DescribeHealthResponse.BrokerState(self, [.. stalledDirectories()]);
+        var skew = metadata.Clock is { IsSkewed: true, Skew: { } measured } ? measured : TimeSpan.Zero;
+        var broker = new DescribeHealthResponse.BrokerState(self, [.. stalledDirectories()], (long)skew.TotalMilliseconds);
         return new(new DescribeHealthResponse(broker, [.. found.Take(PageSize)], HasMore: found.Length > PageSize));
     }
 

@@ -33,8 +33,9 @@ public class VersionRulesTests
     public void Each_command_passes_the_gate_and_those_of_the_first_release_are_never_refused()
     {
         var image = Clusters.Of(1, versions: MetadataVersions.Unreported).Image;
-        foreach (var command in OneOfEach<ControllerCommand>())
+        foreach (var uninitialized in OneOfEach<ControllerCommand>())
         {
+            var command = uninitialized is ControllerCommand.AcceptDataLoss ? new ControllerCommand.AcceptDataLoss([]) : uninitialized;
             var refusal = VersionGate.Refusal(image, command);
             if (FirstCommands.Contains(command.GetType().Name)) Assert.Null(refusal);
             else if (command is ControllerCommand.ChangeRoutes) Assert.IsType<RoutesAnswer>(refusal);
