@@ -36,6 +36,11 @@ internal sealed record ConsumedRecord(
         { Codec = from.Codec };
     }
 
+    /// <summary>Copies a record that was read from a file.</summary>
+    public static ConsumedRecord Copy(TopicPartition partition, in RecordView record, TimestampType timestampType) => new(
+        partition, record.Offset, record.TimestampMs, timestampType, record.HasKey ? record.Key.ToArray() : null,
+        record.HasValue ? record.Value.ToArray() : null, HeadersOf(record));
+
     public static RecordHeader[] HeadersOf(in RecordView record)
     {
         if (record.HeaderCount == 0) return [];

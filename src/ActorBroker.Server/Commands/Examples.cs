@@ -107,7 +107,9 @@ internal static class Examples
         ["log-dirs describe"] = ["log-dirs describe --topic-list orders"],
         ["log-dirs move"] = ["log-dirs move orders --partition 0 --broker 1 --to /disk2/actorbroker --wait"],
         ["log dump"] = ["log dump data/orders-0/00000000000000000000.log --print-data-log"],
+        ["log verify"] = ["log verify", "log verify orders --partition 0 --compare"],
         ["log accept-loss"] = ["log accept-loss --all", "log accept-loss orders --partition 0 --execute"],
+        ["log export-quarantine"] = ["log export-quarantine --data data", "log export-quarantine orders --data data --json"],
         ["completion"] = ["completion bash >> ~/.bashrc"],
     };
 

@@ -40,6 +40,7 @@ public sealed class ApiVersionsTests : AcceptanceTest
         await EachVersionAsync(new IncrementalAlterConfigsRequest([new(ConfigResourceType.Topic, "t", [])]));
         await EachVersionAsync(new AlterReplicaLogDirsRequest([new("/nowhere", [new("t", [0])])]));
         await EachVersionAsync(new DescribeLogDirsRequest(null));
+        await EachVersionAsync(new VerifyLogRequest("t", 0, Offset.Zero, new(1)));
         await EachVersionAsync(new CreatePartitionsRequest([new("t", 1, null)], 60_000));
         await EachVersionAsync(new DeleteGroupsRequest(["unknown"]));
         await EachVersionAsync(new OffsetDeleteRequest(Group, [new("t", [0])]));

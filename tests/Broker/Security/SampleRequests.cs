@@ -119,6 +119,7 @@ internal static class SampleRequests
         ApiKey.DeleteShareGroupOffsets => FirstError(client, new DeleteShareGroupOffsetsRequest("g", [new("t")])),
         ApiKey.DescribeTopicPartitions => FirstError(client, new DescribeTopicPartitionsRequest(["t"])),
         ApiKey.DecommissionBroker => FirstError(client, new DecommissionBrokerRequest(new(99), 10_000)),
+        ApiKey.VerifyLog => FirstError(client, new VerifyLogRequest("t", 0, Offset.Zero, new(1))),
         ApiKey.AcceptDataLoss => FirstError(client, new AcceptDataLossRequest([new("t", 0)], 10_000)),
         ApiKey.DescribeQuorum => FirstError(client, DescribeQuorumRequest.OfMetadata()),
         ApiKey.AddRaftVoter => FirstError(client, new AddRaftVoterRequest(null, 10_000, new(99), TopicId.None, [])),

@@ -34,9 +34,13 @@ internal sealed class RecordPrinter
         _nullLiteral = Bytes(properties.Text("null.literal") ?? "null");
     }
 
-    public void Write(ConsumedRecord record)
+    public void Write(ConsumedRecord record) => Write(record, label: null);
+
+    /// <param name="label">Text to print before the record's fields, or null.</param>
+    public void Write(ConsumedRecord record, string? label)
     {
         var isFirst = true;
+        if (label is not null) Part(Text(label), ref isFirst);
         if (_timestamp) Part(Text($"{record.TimestampType}:{record.TimestampMs}"), ref isFirst);
         if (_partition) Part(Text($"Partition:{record.Partition.Partition}"), ref isFirst);
         if (_offset) Part(Text($"Offset:{record.Offset}"), ref isFirst);
@@ -47,7 +51,7 @@ internal sealed class RecordPrinter
     }
 
     /// <summary>A record as JSON. Keys and values that are not UTF-8 become base64, in <c>keyBase64</c> and <c>valueBase64</c>.</summary>
-    public static object ToJson(ConsumedRecord record) => new Dictionary<string, object?>
+    public static Dictionary<string, object?> ToJson(ConsumedRecord record) => new()
     {
         ["topic"] = record.Partition.Topic,
         ["partition"] = record.Partition.Partition,

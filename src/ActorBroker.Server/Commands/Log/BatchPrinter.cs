@@ -8,7 +8,7 @@ namespace ActorBroker.Server.Commands.Dumping;
 /// <summary>Prints the batches of a segment, and on request their records, with the names of kafka-dump-log.</summary>
 internal sealed class BatchPrinter(Output output, DumpOptions options)
 {
-    private const int MaxDecompressedBytes = 512 << 20;
+    public const int MaxDecompressedBytes = 512 << 20;
 
     /// <returns>False if a batch is damaged or incomplete.</returns>
     public bool Write(string file)

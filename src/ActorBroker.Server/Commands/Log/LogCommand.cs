@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorBroker.Server.Commands.Dumping;
+using ActorBroker.Server.Commands.Verifying;
 
 namespace ActorBroker.Server.Commands;
 
@@ -9,7 +10,9 @@ internal static class LogCommand
     public static Command Create(CommandIo io) => new("log", "Inspect partitions' logs and deal with data loss")
     {
         Dump(io),
+        LogVerify.Create(io),
         LogAcceptLoss.Create(io),
+        LogExportQuarantine.Create(io),
     };
 
     private static Command Dump(CommandIo io)

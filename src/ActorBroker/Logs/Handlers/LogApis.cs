@@ -10,5 +10,6 @@ internal static class LogApis
     [
         new AlterReplicaLogDirsHandler(parts.Directories, parts.Metadata),
         new DescribeLogDirsHandler(parts.Directories, parts.Waiting, parts.Metadata),
+        new VerifyLogHandler(parts.Directories, parts.Replicas, parts.Disks, parts.Environment.ClientTime),
     ];
 }
