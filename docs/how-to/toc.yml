@@ -38,6 +38,7 @@
     - href: monitoring.md
     - href: maintenance.md
     - href: disks.md
+    - href: corruption.md
     - href: balancing.md
     - href: voters.md
     - href: upgrading.md

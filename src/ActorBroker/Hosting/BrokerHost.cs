@@ -12,6 +12,7 @@ using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Metrics;
 using ActorBroker.Protocol;
+using ActorBroker.Repair;
 using ActorBroker.Replicas;
 using ActorBroker.Shares.Handlers;
 using ActorBroker.Threads;
@@ -71,6 +72,8 @@ internal sealed class BrokerHost : IAsyncDisposable
     }
 
     public BrokerOptions Options => _parts.Options;
+
+    public RepairMetrics Repairs => _parts.Repairs;
 
     public BrokerId Id => _parts.Options.Id;
 

@@ -1,0 +1,197 @@
+using ActorBroker.Core.Metadata;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Broker.Acceptance;
+using ActorBroker.Tests.Broker.Hosting;
+
+namespace ActorBroker.Tests.Broker.Repair;
+
+/// <summary>Whole brokers whose files change behind their backs. The simulation combines these faults with all others.</summary>
+public sealed class StorageFaultTests
+{
+    private const string Topic = "t";
+    private const string Folder = "data/t-0";
+    private const int Records = 30;
+
+    private static readonly string[] Values = [.. Enumerable.Range(0, Records).Select(i => $"value-{i:00}-{new string('x', 300)}")];
+    private static readonly (string, string) Scrubs = ("log.scrub.interval.ms", "500");
+
+    [Fact]
+    public async Task The_scrubber_finds_a_flipped_bit_and_only_that_batch_is_copied()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(2, voters: 1, Scrubs);
+        await FillAsync(cluster, 2, 1);
+        var intact = BytesOf(cluster, 2);
+        Corrupt(cluster, 2, offset: 7);
+
+        await UntilAsync(() => cluster[2].Host.Repairs.RepairedSegments == 1);
+        Assert.Equal(intact, BytesOf(cluster, 2));
+        Assert.Equal(intact.Length / Records, cluster[2].Host.Repairs.CopiedBytes);
+        Assert.True(cluster.LogOf(2).Has("offsets 7 to 7 are corrupt"));
+    }
+
+    [Fact]
+    public async Task Replicas_that_are_all_corrupt_in_different_places_repair_each_other_after_a_crash()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, Scrubs);
+        await FillAsync(cluster, 1, 2, 3);
+        var intact = BytesOf(cluster, 1);
+        for (var id = 1; id <= 3; id++) await cluster.CrashAsync(id);
+        cluster.DiskOf(1).DeleteFile(SegmentsOf(cluster, 1)[0]);
+        Corrupt(cluster, 1, offset: 20);
+        Corrupt(cluster, 2, offset: 20);
+        Corrupt(cluster, 2, offset: 1);
+        Corrupt(cluster, 3, offset: 2);
+        Corrupt(cluster, 3, offset: 29);
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartOneAsync));
+
+        await UntilAsync(() => Enumerable.Range(1, 3).All(id => IsIntact(cluster, id, intact)));
+        await cluster.UntilAsync(image => PartitionIn(image) is { Health.IsHealthy: true, Isr.Length: 3 });
+        Assert.Equal(Values, await ReadAsync(cluster));
+    }
+
+    [Fact]
+    public async Task Offsets_that_no_replica_has_are_named_and_consumers_pass_them_once_the_loss_is_accepted()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(2, voters: 1, Scrubs);
+        await FillAsync(cluster, 1, 2);
+        await cluster.StopAsync(2);
+        await cluster.StopAsync(1);
+        foreach (var offset in (int[])[6, 7]) Corrupt(cluster, 1, offset);
+        foreach (var offset in (int[])[7, 8]) Corrupt(cluster, 2, offset);
+        await Task.WhenAll(Enumerable.Range(1, 2).Select(cluster.StartOneAsync));
+
+        await cluster.UntilAsync(image => PartitionIn(image).Health.Faults is { Length: 2 } faults
+            && faults.All(fault => fault is { Kind: ReplicaFaultKind.Unrepairable, From.Value: 7, To.Value: 8 }));
+        using var client = await ConnectToLeaderAsync(cluster);
+        Assert.Equal(ErrorCode.KafkaStorageError, (await client.FetchAsync(Topic, 0, from: 7)).Head.ErrorCode);
+
+        await client.AskAsync(new AcceptDataLossRequest([new(Topic, 0)], TimeoutMs: 30_000));
+        await cluster.UntilAsync(image => PartitionIn(image).Health.IsHealthy);
+        Assert.Equal(Values.Where((_, offset) => offset != 7), await ReadAsync(cluster));
+    }
+
+    [Fact]
+    public async Task An_only_replica_that_has_lost_its_flushed_end_serves_and_the_loss_is_recorded()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(1);
+        await FillAsync(cluster, 1);
+        await cluster.CrashAsync(1);
+        Corrupt(cluster, 1, offset: 29);
+        await cluster.StartOneAsync(1);
+
+        await cluster.UntilAsync(image => PartitionIn(image) is { Leader.IsNone: false, Health.Losses.Length: 1 });
+        Assert.Equal(
+            new DataLoss(DataLossCause.AllReplicasIncomplete, new(29), new(30)),
+            PartitionIn(cluster[1].Host.Metadata.Current).Health.Losses[0]);
+        Assert.Equal(Values[..29], await ReadAsync(cluster));
+    }
+
+    [Fact]
+    public async Task A_replica_that_returns_after_an_unclean_election_moves_its_records_into_the_quarantine()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, voters: 1);
+        await FillAsync(cluster, 2, 3);
+        var intact = BytesOf(cluster, 2);
+        await cluster.StopAsync(3);
+        await cluster.StopAsync(2);
+        cluster.ReplaceDisk(3, new InMemoryFileSystem(TimeProvider.System));
+        await cluster.StartOneAsync(3);
+        await cluster.UntilAsync(image => PartitionIn(image).Health.PositionOf(new(3)) is not null);
+        Assert.True(PartitionIn(cluster[1].Host.Metadata.Current) is { Leader.IsNone: true } waiting
+            && waiting.Health.Has(new(3), ReplicaFaultKind.DiskReplaced));
+
+        using var admin = await TestKafkaClient.ConnectAsync(cluster[1]);
+        await admin.AlterAsync(Topic, "unclean.leader.election.enable", "true");
+        await cluster.UntilAsync(image => PartitionIn(image).Leader.Value == 3);
+        await cluster.StartOneAsync(2);
+        await cluster.UntilAsync(image => PartitionIn(image).Health.Losses is [{ From.Value: 0, To.Value: Records }]);
+
+        var disk = cluster.DiskOf(2);
+        var quarantine = $"{Folder}/{Quarantine.FolderName}";
+        var folder = $"{quarantine}/{Assert.Single(disk.List(quarantine)).Name}";
+        var files = disk.List(folder).Select(file => $"{folder}/{file.Name}").Order(StringComparer.Ordinal);
+        Assert.Equal(intact, files.SelectMany(path => WholeFile.Read(disk, path)));
+    }
+
+    /// <summary>Nothing on the disk shows the loss, so only the follower can notice it.</summary>
+    [Fact]
+    public async Task A_follower_keeps_committed_records_that_its_leader_has_lost_unnoticed_and_takes_over()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, voters: 1);
+        await FillAsync(cluster, 2, 3);
+        await UntilAsync(() => cluster[3].Host.Replicas.TryFind(Topic, 0, out var follower) && follower.HighWatermark.Value == Records);
+        await cluster.StopAsync(3);
+        await cluster.StopAsync(2);
+        cluster.DiskOf(2).DeleteDirectory(Folder);
+        foreach (var file in cluster.DiskOf(2).List("data").Where(file => file.Name.EndsWith("-checkpoint", StringComparison.Ordinal)))
+            cluster.DiskOf(2).DeleteFile($"data/{file.Name}");
+        await cluster.StartOneAsync(2);
+        await cluster.UntilAsync(image => PartitionIn(image).Leader.Value == 2);
+
+        await cluster.StartOneAsync(3);
+        await cluster.UntilAsync(image => PartitionIn(image) is { Leader.Value: 3, Isr.Length: 2, Health.IsHealthy: true });
+        Assert.Equal(Values, await ReadAsync(cluster));
+    }
+
+    private static PartitionImage PartitionIn(MetadataImage image) => image.Topic(Topic)!.Partitions[0];
+
+    private static async Task FillAsync(BrokerCluster cluster, params int[] replicas)
+    {
+        using var admin = await TestKafkaClient.ConnectAsync(cluster[1]);
+        var created = await admin.TryCreateAsync(new()
+        {
+            Name = Topic,
+            NumPartitions = -1,
+            ReplicationFactor = -1,
+            Assignments = [new(0, [.. replicas.Select(id => new BrokerId(id))])],
+            Configs = [new("flush.messages", "1"), new("segment.bytes", "4096"), new("retention.ms", "-1")],
+        });
+        Assert.Equal(ErrorCode.None, created.ErrorCode);
+        await cluster.UntilAsync(image => image.Topic(Topic) is not null);
+        using var client = await ConnectToLeaderAsync(cluster);
+        foreach (var value in Values) await client.ProduceAsync(Topic, 0, value);
+    }
+
+    private static async Task<TestKafkaClient> ConnectToLeaderAsync(BrokerCluster cluster) =>
+        await TestKafkaClient.ConnectAsync(cluster[PartitionIn(cluster[1].Host.Metadata.Current).Leader.Value]);
+
+    private static async Task<List<string?>> ReadAsync(BrokerCluster cluster)
+    {
+        using var client = await ConnectToLeaderAsync(cluster);
+        return await client.ReadValuesAsync(Topic, 0);
+    }
+
+    private static string[] SegmentsOf(BrokerCluster cluster, int id) =>
+    [
+        .. cluster.DiskOf(id).List(Folder).Where(file => file.Name.EndsWith(".log", StringComparison.Ordinal))
+            .Select(file => $"{Folder}/{file.Name}").Order(StringComparer.Ordinal),
+    ];
+
+    private static byte[] BytesOf(BrokerCluster cluster, int id) =>
+        [.. SegmentsOf(cluster, id).SelectMany(path => WholeFile.Read(cluster.DiskOf(id), path))];
+
+    private static bool IsIntact(BrokerCluster cluster, int id, byte[] intact)
+    {
+        try
+        {
+            return BytesOf(cluster, id).AsSpan().SequenceEqual(intact);
+        }
+        catch (FileNotFoundException)
+        {
+            return false; // A repair is replacing the segment.
+        }
+    }
+
+    /// <summary>Changes one byte of a record's value.</summary>
+    private static void Corrupt(BrokerCluster cluster, int id, int offset)
+    {
+        var value = System.Text.Encoding.ASCII.GetBytes($"value-{offset:00}-");
+        var disk = cluster.DiskOf(id);
+        var path = SegmentsOf(cluster, id).Single(each => WholeFile.Read(disk, each).AsSpan().IndexOf(value) >= 0);
+        using var file = disk.Open(path, LogFileMode.OpenExisting);
+        file.Write("y"u8, WholeFile.Read(disk, path).AsSpan().IndexOf(value) + value.Length);
+    }
+}
