@@ -102,6 +102,8 @@ internal sealed class BrokerHost : IAsyncDisposable
 
     public bool HasFullDisk => _parts.Directories.Healthy.Any(directory => directory.Reserve.IsFull);
 
+    public bool HasStalledDisk => _parts.StalledDirectories.Any();
+
     /// <summary>Connects clients in this process.</summary>
     public IActorRef Gateway => _listeners.Gateway;
 

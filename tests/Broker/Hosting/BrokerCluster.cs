@@ -4,6 +4,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Hosting;
 using ActorBroker.Hosting.Options;
 using ActorBroker.Journal.Files;
+using ActorBroker.Replicas.Fetching;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Broker.Hosting;
@@ -59,6 +60,12 @@ internal sealed class BrokerCluster : IAsyncDisposable
 
     /// <summary>Limits the bytes that the running process of this broker can still write.</summary>
     public void SetFreeBytes(int id, long bytes) => _files[id].FreeBytes = bytes;
+
+    /// <summary>The disk of this broker's running process.</summary>
+    public FaultyFileSystem FilesOf(int id) => _files[id];
+
+    /// <summary>No broker can fetch from this port. Zero blocks none.</summary>
+    public int BlockedPort { get; set; }
 
     public EmbeddedBroker this[int id] => _running[id];
 
@@ -161,6 +168,8 @@ internal sealed class BrokerCluster : IAsyncDisposable
             Time = _times[id],
             AmqpListener = AmqpListener.Bind,
             ResolveOwnHost = ResolveOwnHost,
+            FetchSources = (options, time) =>
+                new FirewalledSources(new SocketFetchSources(options, time), leader => leader.Port == BlockedPort),
         };
         return EmbeddedBroker.StartAsync(BrokerOptions.Load(null, keys), environment);
     }

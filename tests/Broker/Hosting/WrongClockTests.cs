@@ -1,6 +1,7 @@
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;
+using ActorBroker.Tests.Broker.Server.Support;
 
 namespace ActorBroker.Tests.Broker.Hosting;
 
@@ -21,6 +22,9 @@ public sealed class WrongClockTests
         Assert.True(cluster[1].Host.Metadata.Clock.IsSkewed);
         await MaintenanceAsync(client);
         Assert.Equal(["kept"], await client.ReadValuesAsync("t", 0));
+        var (exit, io) = await TestIo.RunAsync("", "cluster", "status", "-b", cluster[2].BootstrapServers);
+        Assert.Contains("Clock skew: the clock of broker 1 is", io.Out, StringComparison.Ordinal);
+        Assert.Equal(1, exit);
 
         await cluster.StopAsync(3);
         await client.AlterAsync("t", "retention.ms", "1");

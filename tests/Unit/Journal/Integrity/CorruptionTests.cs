@@ -31,7 +31,7 @@ public sealed class CorruptionTests
     [Fact]
     public void The_same_bytes_after_the_last_flush_are_a_torn_tail()
     {
-        using (var filled = Filled(22)) filled.AppendMany(3);
+        using (var filled = Filled(22)) Append(filled, 3);
         _disk.Files.FlipBit(_disk.PathOf(20), 8 * ((2 * BatchBytes) + 70));
         using var log = _disk.Open(Flushed);
         Assert.Empty(log.Corrupt());
@@ -116,7 +116,7 @@ public sealed class CorruptionTests
     {
         Filled(25).Close(clean: true);
         using var log = _disk.OpenClean(Flushed);
-        log.AppendMany(1);
+        Append(log, 1);
         Assert.True(log.Read(25).IsTrusted());
         Assert.False(log.Read(10).IsTrusted());
         log.Verify(new(10), 10 * BatchBytes);
@@ -171,9 +171,14 @@ public sealed class CorruptionTests
         Assert.False(_disk.Files.DirectoryExists(folder));
 
         log.TruncateTo(new(13), TestBatch.Time, quarantines: true);
-        log.AppendMany(5);
+        Append(log, 5);
         log.AdvanceLogStart(new(15), TestBatch.Time);
         Assert.False(_disk.Files.DirectoryExists(folder));
+    }
+
+    private static void Append(PartitionLog log, int batches)
+    {
+        for (var i = 0; i < batches; i++) log.Append(TestBatch.Of(1), log.Epochs.Latest.Value);
     }
 
     private PartitionLog Filled(int batches)

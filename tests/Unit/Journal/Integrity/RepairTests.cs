@@ -72,7 +72,7 @@ public sealed class RepairTests
         using var stale = _otherDisk.Open(Config);
         stale.AppendMany(Batches); // All in the first epoch.
         stale.HighWatermark = stale.LogEndOffset;
-        _disk.Files.DeleteFile(_disk.PathOf(10));
+        _disk.Truncate(_disk.PathOf(10), 0);
         log.Scrub();
         log.RepairFrom(stale);
         Assert.Equal([(10, 20)], log.Corrupt());
@@ -86,7 +86,7 @@ public sealed class RepairTests
         var kept = log.ReadAll().Where((_, offset) => offset is < 12 or >= 23).SelectMany(batch => batch).ToArray();
         Assert.True(compacted.TryStageFromLeader(kept, TestBatch.Time));
         compacted.WriteStaged(TestBatch.Time);
-        _disk.Files.DeleteFile(_disk.PathOf(10));
+        _disk.Truncate(_disk.PathOf(10), 0);
         log.Scrub();
         log.RepairFrom(compacted);
         log.Scrub();
@@ -98,7 +98,7 @@ public sealed class RepairTests
     public void Offsets_that_are_given_up_become_batches_without_records()
     {
         using var log = Filled(_disk, Config);
-        _disk.Files.DeleteFile(_disk.PathOf(10));
+        _disk.Truncate(_disk.PathOf(10), 0);
         log.Scrub();
         EmptyBatches.ReplaceDamage(log, TestBatch.Time);
         log.Scrub();
