@@ -165,8 +165,11 @@ internal sealed class SegmentRepair : IDisposable
     {
         var needed = Needed!.Value;
         WriteOut();
-        Write(Unrepaired);
-        Target.Skip(Unrepaired.Length);
+        if (_remaining is not [.., var last] || last.To != needed.From)
+        {
+            Write(Unrepaired);
+            Target.Skip(Unrepaired.Length);
+        }
         _remaining.Add(needed.Intersect(new(needed.From, end)));
         Need(needed with { From = end });
     }
