@@ -41,6 +41,14 @@ internal sealed class DurableState
         _unflushed.AddRange(rest);
     }
 
+    /// <summary>Makes all names and all bytes durable.</summary>
+    public void Sync()
+    {
+        foreach (var change in _unflushed) Apply(change);
+        _unflushed.Clear();
+        foreach (var file in _files.Values) file.Flush();
+    }
+
     /// <summary>Removes a folder as if it had never been there.</summary>
     public void Replace(string directory)
     {
@@ -133,16 +141,23 @@ internal sealed class DurableFile
 
     public ReadOnlySpan<byte> Bytes => _bytes.AsSpan(0, _length);
 
+    /// <summary>The bytes in bad sectors, or null if there are none.</summary>
+    public Range? Unreadable { get; set; }
+
     public DurableFile Copy()
     {
-        var copy = new DurableFile(Bytes);
+        var copy = new DurableFile(Bytes) { Unreadable = Unreadable };
         copy._unflushed.AddRange(_unflushed);
         return copy;
     }
 
     public void Write(ReadOnlySpan<byte> bytes, long position) => _unflushed.Add(new(position, bytes.ToArray()));
 
-    public void SetLength(long lengthBytes) => _unflushed.Add(new(lengthBytes, null));
+    public void SetLength(long lengthBytes)
+    {
+        if (lengthBytes <= Unreadable?.Start.Value) Unreadable = null;
+        _unflushed.Add(new(lengthBytes, null));
+    }
 
     public void Flush()
     {

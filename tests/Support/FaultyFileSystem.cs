@@ -21,7 +21,7 @@ internal readonly record struct FileCall(FileCallKind Kind, string Path, long Po
 /// to another disk.
 /// </summary>
 /// <remarks>Safe for several threads.</remarks>
-internal sealed class FaultyFileSystem : ILogFileSystem
+internal sealed partial class FaultyFileSystem : ILogFileSystem
 {
     private readonly Lock _gate = new();
     private readonly TimeProvider _clock = TimeProvider.System;
@@ -267,6 +267,8 @@ internal sealed class FaultyFileSystem : ILogFileSystem
         public int Read(Span<byte> buffer, long position)
         {
             disk.ThrowFault(path);
+            if (durable?.Unreadable is { } range && position < range.End.Value && position + buffer.Length > range.Start.Value)
+                throw InputOutputError(path);
             var read = file.Read(buffer, position);
             disk.Watch?.Invoke(new(FileCallKind.Read, path, position, read));
             return read;

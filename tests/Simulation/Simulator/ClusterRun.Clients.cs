@@ -3,6 +3,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
+using ActorBroker.Tests.Simulation.Simulator.Faults;
 
 namespace ActorBroker.Tests.Simulation.Simulator;
 
@@ -45,6 +46,7 @@ internal sealed partial class ClusterRun
                 await CreateTopicAsync(client, ArchivedTopic, 1);
                 StartProducer(client, number, new(ArchivedTopic, 0));
             }
+            if (_features.WrongClock) await StartExpiringAsync(client, number);
             if (_features.Compaction) await StartTableAsync(client, number);
             if (_features.Exchanges) await StartExchangeAsync(client, number);
             if (_features.Amqp) await _amqp.StartAsync(client);
@@ -84,6 +86,14 @@ internal sealed partial class ClusterRun
         };
         _producers.Add(producer);
         Watch(producer.RunAsync());
+    }
+
+    /// <summary>No record of this topic expires during a run, except by a wrong clock. Its timestamps are those of the producers.</summary>
+    private async Task StartExpiringAsync(ClusterClient client, int number)
+    {
+        var retentionMs = StorageFaultPlan.Retention.TotalMilliseconds.ToString(CultureInfo.InvariantCulture);
+        await CreateTopicAsync(client, ExpiringTopic, 1, ("retention.ms", retentionMs), ("message.timestamp.type", "CreateTime"));
+        StartProducer(client, number, new(ExpiringTopic, 0));
     }
 
     private async Task StartTableAsync(ClusterClient client, int number)
@@ -194,8 +204,8 @@ internal sealed partial class ClusterRun
     {
         configs =
         [
-            ("retention.ms", "-1"), ("message.timestamp.after.max.ms", "9223372036854775807"),
             .. configs, .. _features.ConfigsOf(name, Seed),
+            ("retention.ms", "-1"), ("message.timestamp.after.max.ms", "9223372036854775807"),
         ];
         if (_features.Sinks && TopicsWithSinks.Contains(name)) configs = [.. configs, SinkDisk.ConfigOf(name)];
         var topic = new CreateTopicsRequest.Topic
@@ -203,7 +213,7 @@ internal sealed partial class ClusterRun
             Name = name,
             NumPartitions = partitions,
             ReplicationFactor = BrokerCount,
-            Configs = [.. configs.Select(config => new CreateTopicsRequest.Config(config.Key, config.Value))],
+            Configs = [.. configs.DistinctBy(config => config.Key).Select(config => new CreateTopicsRequest.Config(config.Key, config.Value))],
         };
         while (true)
         {

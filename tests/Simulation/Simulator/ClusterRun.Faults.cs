@@ -43,6 +43,10 @@ internal sealed partial class ClusterRun
             case FaultKind.PowerLoss:
                 LosePower([.. fault.Hosts.Select(BrokerOf)], fault.Seconds);
                 break;
+            case FaultKind.Damage or FaultKind.Backup or FaultKind.BackupAfterStop or FaultKind.DiskHangs or FaultKind.DiskSlow
+                or FaultKind.WrongClock:
+                InflictOnStorage(fault);
+                break;
             default:
                 if (BrokerOf(fault.Hosts[0]) is { Node: { State: not NodeState.Ended } node } broker) Inflict(fault, broker, node);
                 break;
@@ -55,8 +59,7 @@ internal sealed partial class ClusterRun
         {
             case FaultKind.Crash:
                 if (!MayEndUncleanly(broker)) return;
-                broker.Crash();
-                _unclean.TryAdd(broker, false);
+                Crash(broker);
                 StartAfter(broker, fault.Seconds);
                 break;
             case FaultKind.Pause:
@@ -190,7 +193,8 @@ internal sealed partial class ClusterRun
 
     /// <summary>Are all other brokers in sync, so that this one may lose its records?</summary>
     private bool IsReplicated(SimulatedBroker broker) =>
-        MayLoseRecords(broker) && Brokers.All(b => b == broker || (IsInSync(b) && b is { HasFailedDisk: false, Voter.Counts: true }));
+        MayLoseRecords(broker) && Brokers.All(b => b == broker || (IsInSync(b) && b is { HasFailedDisk: false, Voter.Counts: true }))
+        && !IsNeededForRepair(broker);
 
     private void RepairAfter(SimulatedBroker broker, double seconds)
     {

@@ -36,6 +36,8 @@ internal sealed partial class ClusterRun
         {
             if (broker.Node is { } node) World.Resume(node);
             broker.Disk.PowerFails = null;
+            broker.DiskDelay.End();
+            broker.SetClockSkew(TimeSpan.Zero);
             Repair(broker);
         }
     }
@@ -44,7 +46,7 @@ internal sealed partial class ClusterRun
     private string? ServesWithLastingFault()
     {
         // A voter that has lost its disk is no part of a majority, and neither is a broker that is no voter.
-        var broken = _replaced ?? Brokers[World.Random.Next(Brokers.Length)];
+        var broken = _replaced ?? _journal.Victim ?? Brokers[World.Random.Next(Brokers.Length)];
         SimulatedBroker[] majority = [.. Brokers.Where(b => b != broken)];
         World.Random.Shuffle(majority);
         var fault = (LastingFault)World.Random.Next(Enum.GetValues<LastingFault>().Length);
@@ -82,8 +84,7 @@ internal sealed partial class ClusterRun
         switch (fault)
         {
             case LastingFault.Dead when MayEndUncleanly(broken):
-                broken.Crash();
-                _unclean.TryAdd(broken, false);
+                Crash(broken);
                 _broken = broken;
                 break;
             case LastingFault.Paused:

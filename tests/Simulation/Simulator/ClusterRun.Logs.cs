@@ -3,6 +3,7 @@ using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
 using ActorBroker.Tests.Support.Checker;
 
 namespace ActorBroker.Tests.Simulation.Simulator;
@@ -15,14 +16,41 @@ internal sealed partial class ClusterRun
     private static readonly string[] CheckedInOtherWays =
         [Teller.Topic, SimulatedOptions.DeadLetterTopic, KeyValueTable.Topic, EventWriter.Topic, ProbeTopic, .. BoundTopics];
 
+    /// <summary>Describes a replica with a corrupt or unreadable file. Returns null if there is none.</summary>
+    private string? Defect() => (
+        from replica in Brokers[0].Metadata.Topics.Values.SelectMany(ReplicasOf)
+        let defect = replica.Files().Defect()
+        where defect is not null
+        select $"on {replica.Broker.Host}, {defect}").FirstOrDefault();
+
+    /// <summary>Describes two replicas of a topic without compaction that have different batches. Returns null if there are none.</summary>
+    private string? Unequal() => (
+        from topic in Brokers[0].Metadata.Topics.Values
+        where !IsCompacted(topic)
+        from replicas in ReplicasOf(topic).GroupBy(replica => replica.Partition)
+        from replica in replicas.Skip(1)
+        let difference = replicas.First().Files().DifferenceTo(replica.Files())
+        where difference is not null
+        select $"{replica.Partition} differs on {replicas.First().Broker.Host} and {replica.Broker.Host}: {difference}").FirstOrDefault();
+
+    /// <summary>Describes a replica whose first records are gone although nobody deleted them. Returns null if there is none.</summary>
+    private string? Shortened() => (
+        from topic in Brokers[0].Metadata.Topics.Values
+        where !IsCompacted(topic) && QueueTopics.OwnerOf(Brokers[0].Metadata, topic.Name) is null
+        from replica in ReplicasOf(topic)
+        let start = replica.Files().Start
+        where start > _recorder.DeletedBefore(replica.Partition)
+        select $"{replica.Partition} on {replica.Broker.Host} has lost the records before offset {start}").FirstOrDefault();
+
+    private bool IsCompacted(TopicImage topic) =>
+        Brokers[0].Metadata.ConfigsOf(ConfigResource.Topic(topic.Name)).GetValueOrDefault("cleanup.policy") == "compact";
+
     /// <summary>Describes a replica of a compacted topic from which a consumer reads another table than from the first replica, or than
     /// the producers wrote. Returns null if there is none.</summary>
     private string? Diverged()
     {
-        var image = Brokers[0].Metadata;
-        foreach (var topic in image.Topics.Values)
+        foreach (var topic in Brokers[0].Metadata.Topics.Values.Where(IsCompacted))
         {
-            if (image.ConfigsOf(ConfigResource.Topic(topic.Name)).GetValueOrDefault("cleanup.policy") != "compact") continue;
             if (topic.Name == EventWriter.Topic) continue; // It is no table. Its writers compare what each leader returns.
             foreach (var replicas in ReplicasOf(topic).GroupBy(replica => replica.Partition))
             {
@@ -137,6 +165,8 @@ internal sealed partial class ClusterRun
     private sealed record Replica(SimulatedBroker Broker, TopicPartition Partition)
     {
         public string Directory => Broker.Folders.Single(folder => Broker.Disk.DirectoryExists(Path.Combine(folder, Partition.ToString())));
+
+        public ReplicaFiles Files() => new(Broker.Disk, Directory, Partition);
 
         public CommittedLog Committed() => new(Broker.Disk, Path.Combine(Directory, Partition.ToString()));
     }

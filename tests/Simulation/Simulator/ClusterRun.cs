@@ -6,6 +6,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 using ActorBroker.Tests.Simulation.Simulator.Clients;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using ActorBroker.Tests.Support.Checker;
 
@@ -24,6 +25,7 @@ internal sealed partial class ClusterRun : IDisposable
     private const string DelayedTopic = "delayed";
     private const string ExchangeTopic = "exchange";
     private const string ArchivedTopic = "archived";
+    private const string ExpiringTopic = "expiring";
     private const string Group = "g";
     private const string MembersGroup = "m";
     private const string RackGroup = "r";
@@ -73,7 +75,15 @@ internal sealed partial class ClusterRun : IDisposable
             .. Enumerable.Range(1, BrokerCount)
                 .Select(id => new SimulatedBroker(World, id, BrokerCount, _features, _leaders) { SinkDisk = _sinkDisk }),
         ];
-        Plan = plan ?? FaultPlan.Of(World.Random, Hosts, ClientHosts, _features.Disks > 1);
+        _copies = new(Brokers) { ReplicasMove = _features.Administrator || _features.Balancing };
+        _journal = new(Brokers);
+        _storageRandom = Features.RandomOf(seed, nameof(Features.LyingDisks));
+        Plan = plan ??
+        [
+            .. FaultPlan.Of(World.Random, Hosts, ClientHosts, _features.Disks > 1)
+                .Concat(_features.LyingDisks ? StorageFaultPlan.Of(_storageRandom, Hosts, _features.WrongClock) : [])
+                .OrderBy(fault => fault.AtSeconds),
+        ];
     }
 
     public static ImmutableArray<string> Hosts { get; } = [.. Enumerable.Range(1, BrokerCount).Select(SimulatedBroker.HostOf)];
@@ -85,14 +95,17 @@ internal sealed partial class ClusterRun : IDisposable
     public IReadOnlyList<Fault> Plan { get; }
     public ImmutableArray<SimulatedBroker> Brokers { get; }
 
+    /// <summary>The offset after the last record that a producer knows to be committed.</summary>
+    public Offset AcknowledgedEnd(TopicPartition partition) => _recorder.AcknowledgedEnd(partition);
+
     /// <summary>A summary in one line, which is the same for equal runs.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"seed {Seed}: {World.Steps} steps in {World.Now.TotalSeconds:F1} s, {_recorder.AcknowledgedCount} of "
         + $"{_recorder.ProducedCount} records, {_recorder.ConsumedCount} consumed ({_recorder.FollowerReads} from followers), "
         + $"{_recorder.CommitCount} offsets, {_recorder.DeliveryCount} deliveries, "
         + $"{_events.Values.Count} events ({_events.Refused.Count} refused), {_amqp.History.Confirmed.Count} confirms, "
-        + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, {_leaders.Count} "
-        + $"leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
+        + $"{_recorder.GenerationCount} generations, {_voterChanger?.Changes ?? 0} voter changes, "
+        + $"{Damages.Count} damages, {_leaders.Count} leader epochs{_features}, hashes {World.TraceHash:x} {_recorder.Hash:x}");
 
     public void Dispose()
     {
@@ -127,6 +140,8 @@ internal sealed partial class ClusterRun : IDisposable
         Run(begin + TimeSpan.FromSeconds(FaultPlan.LastFaultSeconds) - World.Now);
         if (!CompletesVoters())
             return Failed(Violation() ?? $"the voters are not complete {SettleLimit} after the last fault: {Unhealthy()}");
+        if (!RepairsDamage())
+            return Failed(Violation() ?? $"not repaired {SettleLimit} after the last fault: {Unhealthy() ?? Defect()}");
         if (ServesWithLastingFault() is { } stuck) return Failed(Violation() ?? stuck);
         Heal(Brokers);
         _recorder.IsEnding = true;
@@ -139,8 +154,9 @@ internal sealed partial class ClusterRun : IDisposable
         if (_features.Sinks) RunUntil(() => IsHealthy() && NotArchived() is null, SettleLimit);
         Run(Quiet);
         // Leaders may be moving back to their preferred replicas now, and followers may be copying the newest offsets of a group.
-        RunUntil(() => IsHealthy() && (Diverged() ?? NotForwarded()) is null, Look * 20);
-        if ((Violation() ?? Unhealthy() ?? Undeleted() ?? Diverged() ?? NotForwarded() ?? NotArchived()) is { } late) return Failed(late);
+        RunUntil(() => IsHealthy() && (Defect() ?? Unequal() ?? Diverged() ?? NotForwarded()) is null, Look * 40);
+        if ((Violation() ?? Unhealthy() ?? Undeleted() ?? Defect() ?? Unequal() ?? Shortened()) is { } bad) return Failed(bad);
+        if ((Diverged() ?? NotForwarded() ?? NotArchived()) is { } late) return Failed(late);
         if (_leaders.Count == 0) return Failed("the brokers' logs had no entry about a leader, so leaders were not checked");
         var anomalies = HistoryChecker.Check(History());
         return anomalies.IsEmpty ? null : Failed(string.Join("\n  ", anomalies.Take(5)) + Count(anomalies.Length));
@@ -178,7 +194,8 @@ internal sealed partial class ClusterRun : IDisposable
         anomalies > 5 ? string.Create(CultureInfo.InvariantCulture, $"\n  ... {anomalies} in all") : "";
 
     private string Failed(string why) => string.Create(CultureInfo.InvariantCulture,
-        $"seed {Seed} at {World.Now.TotalSeconds:F1}s{_features}: {why}\n  {string.Join("\n  ", Plan)}");
+        $"seed {Seed} at {World.Now.TotalSeconds:F1}s{_features}: {why}\n  {string.Join("\n  ", Plan)}"
+        + $"{string.Concat(Damages.Select(damage => $"\n  damage at {damage}"))}");
 
     private bool RunUntil(Func<bool> condition, TimeSpan limit)
     {
@@ -228,7 +245,8 @@ internal sealed partial class ClusterRun : IDisposable
             broker.Disk.EndProcess();
             broker.Start();
         }
-        foreach (var broker in _unclean.Keys.Where(b => !b.HasFailedDisk && !b.HasFullDisk && IsInSync(b)).ToArray())
+        _newest = NewestMetadata();
+        foreach (var broker in _unclean.Keys.Where(b => !b.HasFailedDisk && !b.HasFullDisk && !b.HasSlowDisk && IsInSync(b)).ToArray())
         {
             if (_replaced == broker && !broker.Voter.Counts) continue;
             _unclean.Remove(broker);

@@ -51,6 +51,13 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
     /// <summary>Each topic gets its own codec, flushes, timestamps and segment size, or the broker's.</summary>
     public bool TopicConfigs { get; init; }
 
+    /// <summary>Disks lose, corrupt and roll back files without reporting an error, or hang.</summary>
+    public bool LyingDisks { get; init; }
+
+    /// <summary>One broker's clock is off by days, and producers also send to a topic with a finite retention. Not in runs with delays or
+    /// AMQP, whose records would be due days after the end of the run.</summary>
+    public bool WrongClock { get; init; }
+
     /// <summary>Disks know what they have flushed, which takes long with very many files.</summary>
     public bool PowerMayFail { get; init; } = true;
 
@@ -75,10 +82,16 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
             Balancing = Has(nameof(Balancing), percent: 35),
             VoterChanges = Has(nameof(VoterChanges), percent: 40) && !Has(nameof(Disks), percent: 30),
             TopicConfigs = Has(nameof(TopicConfigs), percent: 50),
+            LyingDisks = Has(nameof(LyingDisks), percent: 40),
+            WrongClock = Has(nameof(LyingDisks), percent: 40) && Has(nameof(WrongClock), percent: 60)
+                && !Has(nameof(Delays), percent: 30) && !Has(nameof(Amqp), percent: 40),
         };
 
         bool Has(string feature, int percent) => Draw(seed, feature, 100) < percent;
     }
+
+    /// <summary>A generator that is independent of the world's, for the faults of one feature.</summary>
+    public static Random RandomOf(int seed, string feature) => new(Draw(seed, $"{feature} faults", int.MaxValue));
 
     /// <summary>The configs that a topic has in the run of a seed, besides those that its clients need.</summary>
     public IEnumerable<(string Key, string Value)> ConfigsOf(string topic, int seed)
@@ -118,6 +131,8 @@ internal sealed record Features(bool Flushes, int Members, bool Administrator, i
         if (Balancing) all.Add("balancing");
         if (VoterChanges) all.Add("voter changes");
         if (Disks > 1) all.Add("disks");
+        if (LyingDisks) all.Add("lying disks");
+        if (WrongClock) all.Add("a wrong clock");
         if (Racks) all.Add("racks");
         if (Administrator) all.Add("administrator");
         return all.Count == 0 ? "" : $" ({string.Join(", ", all)})";

@@ -179,7 +179,7 @@ internal static partial class Regressions
         bool[][] seeds = [.. Enumerable.Range(0, 100).Select(Features.Of).Select(f => new[]
         {
             f.Flushes, f.Members > 0, f.Administrator, f.Disks > 1, f.Racks, f.Transactions, f.Shares, f.Delays, f.Compaction,
-            f.Exchanges, f.TopicConfigs, f.Amqp,
+            f.Exchanges, f.TopicConfigs, f.Amqp, f.LyingDisks,
         })];
         for (var one = 0; one < seeds[0].Length; one++)
         {

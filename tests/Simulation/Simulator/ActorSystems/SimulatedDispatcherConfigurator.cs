@@ -1,3 +1,5 @@
+using ActorBroker.Controller.Quorum;
+using ActorBroker.Replicas;
 using ActorBroker.Tests.Simulation.Simulator.World;
 using Akka.Configuration;
 using Akka.Dispatch;
@@ -25,7 +27,12 @@ internal sealed class SimulatedDispatcherConfigurator : MessageDispatcherConfigu
             Throughput = 1; // Allows any order of the messages to several actors.
         }
 
-        protected override void ExecuteTask(IRunnable run) => _node.World.Add(_node, run);
+        protected override void ExecuteTask(IRunnable run)
+        {
+            if (_node.DiskDelay is { } disks && Id == ReplicaDispatchers.Log && run is not Mailbox) disks.ScheduleLogWork(_node, run);
+            else if (_node.DiskDelay is { } journal && Id == QuorumVoterActor.Dispatcher) journal.ScheduleVoter(_node, run);
+            else _node.World.Add(_node, run);
+        }
 
         protected override void Shutdown()
         {

@@ -25,6 +25,7 @@ internal sealed class SimulatedBroker : IDisposable
     private readonly Features _features;
     private readonly List<Meter> _meters = [];
     private string? _failing;
+    private TimeSpan _clockSkew;
     private EmbeddedBroker? _broker;
     private CancellationTokenSource _stop = new();
 
@@ -34,6 +35,7 @@ internal sealed class SimulatedBroker : IDisposable
         Id = new BrokerId(id);
         var clock = new WorldTime(world);
         Disk = features.PowerMayFail ? new FaultyFileSystem(clock) : new FaultyFileSystem(new InMemoryFileSystem(clock));
+        DiskDelay = new(world, () => Disk.Flushes);
     }
 
     public BrokerId Id { get; }
@@ -41,6 +43,10 @@ internal sealed class SimulatedBroker : IDisposable
 
     /// <summary>All disks of the broker: each has a folder of <see cref="Folders"/>.</summary>
     public FaultyFileSystem Disk { get; }
+
+    public DiskDelay DiskDelay { get; }
+
+    public bool HasSlowDisk => DiskDelay.Latency > TimeSpan.Zero;
 
     /// <summary>The disk that the broker's sinks share with those of other brokers, or null if they use <see cref="Disk"/>.</summary>
     public SinkDisk? SinkDisk { get; init; }
@@ -105,6 +111,15 @@ internal sealed class SimulatedBroker : IDisposable
         Voter.Starts();
         Node = _world.StartProcess(Host, node => _ = RunAsync(node));
         Node.Time.SetRate(1 + ((_world.Random.NextDouble() - 0.5) * 0.002)); // Real clocks are ten times better.
+        Node.Time.ShiftTimeOfDay(_clockSkew);
+        Node.DiskDelay = DiskDelay;
+    }
+
+    /// <summary>Sets the error of the machine's clock, for this process and later ones.</summary>
+    public void SetClockSkew(TimeSpan skew)
+    {
+        Node?.Time.ShiftTimeOfDay(skew - _clockSkew);
+        _clockSkew = skew;
     }
 
     /// <summary>Disposes the meters, which .NET otherwise keeps for ever.</summary>

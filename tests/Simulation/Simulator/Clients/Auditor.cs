@@ -55,9 +55,10 @@ internal sealed class Auditor(ClusterClient cluster, Recorder recorder, IReadOnl
                     var (head, records) = answer.Responses[0].Partitions[0];
                     if (head.ErrorCode == ErrorCode.None)
                     {
-                        position = Take(records, head.AbortedTransactions!, position, transfers);
+                        var intact = recorder.Verifier.IntactPrefixOf(records.Span);
+                        position = Take(intact, head.AbortedTransactions!, position, transfers);
                         if (position == head.HighWatermark && position >= acknowledged) return;
-                        if (records.Length > 0) continue;
+                        if (!intact.IsEmpty) continue;
                     }
                 }
             }
@@ -80,10 +81,10 @@ internal sealed class Auditor(ClusterClient cluster, Recorder recorder, IReadOnl
 
     /// <summary>Skips aborted records as clients do.</summary>
     private static Offset Take(
-        ReadOnlyMemory<byte> batches, FetchResponse.AbortedTransaction[] aborted, Offset position, List<string> transfers)
+        ReadOnlySpan<byte> batches, FetchResponse.AbortedTransaction[] aborted, Offset position, List<string> transfers)
     {
         var (next, aborting) = (0, new HashSet<long>());
-        foreach (var slice in new RecordBatches(batches.Span))
+        foreach (var slice in new RecordBatches(batches))
         {
             var header = slice.Header;
             while (next < aborted.Length && aborted[next].FirstOffset <= header.LastOffset) aborting.Add(aborted[next++].ProducerId);

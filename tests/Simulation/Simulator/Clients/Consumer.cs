@@ -93,7 +93,9 @@ internal sealed class Consumer(
         var (head, records) = answer.Responses[0].Partitions[0];
         if (head.ErrorCode == ErrorCode.None)
         {
-            Take(records, head.HighWatermark);
+            var intact = recorder.Verifier.IntactPrefixOf(records.Span);
+            if (intact.IsEmpty && !records.IsEmpty) return false;
+            Take(intact, head.HighWatermark);
             Prefer(head.PreferredReadReplica);
             return true;
         }
@@ -121,9 +123,9 @@ internal sealed class Consumer(
         else if (!_preferred.IsNone && cluster.Node.Random.Next(40) == 0) _preferred = BrokerId.None;
     }
 
-    private void Take(ReadOnlyMemory<byte> batches, Offset highWatermark)
+    private void Take(ReadOnlySpan<byte> batches, Offset highWatermark)
     {
-        foreach (var slice in new RecordBatches(batches.Span))
+        foreach (var slice in new RecordBatches(batches))
         {
             using var batch = RecordBatchReader.Open(slice.Bytes, maxDecompressedBytes: 1 << 20);
             foreach (var record in batch)

@@ -100,6 +100,7 @@ internal sealed class EventWriter(ClusterClient cluster, Recorder recorder, Even
         var request = new ReadKeyRequest(Topic, 0, Encoding.UTF8.GetBytes(key)) { FromSequence = 1 };
         var response = await link.AskAsync(request, version: 0, ClusterClient.Timeout);
         if (response.ErrorCode != ErrorCode.None) return null;
+        if (recorder.Verifier.IntactPrefixOf(response.Records).Length < response.Records.Length) return null;
         var next = response.DeletedTo + 1;
         foreach (var batch in new RecordBatches(response.Records))
         {

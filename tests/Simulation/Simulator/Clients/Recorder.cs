@@ -32,6 +32,8 @@ internal sealed class Recorder(SimulatedWorld world)
     /// <summary>Responses that no client should ever get.</summary>
     public List<string> Violations { get; } = [];
 
+    public BatchVerifier Verifier { get; } = new();
+
     public int ProducedCount => _produced.Count;
 
     public int AcknowledgedCount { get; private set; }

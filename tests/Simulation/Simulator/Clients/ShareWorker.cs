@@ -131,7 +131,7 @@ internal sealed class ShareWorker(ClusterClient cluster, Recorder recorder, Lead
     private void Take(ShareFetchResponse.Partition found, long started)
     {
         if (leaders.ReplacedAt(partition, _leader) is { } end) started = Math.Min(started, end.Ticks);
-        foreach (var slice in new RecordBatches(found.Records.Span))
+        foreach (var slice in new RecordBatches(recorder.Verifier.IntactPrefixOf(found.Records.Span)))
         {
             using var batch = RecordBatchReader.Open(slice.Bytes, maxDecompressedBytes: 1 << 20);
             foreach (var record in batch)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
 
 namespace ActorBroker.Tests.Simulation.Simulator.Faults;
 
@@ -10,9 +11,12 @@ namespace ActorBroker.Tests.Simulation.Simulator.Faults;
 internal sealed record Fault(
     double AtSeconds, FaultKind Kind, IReadOnlyList<string> Hosts, IReadOnlyList<string> Others, double Seconds = 0)
 {
+    /// <summary>The details of <see cref="FaultKind.Damage"/>.</summary>
+    public DiskDamage? Damage { get; init; }
+
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"{AtSeconds,6:F1}s {Kind} {string.Join(',', Hosts)}{(Others.Count > 0 ? " | " + string.Join(',', Others) : "")}"
-        + $"{(Seconds != 0 ? $" {Seconds:F1}s" : "")}");
+        + $"{(Seconds != 0 ? $" {Seconds:F1}s" : "")}{(Damage is null ? "" : $" ({Damage})")}");
 }
 
 internal enum FaultKind
@@ -56,4 +60,21 @@ internal enum FaultKind
 
     /// <summary>An administrator sets the time of day.</summary>
     ClockJump,
+
+    /// <summary>The files of the same partition are damaged on each host, unless that would destroy the last copy of a record.</summary>
+    Damage,
+
+    /// <summary>A running broker's files are copied for a later rollback.</summary>
+    Backup,
+
+    BackupAfterStop,
+
+    /// <summary>Flushes and other work on a broker's disks don't complete.</summary>
+    DiskHangs,
+
+    /// <summary>Flushes and other work on the disks take up to about a second.</summary>
+    DiskSlow,
+
+    /// <summary>A broker's clock is off by <see cref="Fault.Seconds"/> until the faults end, also after restarts.</summary>
+    WrongClock,
 }

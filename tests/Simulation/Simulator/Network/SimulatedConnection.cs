@@ -22,6 +22,9 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, SimulatedNod
     private bool _closed;
     private Exception? _cause;
 
+    /// <summary>The host that dialed, and the address that it dialed. Both ends have the same route.</summary>
+    public required (string From, string Host, int Port) Route { get; init; }
+
     public SimulatedNode Node => node;
     public string PeerHost => peerHost;
     public string Peer => peerHost;
@@ -114,7 +117,7 @@ internal sealed class SimulatedConnection(SimulatedNetwork network, SimulatedNod
 
     private void Send(Packet packet)
     {
-        if (node is { IsMute: true, State: not NodeState.Ended }) return;
+        if (node is { IsMute: true, State: not NodeState.Ended } || network.IsBlocked(Route)) return;
         _lastArrival = packet.Arrival = Math.Max(_lastArrival, World.NowTicks + network.DelayOf(_link));
         _inFlight.Enqueue(packet);
         if (!_arrivalPlanned && !_link.IsCut) PlanArrival(packet.Arrival);

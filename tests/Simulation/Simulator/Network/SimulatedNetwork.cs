@@ -12,6 +12,7 @@ internal sealed class SimulatedNetwork
     private readonly Dictionary<(string From, string To), Link> _links = [];
     private readonly Dictionary<(string Host, int Port), SimulatedPort> _listeners = [];
     private readonly List<SimulatedConnection> _connections = [];
+    private readonly HashSet<(string From, string Host, int Port)> _blockedPorts = [];
 
     internal SimulatedNetwork(SimulatedWorld world, Random random)
     {
@@ -49,6 +50,13 @@ internal sealed class SimulatedNetwork
             foreach (var b in others) Cut(a, b);
     }
 
+    /// <summary>Silently drops all data between a host and one port of another host for the rest of the run, like a firewall.</summary>
+    public void BlockPort(string from, string host, int port)
+    {
+        _world.Say(null, FormattableString.Invariant($"network: {from} -> {host}:{port} is blocked"));
+        _blockedPorts.Add((from, host, port));
+    }
+
     /// <summary>Ends the cut from one host to another.</summary>
     public void HealOneWay(string from, string to)
     {
@@ -80,6 +88,8 @@ internal sealed class SimulatedNetwork
         if (!_links.TryGetValue((from, to), out var link)) _links.Add((from, to), link = new Link());
         return link;
     }
+
+    internal bool IsBlocked((string From, string Host, int Port) route) => _blockedPorts.Contains(route);
 
     internal long DelayOf(Link link)
     {

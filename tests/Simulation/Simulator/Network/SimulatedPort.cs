@@ -41,20 +41,20 @@ internal sealed class SimulatedPort(SimulatedNetwork network, SimulatedNode node
         world.Add(new ActionEvent(null, () =>
         {
             if (dialed.Task.IsCompleted || from.State == NodeState.Ended) return;
-            if (there.IsCut || back.IsCut)
+            if (there.IsCut || back.IsCut || network.IsBlocked((from.Name, host, port)))
                 world.Add(new ActionEvent(null, () => Knock(network, from, host, port, dialed)), RetryTicks);
             else if (network.ListenerAt(host, port) is { } listener)
-                listener.Connect(from, dialed);
+                listener.Connect(from, port, dialed);
             else
                 Later(from, network.DelayOf(back),
                     () => dialed.TrySetException(new IOException($"{host}:{port} refused the connection.")));
         }), network.DelayOf(there));
     }
 
-    private void Connect(SimulatedNode from, TaskCompletionSource<SimulatedConnection> dialed)
+    private void Connect(SimulatedNode from, int port, TaskCompletionSource<SimulatedConnection> dialed)
     {
-        var mine = new SimulatedConnection(network, from, node.Name);
-        var theirs = new SimulatedConnection(network, node, from.Name);
+        var mine = new SimulatedConnection(network, from, node.Name) { Route = (from.Name, node.Name, port) };
+        var theirs = new SimulatedConnection(network, node, from.Name) { Route = mine.Route };
         mine.Join(theirs);
         Later(from, network.DelayOf(network.LinkOf(node.Name, from.Name)), () =>
         {

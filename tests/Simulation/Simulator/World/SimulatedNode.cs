@@ -71,6 +71,9 @@ internal sealed class SimulatedNode
     /// <summary>The process's clock and timers.</summary>
     public SimulatedProcessTime Time { get; }
 
+    /// <summary>Delays the work that waits for a disk; null if the host has no disks.</summary>
+    public DiskDelay? DiskDelay { get; set; }
+
     /// <summary>The process's random numbers.</summary>
     public Random Random => _random;
 

@@ -1,0 +1,70 @@
+using System.Collections.Immutable;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Simulation.Simulator.Brokers;
+
+namespace ActorBroker.Tests.Simulation.Simulator.Storage;
+
+/// <summary>Identifies a batch on all replicas. Compaction changes none of these fields.</summary>
+/// <param name="Partition">The name of the partition's folder.</param>
+internal readonly record struct BatchId(string Partition, Offset First, Offset Last, Epoch Epoch);
+
+/// <summary>An immutable copy of a broker's files. Unreadable ranges appear as inverted bytes, so they count as corrupt.</summary>
+internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files)
+{
+    public static DiskImage Of(SimulatedBroker broker)
+    {
+        var files = ImmutableSortedDictionary.CreateBuilder<string, byte[]>(StringComparer.Ordinal);
+        foreach (var folder in broker.Folders.Where(broker.Disk.DirectoryExists)) Add(folder);
+        return new(files.ToImmutable());
+
+        void Add(string folder)
+        {
+            foreach (var entry in broker.Disk.List(folder))
+            {
+                var path = Path.Combine(folder, entry.Name);
+                if (entry.IsDirectory) Add(path);
+                else if (broker.Disk.UnreadableRangeOf(path) is { } range) files[path] = Inverted(broker.Disk.ReadAll(path), range);
+                else files[path] = broker.Disk.ReadAll(path);
+            }
+        }
+    }
+
+    public static bool IsSegment(string path) => path.EndsWith(SegmentName.Log, StringComparison.Ordinal);
+
+    public static bool IsUnder(string folder, string path) =>
+        path.StartsWith(folder + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+
+    public static byte[] Inverted(byte[] bytes, Range range)
+    {
+        byte[] inverted = [.. bytes];
+        for (var i = range.Start.Value; i < Math.Min(range.End.Value, bytes.Length); i++) inverted[i] ^= 0xFF;
+        return inverted;
+    }
+
+    /// <summary>The batches of a segment that have a correct CRC, up to the first bytes that are not a batch.</summary>
+    public static List<(int Position, RecordBatchHeader Header)> IntactBatchesOf(byte[] segment)
+    {
+        List<(int, RecordBatchHeader)> batches = [];
+        foreach (var batch in new RecordBatches(segment))
+            if (RecordBatchHeader.IsWholeBatch(batch.Bytes)) batches.Add((batch.Position, batch.Header));
+        return batches;
+    }
+
+    /// <summary>The paths of all files below a folder, in ordinal order.</summary>
+    public IEnumerable<string> Under(string folder) => Files.Keys.Where(path => IsUnder(folder, path));
+
+    /// <summary>The paths of the files in a folder, without those of its subfolders.</summary>
+    public IEnumerable<string> In(string folder) => Files.Keys.Where(path => Path.GetDirectoryName(path) == folder);
+
+    /// <summary>The intact batches of all segments, including those of the controller's journal.</summary>
+    public HashSet<BatchId> IntactBatches() =>
+    [
+        .. from file in Files
+           where IsSegment(file.Key)
+           let partition = Path.GetFileName(Path.GetDirectoryName(file.Key))
+           from batch in IntactBatchesOf(file.Value)
+           select new BatchId(partition, batch.Header.BaseOffset, batch.Header.LastOffset, batch.Header.LeaderEpoch),
+    ];
+}
