@@ -1,0 +1,113 @@
+using ActorBroker.Protocol;
+using ActorBroker.Tests.Simulation.Simulator.Brokers;
+using ActorBroker.Tests.Simulation.Simulator.Clients;
+using ActorBroker.Tests.Simulation.Simulator.Faults;
+using ActorBroker.Tests.Simulation.Simulator.Storage;
+using Xunit;
+
+namespace ActorBroker.Tests.Simulation.Simulator;
+
+/// <summary>One bad disk or clock costs no record, and leadership moves away from a broker that makes no progress.</summary>
+internal static partial class Regressions
+{
+    private static readonly Features Flushing = Features.None with { Flushes = true };
+    private static readonly TopicPartition First = new("t", 0);
+    private static readonly TimeSpan FailoverLimit = TimeSpan.FromSeconds(10);
+
+    /// <summary>The empty replica was elected as the last known leader, and the others truncated their logs to match it.</summary>
+    public static void An_empty_disk_after_a_power_cut_of_all_brokers_costs_no_record()
+    {
+        foreach (var host in ClusterRun.Hosts)
+            Survives(Flushing, Damage(20, [host], new(DamageKind.WipedDirectory, Downtime.PowerCutOfAll)));
+    }
+
+    /// <summary>The first remaining segment became the log start, and the followers adopted it.</summary>
+    public static void A_missing_first_segment_is_copied_from_another_replica() =>
+        Survives(Features.None, Damage(50, ["b1"], new(DamageKind.LostFirstSegment, Downtime.CleanStop, First.Topic)));
+
+    public static void Replicas_that_are_all_corrupt_in_different_places_repair_each_other()
+    {
+        foreach (var downtime in (Downtime[])[Downtime.None, Downtime.PowerCutOfAll])
+            Survives(Flushing, Damage(40, ClusterRun.Hosts, new(DamageKind.RottenSegment, downtime, First.Topic)));
+    }
+
+    public static void Replicas_of_a_compacted_topic_that_are_all_corrupt_in_different_places_repair_each_other()
+    {
+        foreach (var downtime in (Downtime[])[Downtime.None, Downtime.PowerCutOfAll])
+            Survives(
+                Flushing with { Compaction = true },
+                Damage(40, ClusterRun.Hosts, new(DamageKind.RottenSegment, downtime, KeyValueTable.Topic)));
+    }
+
+    public static void A_directory_that_is_rolled_back_while_all_brokers_are_down_costs_no_record()
+    {
+        foreach (var (host, backup) in ClusterRun.Hosts.Zip([FaultKind.Backup, FaultKind.BackupAfterStop, FaultKind.Backup]))
+            Survives(Flushing, new(5, backup, [host], []), Damage(45, [host], new(DamageKind.RolledBackDirectory, Downtime.CrashOfAll)));
+    }
+
+    /// <summary>A broker applied retention by its own clock, and as the leader it made the others delete the records too.</summary>
+    public static void A_clock_that_is_a_month_ahead_on_one_broker_deletes_no_record()
+    {
+        foreach (var host in ClusterRun.Hosts)
+            Survives(Features.None with { WrongClock = true }, new Fault(20, FaultKind.WrongClock, [host], [], 30 * 86_400));
+    }
+
+    public static void When_the_flushes_of_a_leader_hang_another_replica_leads_within_ten_seconds()
+    {
+        using var run = new ClusterRun(1, features: Flushing);
+        Assert.Null(run.Begin());
+        var leader = LeaderOf(run);
+        leader.DiskDelay.Latency = TimeSpan.FromHours(1);
+        AssertIsReplaced(run, leader);
+    }
+
+    public static void When_all_disks_are_slow_the_leader_stays()
+    {
+        using var run = new ClusterRun(1, features: Flushing);
+        Assert.Null(run.Begin());
+        var epoch = run.Brokers[0].Metadata.Partition(First)!.LeaderEpoch;
+        var acknowledged = run.AcknowledgedEnd(First);
+        foreach (var broker in run.Brokers)
+        {
+            broker.DiskDelay.Latency = TimeSpan.FromSeconds(3);
+            broker.DiskDelay.AffectsJournal = false;
+        }
+        run.World.RunFor(Limit);
+        Assert.Equal(epoch, run.Brokers[0].Metadata.Partition(First)!.LeaderEpoch);
+        Assert.True(run.AcknowledgedEnd(First) > acknowledged);
+    }
+
+    public static void When_only_the_controller_reaches_a_leader_another_replica_leads_within_ten_seconds()
+    {
+        using var run = new ClusterRun(1, features: Features.None);
+        Assert.Null(run.Begin());
+        var leader = LeaderOf(run);
+        foreach (var follower in run.Brokers.Remove(leader)) run.World.Network.BlockPort(follower.Host, leader.Host, 9092);
+        AssertIsReplaced(run, leader);
+    }
+
+    private static Fault Damage(double atSeconds, IReadOnlyList<string> hosts, DiskDamage damage) =>
+        new(atSeconds, FaultKind.Damage, hosts, [], Seconds: 2) { Damage = damage };
+
+    /// <summary>Runs all checks of the simulation, and verifies that no planned damage was skipped.</summary>
+    private static void Survives(Features features, params Fault[] plan)
+    {
+        using var run = new ClusterRun(1, plan: plan, features: features);
+        if (run.TryExecute() is { } failure) Assert.Fail(failure);
+        Assert.Equal(plan.Where(fault => fault.Kind == FaultKind.Damage).Sum(fault => fault.Hosts.Count), run.Damages.Count);
+    }
+
+    private static SimulatedBroker LeaderOf(ClusterRun run) =>
+        run.Brokers.Single(broker => broker.Id == run.Brokers[0].Metadata.Partition(First)!.Leader);
+
+    /// <summary>Another replica must lead in time, and the partition must then accept records while the fault lasts.</summary>
+    private static void AssertIsReplaced(ClusterRun run, SimulatedBroker leader)
+    {
+        var others = run.Brokers.Remove(leader);
+        Assert.True(
+            run.World.RunUntil(() => others.Any(other => other.Metadata.Partition(First)?.Leader == other.Id), FailoverLimit),
+            $"{leader.Host} still leads.");
+        var end = run.AcknowledgedEnd(First);
+        Assert.True(run.World.RunUntil(() => run.AcknowledgedEnd(First) > end, FailoverLimit * 2), "The new leader accepts no records.");
+    }
+}
