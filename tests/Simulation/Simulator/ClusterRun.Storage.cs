@@ -14,6 +14,7 @@ internal sealed partial class ClusterRun
     private const int DamageAttempts = 10;
 
     private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan RepairLimit = TimeSpan.FromSeconds(90);
 
     private readonly CopyGuard _copies;
     private readonly JournalGuard _journal;
@@ -62,19 +63,23 @@ internal sealed partial class ClusterRun
         // A failed disk shows bytes that it will never store, and a mute broker is about to revert to an earlier state of its disk.
         if (Brokers.Any(broker => broker.HasFailedDisk || (broker.IsRunning && broker.Node!.IsMute))) return;
         _journal.Refresh(IsInSync);
-        var folderName = ChooseFolder(damage.Topic, mayBeJournal: victims.Length == 1);
         _newest = NewestMetadata();
         TakeDown(victims, damage.Downtime, downSeconds);
+        string? damagedFolder = null;
         foreach (var victim in victims)
         {
             var image = DiskImage.Of(victim);
-            var folder = victim.Folders.Select(directory => Path.Combine(directory, folderName)).FirstOrDefault(victim.Disk.DirectoryExists);
-            if (folder is null) continue;
             _copies.Refresh(NewestMetadata());
-            var chooser = new DamageChooser(image, _backups.GetValueOrDefault(victim), folder, _storageRandom);
             for (var attempt = 0; attempt < DamageAttempts; attempt++)
-                if (chooser.Choose(damage.Kind) is { } edit && TryApply(edit, victim, image, mayOverlap: attempt >= DamageAttempts / 2))
-                    break;
+            {
+                var name = damagedFolder ?? ChooseFolder(damage.Topic, mayBeJournal: victims.Length == 1);
+                var folder = victim.Folders.Select(directory => Path.Combine(directory, name)).FirstOrDefault(victim.Disk.DirectoryExists);
+                if (folder is null) continue;
+                var edit = new DamageChooser(image, _backups.GetValueOrDefault(victim), folder, _storageRandom).Choose(damage.Kind);
+                if (edit is null || !TryApply(edit, victim, image, mayOverlap: attempt >= DamageAttempts / 2)) continue;
+                damagedFolder = name;
+                break;
+            }
         }
     }
 
@@ -167,7 +172,7 @@ internal sealed partial class ClusterRun
     {
         if (Damages.Count == 0) return true;
         Heal(Brokers);
-        var isRepaired = RunUntil(() => IsHealthy() && Defect() is null, SettleLimit);
+        var isRepaired = RunUntil(() => IsHealthy() && Defect() is null, RepairLimit);
         _journal.Refresh(IsInSync);
         return isRepaired;
     }

@@ -141,7 +141,7 @@ internal sealed partial class ClusterRun : IDisposable
         if (!CompletesVoters())
             return Failed(Violation() ?? $"the voters are not complete {SettleLimit} after the last fault: {Unhealthy()}");
         if (!RepairsDamage())
-            return Failed(Violation() ?? $"not repaired {SettleLimit} after the last fault: {Unhealthy() ?? Defect()}");
+            return Failed(Violation() ?? $"not repaired {RepairLimit} after the last fault: {Unhealthy() ?? Defect()}");
         if (ServesWithLastingFault() is { } stuck) return Failed(Violation() ?? stuck);
         Heal(Brokers);
         _recorder.IsEnding = true;

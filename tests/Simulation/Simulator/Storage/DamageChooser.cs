@@ -17,8 +17,8 @@ internal sealed class DamageChooser(DiskImage image, DiskImage? backup, string f
     private string DataDirectory => folder[..folder.IndexOf(Path.DirectorySeparatorChar, StringComparison.Ordinal)];
 
     /// <summary>The journal keeps its files in subfolders, while those of a partition only hold discarded segments.</summary>
-    private IEnumerable<string> Files =>
-        (JournalGuard.IsInJournal(folder) ? image.Under(folder) : image.In(folder)).Where(path => image.Files[path].Length > 0);
+    private IEnumerable<string> Files => (JournalGuard.IsInJournal(folder) ? image.Under(folder) : image.In(folder))
+        .Where(path => image.Files[path].Length > 0 && !path.EndsWith(SegmentName.Deleted, StringComparison.Ordinal));
 
     private string[] Segments => [.. Files.Where(DiskImage.IsSegment)];
 
