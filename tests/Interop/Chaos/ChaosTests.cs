@@ -40,7 +40,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         ExternalClient.KafkaJs.OrSkip();
         output.WriteLine($"Seed {Seed}");
         using var folder = new TempFolder();
-        await using var cluster = await ChaosCluster.StartAsync(folder, Workers.Settings);
+        await using var cluster = await ChaosCluster.StartAsync(folder, [.. Workers.Settings, .. FaultInjector.Settings]);
         try
         {
             await RunAsync(cluster);
@@ -104,6 +104,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         var anomalies = HistoryChecker.Check(history);
         Assert.True(anomalies.IsEmpty, $"{anomalies.Length} anomalies:\n{string.Join('\n', anomalies.Take(20))}");
         Assert.NotEmpty(history.Produced.Where(p => p.Acknowledged is not null));
+        Assert.All(history.Logs, log => Assert.Equal(0, log.Start.Value)); // The checker takes records before the start as deleted.
         Assert.NotEmpty(history.Ends);
         Assert.NotEmpty(history.Commits);
     }

@@ -5,12 +5,12 @@ using ActorBroker.Protocol;
 
 namespace ActorBroker.Tests.Interop.Chaos;
 
-/// <summary>Corrupts a record that was not flushed, as a crash of the machine may do.</summary>
+/// <summary>Corrupts the segments of a broker that does not run.</summary>
 internal static class DamagedLog
 {
     private const int AfterHeader = 70;
 
-    /// <summary>Flips a bit of a random batch at or above the recovery point. The broker must not run.</summary>
+    /// <summary>Flips a bit of a random batch at or above the recovery point, as a crash of the machine may do.</summary>
     /// <returns>The position of the batch; null: there is no such batch.</returns>
     public static string? FlipBit(string data, string topic, Random random)
     {
@@ -23,12 +23,43 @@ internal static class DamagedLog
                 .Select(batch => (log.Folder, log.File, Batch: batch))).ToList();
         if (batches.Count == 0) return null;
         var (name, path, hit) = batches[random.Next(batches.Count)];
+        FlipBit(path, hit.Position + random.Next(AfterHeader, hit.Bytes.Length), random);
+        return $"{name} at offset {hit.Header.BaseOffset}";
+    }
+
+    /// <summary>Flips a random bit of the byte at a position.</summary>
+    public static void FlipBit(string path, long position, Random random)
+    {
         using var stream = File.Open(path, FileMode.Open);
-        stream.Position = hit.Position + random.Next(AfterHeader, hit.Bytes.Length);
+        stream.Position = position;
         var value = stream.ReadByte();
         stream.Position--;
         stream.WriteByte((byte)(value ^ (1 << random.Next(8))));
-        return $"{name} at offset {hit.Header.BaseOffset}";
+    }
+
+    /// <summary>The path of a random segment of the topic that is not empty.</summary>
+    public static string AnySegment(string data, string topic, Random random)
+    {
+        var segments = Directory.GetDirectories(data, $"{topic}-*").SelectMany(folder => Directory.GetFiles(folder, "*.log"))
+            .Where(path => new FileInfo(path).Length > 0).Order(StringComparer.Ordinal).ToList();
+        return segments[random.Next(segments.Count)];
+    }
+
+    /// <summary>The offsets and epochs of the valid batches in a partition's folder. The broker may run.</summary>
+    public static HashSet<(Offset First, Epoch Epoch)> ValidBatches(string folder)
+    {
+        try
+        {
+            return
+            [
+                .. Directory.GetFiles(folder, "*.log").SelectMany(path => SegmentDump.Batches(PhysicalFileSystem.Instance, path))
+                    .Where(batch => batch.IsValid).Select(batch => (batch.Header.BaseOffset, batch.Header.LeaderEpoch)),
+            ];
+        }
+        catch (FileNotFoundException) // The broker is replacing a segment.
+        {
+            return [];
+        }
     }
 
     private static TopicPartition PartitionOf(string folder)

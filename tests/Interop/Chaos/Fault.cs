@@ -40,6 +40,15 @@ internal enum Fault
 
     /// <summary>kill -9 of any broker. Before its restart, a bit of a record that was not flushed is flipped.</summary>
     FlipBit,
+
+    /// <summary>A broker is stopped cleanly, and a bit flips anywhere in one of its segments.</summary>
+    BitRot,
+
+    /// <summary>kill -9 of any broker. Before its restart, one of its segments is deleted.</summary>
+    LoseSegment,
+
+    /// <summary>kill -9 of all brokers. One of them restarts with an empty data directory.</summary>
+    KillAllAndWipe,
 }
 
 /// <param name="Seed">Decides the details of the fault.</param>

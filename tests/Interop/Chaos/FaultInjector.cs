@@ -5,7 +5,7 @@ namespace ActorBroker.Tests.Interop.Chaos;
 
 /// <summary>Injects faults into a cluster under load. After each fault it waits until all replicas are in sync and all producers have
 /// written to all partitions.</summary>
-internal sealed class FaultInjector(ChaosCluster cluster, Load load, string topic, Outages outages, Action<string> log)
+internal sealed partial class FaultInjector(ChaosCluster cluster, Load load, string topic, Outages outages, Action<string> log)
 {
     private const string Offsets = "__consumer_offsets";
     private static readonly TimeSpan _pause = TimeSpan.FromSeconds(15);
@@ -45,6 +45,9 @@ internal sealed class FaultInjector(ChaosCluster cluster, Load load, string topi
         Fault.CutOffAndRestart => CutOffAndRestartAsync(fault, Any(random), random),
         Fault.FillDisk => FillDiskAsync(fault, Any(random)),
         Fault.FlipBit => KillAsync(fault, Any(random), random),
+        Fault.BitRot => RotAsync(fault, Any(random), random),
+        Fault.LoseSegment => LoseSegmentAsync(fault, Any(random), random),
+        Fault.KillAllAndWipe => KillAllAndWipeAsync(fault, Any(random)),
         _ => throw new UnreachableException($"{fault}"),
     };
 
