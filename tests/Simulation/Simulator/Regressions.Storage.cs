@@ -18,7 +18,14 @@ internal static partial class Regressions
     public static void An_empty_disk_after_a_power_cut_of_all_brokers_costs_no_record()
     {
         foreach (var host in ClusterRun.Hosts)
-            Survives(Flushing, Damage(20, [host], new(DamageKind.WipedDirectory, Downtime.PowerCutOfAll)));
+        {
+            // The machine with the new disk is unreachable for longer, so its replicas are the last to leave the ISR.
+            Survives(
+                Flushing,
+                new(20, FaultKind.Split, [host], ClusterRun.Hosts.Remove(host)),
+                Damage(20, [host], new(DamageKind.WipedDirectory, Downtime.PowerCutOfAll)),
+                new(45, FaultKind.Heal, [], []));
+        }
     }
 
     /// <summary>The first remaining segment became the log start, and the followers adopted it.</summary>

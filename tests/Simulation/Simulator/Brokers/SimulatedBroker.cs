@@ -35,7 +35,7 @@ internal sealed class SimulatedBroker : IDisposable
         Id = new BrokerId(id);
         var clock = new WorldTime(world);
         Disk = features.PowerMayFail ? new FaultyFileSystem(clock) : new FaultyFileSystem(new InMemoryFileSystem(clock));
-        DiskDelay = new(world, () => Disk.Flushes);
+        DiskDelay = new(world, Disk);
     }
 
     public BrokerId Id { get; }
@@ -126,6 +126,7 @@ internal sealed class SimulatedBroker : IDisposable
     public void Dispose()
     {
         foreach (var meter in _meters) meter.Dispose();
+        DiskDelay.Dispose();
     }
 
     /// <summary>Ends the process like kill -9. The page cache is kept.</summary>

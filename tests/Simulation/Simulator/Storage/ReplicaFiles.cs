@@ -21,8 +21,7 @@ internal sealed class ReplicaFiles(FaultyFileSystem disk, string directory, Topi
         get
         {
             var checkpoint = new OffsetCheckpoint(disk, Path.Combine(directory, OffsetCheckpoint.LogStart)).Read(out _);
-            SegmentName.TryParse(Path.GetFileName(Paths(SegmentName.Log).FirstOrDefault("")), out var first, out _);
-            return Offset.Max(first, checkpoint.GetValueOrDefault(partition));
+            return Offset.Max(BaseOffsets().FirstOrDefault(), checkpoint.GetValueOrDefault(partition));
         }
     }
 
@@ -55,17 +54,19 @@ internal sealed class ReplicaFiles(FaultyFileSystem disk, string directory, Topi
     {
         var start = Start;
         if (start != other.Start) return $"the logs start at offsets {start} and {other.Start}";
-        var mine = Contents(start);
-        var theirs = other.Contents(start);
+        // The index entries of an active segment may still be in the broker's memory.
+        var indexedEnd = Offset.Min(BaseOffsets().Last(), other.BaseOffsets().Last());
+        var mine = Contents(start, indexedEnd);
+        var theirs = other.Contents(start, indexedEnd);
         return mine.Except(theirs).Concat(theirs.Except(mine)).Select(entry => $"only one has {entry}").FirstOrDefault();
     }
 
-    private List<string> Contents(Offset start) =>
+    private List<string> Contents(Offset start, Offset indexedEnd) =>
     [
         .. Paths(SegmentName.Log).SelectMany(path => SegmentDump.Batches(disk, path)).Select(batch => batch.Header)
             .Where(header => header.LastOffset >= start).Select(Describe),
         .. Paths(SegmentName.TransactionIndex).SelectMany(path => SegmentDump.AbortedTransactions(disk, path))
-            .Where(aborted => aborted.LastOffset >= start)
+            .Where(aborted => aborted.LastOffset >= start && aborted.LastOffset < indexedEnd)
             .Select(aborted => Invariant($"the aborted transaction {aborted.FirstOffset}-{aborted.LastOffset} of {aborted.ProducerId}")),
     ];
 
@@ -81,6 +82,9 @@ internal sealed class ReplicaFiles(FaultyFileSystem disk, string directory, Topi
                 epochs.Add((new(epoch), new(start)));
         return epochs;
     }
+
+    private IEnumerable<Offset> BaseOffsets() =>
+        Paths(SegmentName.Log).Select(path => SegmentName.TryParse(Path.GetFileName(path), out var offset, out _) ? offset : Offset.None);
 
     private IEnumerable<string> Paths(string suffix) => disk.List(_folder)
         .Where(file => !file.IsDirectory && file.Name.EndsWith(suffix, StringComparison.Ordinal))
