@@ -230,8 +230,15 @@ internal sealed partial class ClusterRun : IDisposable
         : _administrator is { IsDone: false } ? "the last reassignments are not done"
         : NotForwarded();
 
-    private string? Violation() => _recorder.Violations.FirstOrDefault() ?? _leaders.Violation
+    private string? Violation() => _recorder.Violations.FirstOrDefault() ?? _leaders.Violation ?? ReportedLoss()
         ?? Brokers.Where(b => b.EndedByItself > 0).Select(b => $"the process of {b.Host} has ended by itself").FirstOrDefault();
+
+    /// <summary>The faults always leave a copy of each committed record, so the controller must never record data loss.</summary>
+    private string? ReportedLoss() => (
+        from topic in NewestMetadata().Topics.Values
+        from partition in topic.Partitions
+        from loss in partition.Health.Losses
+        select $"the controller reports data loss in {topic.Name}-{partition.Index}: {loss}").FirstOrDefault();
 
     /// <summary>Restarts stopped brokers after a delay, and updates <see cref="_unclean"/>.</summary>
     private void RestartBrokers()
@@ -278,6 +285,7 @@ internal sealed partial class ClusterRun : IDisposable
     private string? Unhealthy(string topic, PartitionImage partition)
     {
         if (partition.Leader.IsNone) return $"{topic}-{partition.Index} has no leader";
+        if (partition.Health.Faults is [var fault, ..]) return $"{topic}-{partition.Index} has a faulty replica, {fault}";
         if (partition.IsMoving) return $"{topic}-{partition.Index} is being moved to [{string.Join(',', partition.Replicas)}]";
         if (Brokers.FirstOrDefault(b => partition.Replicas.Contains(b.Id) && !b.Serves(topic, partition.Index)) is { } broker)
             return $"{broker.Host} does not serve its replica of {topic}-{partition.Index}";

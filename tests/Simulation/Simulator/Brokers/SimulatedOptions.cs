@@ -60,6 +60,7 @@ internal static class SimulatedOptions
             ["sinks.files.dir"] = SinkDisk.Root,
             ["leader.imbalance.check.interval.seconds"] = "20",
             ["log.flush.offset.checkpoint.interval.ms"] = "10000",
+            ["log.scrub.interval.ms"] = "10000",
             ["log.retention.check.interval.ms"] = "7000",
             ["akka.remote.dot-netty.tcp.hostname"] = $"\"{host}\"",
             ["akka.remote.dot-netty.tcp.port"] = "4053",
