@@ -21,6 +21,8 @@ using ActorBroker.Tests.Benchmarks.Web;
 //   streams [RECORDS KEYS]       0 skips the count or the takeover
 //   amqp [ROUNDS MESSAGES]
 //   neighbours
+//   cold-read [PAIRS]
+//   scrub [PAIRS]
 //   scaling [--up-to N] [SWEEP...]
 // ACTORBROKER_SERVER names another executable of the broker.
 if (args is ["bare", var mode, var folder])
@@ -65,6 +67,13 @@ if (args is ["amqp", .. var load])
 {
     var (times, messages) = load is [var first, var second] ? (int.Parse(first), int.Parse(second)) : (3, 200_000);
     await AgainstRabbit.RunAsync(Console.Out, times, messages);
+    return 0;
+}
+
+if (args is ["cold-read" or "scrub", .. var repeats])
+{
+    var pairs = repeats is [var number] ? int.Parse(number) : 3;
+    await (args[0] == "scrub" ? ColdData.ScrubAsync(Console.Out, pairs) : ColdData.ReadAsync(Console.Out, pairs));
     return 0;
 }
 

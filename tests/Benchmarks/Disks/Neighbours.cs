@@ -11,7 +11,7 @@ namespace ActorBroker.Tests.Benchmarks.Disks;
 /// <summary>The latency of a quiet topic while other clients keep the disk busy. It needs Linux and a real disk.</summary>
 internal static partial class Neighbours
 {
-    private const int BatchBytes = 500_000;
+    public const int BatchBytes = 500_000;
     private const int Batches = 6000;
     private const int SpreadPartitions = 8;
     private const int DontNeed = 4;
@@ -40,15 +40,15 @@ internal static partial class Neighbours
         }
     }
 
-    private static async Task WriteAsync(int port, string topic, int partitions)
+    public static async Task WriteAsync(int port, string topic, int partitions, int batches = Batches)
     {
         using (var socket = new FrameSocket(port)) KafkaFrames.CreateTopic(socket, topic, partitions);
         await PipelinedLoad.RunAsync(
             port, [.. Enumerable.Range(0, partitions).Select(partition => KafkaFrames.Produce(topic, partition, BatchBytes))],
-            Batches / partitions, window: 5, ProduceAgainstSocketToFile.Check);
+            batches / partitions, window: 5, ProduceAgainstSocketToFile.Check);
     }
 
-    private static void Read(int port, string topic)
+    public static void Read(int port, string topic)
     {
         using var socket = new FrameSocket(port);
         for (long from = -1, next = 0; next > from;)
@@ -59,7 +59,7 @@ internal static partial class Neighbours
     }
 
     /// <summary>Removes the segments and their indexes from the page cache, which drops only pages that the disk has.</summary>
-    private static void Evict(string folder)
+    public static void Evict(string folder)
     {
         foreach (var path in Directory.EnumerateFiles(folder))
         {
