@@ -60,6 +60,9 @@ public sealed class JournalRecoveryTests
             Do(new ControllerCommand.RegisterBroker(id, Clusters.Endpoints, null, "", IsFenced: true)
             { Versions = MetadataVersions.Supported });
             Do(new ControllerCommand.ChangeBroker(id, state.Image.Brokers[id].Epoch, BrokerChange.Unfence));
+        }
+        foreach (var id in order.Select(id => new BrokerId(id)))
+        {
             // Only the recovered broker still has records.
             var log = id.Value == 0 ? new LogPosition(id, new(5), new(5), [new(Epoch.Zero, Offset.Zero)]) : new(id, new(0), new(0), []);
             Do(new ControllerCommand.ReportReplicas(id, state.Image.Brokers[id].Epoch, [], [])
