@@ -69,12 +69,14 @@ internal static class LogReading
         while (true)
         {
             var segments = log.Segments;
+            var isStale = log.Damage.IsStale;
             aborted = [];
             if (!log.TryRead(from, upTo, maxBytes, minOneBatch, out range, skipsEmpty: true)) return false;
             try
             {
                 if (!range.IsEmpty) aborted = AbortedIn(log, segments, range);
-                if (log.Damage.IsReindexing)
+                // The reader waits until the indexes can tell which transactions were aborted.
+                if ((isStale || log.Damage.IsStale) && HasTransactions(range))
                 {
                     range.Dispose();
                     range = LogRange.Empty(from);
@@ -90,6 +92,16 @@ internal static class LogReading
             // Compaction may have removed aborted records that are in the range, together with their transactions in the index.
             range.Dispose();
         }
+    }
+
+    private static bool HasTransactions(LogRange range)
+    {
+        var end = range.Position + range.LengthBytes;
+        var batches = new BatchCursor(range.File, range.Position, end, stackalloc byte[BatchCursor.BufferBytes]);
+        while (batches.MoveNext())
+            if (batches.Header.Attributes.IsTransactional)
+                return true;
+        return false;
     }
 
     private static IReadOnlyList<AbortedTransaction> AbortedIn(PartitionLog log, SegmentList segments, LogRange range)

@@ -69,7 +69,7 @@ internal sealed partial class PartitionLog
     public CompactionRange? FindDirty(long nowMs)
     {
         // Compaction would turn corrupt offsets into an ordinary gap, and stale transaction indexes would make it keep aborted records.
-        if (!Damage.Ranges.IsEmpty || !Damage.StaleFrom.IsNone) return null;
+        if (!Damage.Ranges.IsEmpty || Damage.IsStale) return null;
         var truncations = Truncations; // The count is read before the segments, so that a truncation in between is noticed.
         var segments = Segments;
         try
@@ -111,7 +111,7 @@ internal sealed partial class PartitionLog
         Guarded("Removing replaced segments of", () => UnlinkDeleted(nowMs));
         var sources = compacted.Sources;
         var first = _segments.All.IndexOf(sources[0]);
-        if (compacted.Truncations != _truncations || first < 0 || !Damage.Ranges.IsEmpty) return false;
+        if (compacted.Truncations != _truncations || first < 0 || !Damage.Ranges.IsEmpty || Damage.IsStale) return false;
         compacted.IsOfLog = true;
         Swap(first, sources.Length, compacted.Segment, flushesFolder: compacted.CleanedUpTo is not null, nowMs);
         if (compacted.CleanedUpTo is { } end)

@@ -32,7 +32,7 @@ internal sealed partial class PartitionLog
         Shorten(() =>
         {
             var (keep, position, end) = Locate(offset);
-            _mark.Lower(end);
+            ForgetFlushedFrom(end);
             var kept = _segments.All[keep];
             var folder = quarantines ? BeginQuarantine(end, nowMs, to => Quarantine.CopyTail(to, kept, position, end)) : null;
             // The last segment is deleted first, so that a crash in between leaves no gap.
@@ -56,7 +56,7 @@ internal sealed partial class PartitionLog
     public void ResetTo(Offset offset, long nowMs, bool quarantines = false) => Shorten(() =>
     {
         var old = _segments;
-        _mark.Lower(Offset.Zero);
+        ForgetFlushedFrom(Offset.Min(offset, LogEndOffset));
         _epochs.Discard(); // Otherwise recovery would take the offsets before the new start for missing segments.
         var folder = quarantines ? BeginQuarantine(LogStartOffset, nowMs) : null;
         for (var i = old.Count - 1; i >= 0; i--) MarkDeleted(old.All[i], nowMs, folder);
@@ -100,6 +100,10 @@ internal sealed partial class PartitionLog
             Quarantine.Expire(Config, LogStartOffset, expiryMs ?? nowMs);
             var (count, reason) = RetentionPolicy.Expired(
                 _segments.All, LogStartOffset, LogEndOffset, HighWatermark, Config, expiryMs ?? nowMs);
+            // The age of a corrupt segment says nothing about the records that it lacks, and the log start would delete them everywhere.
+            while (reason == RetentionReason.Age && count > 0 && count < _segments.Count
+                && Damage.Overlaps(new(_segments.All[count - 1].BaseOffset, _segments.All[count].BaseOffset)))
+                count--;
             if (count > 0) DeleteOldest(count, reason, nowMs);
             if (MustRollForCompaction(nowMs))
             {
@@ -210,6 +214,17 @@ internal sealed partial class PartitionLog
             Log.Offline(_logger, e, Directory);
             throw LogStorageException.From(e, Directory, "Truncating");
         }
+    }
+
+    /// <summary>Lowers all records of the flushed end before a truncation. Otherwise a crash during it would look like lost
+    /// records.</summary>
+    private void ForgetFlushedFrom(Offset end)
+    {
+        _mark.Lower(end);
+        if (RecoveryPoint <= end) return;
+        Volatile.Write(ref _recoveryPoint, end.Value);
+        _checkpointIsTooHigh = true;
+        UnlessDiskIsFull(LowerCheckpoint);
     }
 
     private void LowerCheckpoint()

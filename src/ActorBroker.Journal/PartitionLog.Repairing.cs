@@ -18,6 +18,13 @@ internal sealed partial class PartitionLog
         if (Damage.Add(range, isCurrent)) Log.Corrupt(_logger, file, range);
     }
 
+    /// <summary>Takes over what is known about the log of which this one is an exact copy.</summary>
+    public void InheritDamage(PartitionLog original)
+    {
+        foreach (var range in original.Damage.Ranges) MarkCorrupt(range, Directory, static () => true);
+        if (original.Damage.IsStale) Damage.MarkStale(original.Damage.StaleFrom);
+    }
+
     /// <summary>Forgets <see cref="LogDamage.LostTail"/>, after the owner has dealt with it. Until then the checkpoints keep their
     /// offsets, so that the next process finds the loss again.</summary>
     /// <exception cref="LogStorageException">The disk has failed.</exception>
@@ -59,12 +66,7 @@ internal sealed partial class PartitionLog
         if (repair.Offsets.To <= LogStartOffset) return false;
         Guarded("Repairing", () =>
         {
-            if (repair.HasMarkers)
-            {
-                var upToRepaired = _segments.UpTo(index).With(segment);
-                ProducerReplay.Run(_snapshots, upToRepaired, repair.Offsets.To, new ProducerStates(), nowMs, new(), segment.BaseOffset);
-                segment.FlushIndexes();
-            }
+            IndexTransactions(repair, _segments.UpTo(index).With(segment), nowMs);
             _epochs.Epochs = repair.Epochs.Aggregate(Epochs, (all, record) => all.Including(record)).TruncatedBefore(LogStartOffset);
             SaveEpochs();
         });
@@ -83,29 +85,44 @@ internal sealed partial class PartitionLog
     /// <summary>Rebuilds the transaction indexes and producer states, once no batch is missing any more.</summary>
     private void RebuildStaleProducers(long nowMs)
     {
-        if (Damage.StaleFrom is not { IsNone: false } from || Damage.Overlaps(new(from, LogEndOffset))) return;
-        var first = _segments.IndexOf(from);
-        var stale = _segments.All[first..];
+        if (!Damage.CanRebuild) return;
+        var stale = _segments.All[_segments.IndexOf(Damage.StaleFrom)..];
         _isAsClosed = false;
         _producersAtEnd = null;
-        Damage.IsReindexing = true;
-        try
-        {
-            Damage.ClearStale();
-            foreach (var segment in stale) segment.Aborted?.File.Clear();
-            // A replay of compacted segments finds the aborted records, but not the true states: it may lack markers.
-            ProducerReplay.Run(_snapshots, _segments, LogEndOffset, new ProducerStates(), nowMs, Damage, stale[0].BaseOffset);
-            foreach (var segment in stale) segment.Aborted?.File.Flush();
-            _files.FlushDirectory(Directory);
-            ProducerReplay.Run(_snapshots, _segments, LogEndOffset, Producers, nowMs, Damage);
-        }
-        catch (Exception e) when (LogStorageException.IsStorageError(e))
-        {
-            Damage.MarkStale(from);
-            throw;
-        }
-        Damage.IsReindexing = false;
+        _truncations++; // This ends a compaction that has used the stale indexes.
+        // The indexes are rebuilt in place, so after a crash the next process must begin again.
+        var marker = SegmentName.Of(stale[0].BaseOffset, SegmentName.Reindexing);
+        _files.Open(Path.Combine(Directory, marker), LogFileMode.CreateEmpty).Dispose();
+        _files.FlushDirectory(Directory);
+        foreach (var segment in stale) segment.Aborted?.File.Clear();
+        // A replay of compacted segments finds the aborted records, but not the true states: it may lack markers.
+        ProducerReplay.Run(_snapshots, _segments, LogEndOffset, new ProducerStates(), nowMs, Damage, stale[0].BaseOffset);
+        foreach (var segment in stale) segment.Aborted?.File.Flush();
+        ProducerReplay.Run(_snapshots, _segments, LogEndOffset, Producers, nowMs, Damage);
         PublishTransactions();
+        if (!Damage.CanRebuild) return; // The replay has found more corruption.
+        _files.FlushDirectory(Directory);
+        foreach (var name in _files.FileNames(Directory).ToList())
+            if (name.EndsWith(SegmentName.Reindexing, StringComparison.Ordinal))
+                _files.DeleteFile(Path.Combine(Directory, name));
+        Damage.ClearStale();
+    }
+
+    /// <summary>Builds the transaction index of a repaired segment. If the segment lacks batches, a replay can't know whether they were
+    /// markers, so the entries of the corrupt segment take precedence.</summary>
+    private void IndexTransactions(SegmentRepair repair, SegmentList upToRepaired, long nowMs)
+    {
+        var segment = repair.Target;
+        if (repair.HasMarkers)
+            ProducerReplay.Run(_snapshots, upToRepaired, repair.Offsets.To, new ProducerStates(), nowMs, new(), segment.BaseOffset);
+        if (repair is { LacksBatches: true, Source.Aborted: { } known })
+        {
+            var all = known.Entries().Concat(segment.Aborted?.Entries() ?? [])
+                .DistinctBy(entry => entry.LastOffset).OrderBy(entry => entry.LastOffset.Value).ToList();
+            segment.Aborted?.File.Clear();
+            foreach (var entry in all) segment.AddAborted(entry);
+        }
+        segment.FlushIndexes();
     }
 
     /// <returns>The folder for the discarded segments, or null if the disk is full.</returns>

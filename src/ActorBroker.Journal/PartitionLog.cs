@@ -319,7 +319,7 @@ internal sealed partial class PartitionLog : IDisposable
     /// <summary>Stale states get no snapshot, so that the next recovery reads the same batches again.</summary>
     private void WriteSnapshot(Offset offset, IReadOnlyList<ProducerSnapshotEntry> producers)
     {
-        if (Damage.StaleFrom.IsNone) _snapshots.Write(offset, producers);
+        if (!Damage.IsStale) _snapshots.Write(offset, producers);
     }
 
     private void SaveEpochs() => _epochs.Save(_staged.EndOffset);

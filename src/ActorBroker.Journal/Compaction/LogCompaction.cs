@@ -80,6 +80,7 @@ internal sealed class LogCompaction : IDisposable
     private IEnumerable<CompactionStep> Steps(long maxKeyBytes, long nowMs)
     {
         RemoveLeftovers();
+        foreach (var step in Verify()) yield return step;
         _log.AdvanceRemovedBelow(_range.RemovableBelow);
         _log.SaveRecoveryPoint();
         var latest = new LatestOffsets(maxKeyBytes, _range.To - _range.From);
@@ -114,7 +115,6 @@ internal sealed class LogCompaction : IDisposable
                 LogSegment.Create(_log.Files, _log.Directory, _segments.All[first].BaseOffset, nowMs, SegmentName.Cleaned));
             try
             {
-                foreach (var step in sources.SelectMany(Verify)) yield return step;
                 for (var i = first; i < next; i++)
                     for (var position = 0L; position < _segments.All[i].SizeBytes;)
                     {
@@ -142,20 +142,29 @@ internal sealed class LogCompaction : IDisposable
         }
     }
 
-    /// <summary>Checks what no CRC shows: wrong offsets and missing batches. In the compacted segment they would look like an ordinary
-    /// gap.</summary>
-    private IEnumerable<CompactionStep> Verify(LogSegment segment)
+    /// <summary>Checks what no CRC shows, because compaction would make it permanent: wrong offsets and missing batches would become an
+    /// ordinary gap, and an aborted record that the transaction index lacks would replace a committed one.</summary>
+    private IEnumerable<CompactionStep> Verify()
     {
-        using var walk = new SegmentWalk(_log, segment.BaseOffset);
-        for (var reported = 0L; walk.MoveNext();)
+        var transactions = new TransactionIndexCheck();
+        foreach (var segment in _segments.All.TakeWhile(each => each.BaseOffset < _range.To || transactions.IsOpenBefore(_range.To)))
         {
-            if (walk.Batches.EndPosition - reported < ChunkBytes) continue;
-            yield return new(walk.Batches.EndPosition - reported, null);
-            reported = walk.Batches.EndPosition;
+            using var walk = new SegmentWalk(_log, segment.BaseOffset);
+            for (var reported = 0L; walk.MoveNext();)
+            {
+                if (!transactions.Matches(walk, _log.HighWatermark) && walk.IsCurrent) _log.Damage.MarkStale(segment.BaseOffset);
+                if (walk.Batches.EndPosition - reported < ChunkBytes) continue;
+                yield return new(walk.Batches.EndPosition - reported, null);
+                reported = walk.Batches.EndPosition;
+            }
+            if (!walk.IsCurrent || walk.Segment != segment) transactions.Reset(); // Retention has deleted the segment.
+            if (_log.Damage.Ranges is [var corrupt, ..]) throw Damaged(segment, $"offsets {corrupt} are corrupt");
+            if (_log.Damage.IsStale) throw Damaged(segment, "its transaction index is wrong, and will be rebuilt");
         }
-        if (_log.Damage.FirstFrom(segment.BaseOffset) is { } corrupt)
-            throw new LogStorageException(LogStorageFailure.Damaged, segment.Path, $"{_log.Directory}: offsets {corrupt} are corrupt.");
     }
+
+    private static LogStorageException Damaged(LogSegment segment, string why) =>
+        new(LogStorageFailure.Damaged, segment.Path, $"Can't compact '{segment.Path}': {why}.");
 
     /// <summary>An earlier compaction may have failed to remove its files.</summary>
     private void RemoveLeftovers()

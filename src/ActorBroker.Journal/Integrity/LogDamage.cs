@@ -11,7 +11,6 @@ internal sealed class LogDamage
     private readonly Lock _gate = new();
     private ImmutableArray<OffsetRange> _ranges = [];
     private long _staleFrom = Offset.None.Value;
-    private volatile bool _isReindexing;
 
     /// <summary>The corrupt or missing offsets, in ascending order. The ranges neither overlap nor touch.</summary>
     public ImmutableArray<OffsetRange> Ranges => _ranges;
@@ -22,8 +21,11 @@ internal sealed class LogDamage
     /// <summary>The producer states and transaction indexes may lack batches from this offset on. None means that they are right.</summary>
     public Offset StaleFrom => new(Volatile.Read(ref _staleFrom));
 
-    /// <summary>True while transaction indexes are rebuilt, so that a read_committed reader can't trust them.</summary>
-    public bool IsReindexing { get => _isReindexing; internal set => _isReindexing = value; }
+    /// <summary>True while the transaction indexes can't be trusted.</summary>
+    public bool IsStale => !StaleFrom.IsNone;
+
+    /// <summary>True if the stale state can be rebuilt now, because no batch after <see cref="StaleFrom"/> is corrupt.</summary>
+    public bool CanRebuild => StaleFrom is { IsNone: false } from && FirstFrom(from) is null;
 
     /// <summary>Returns the first range that contains the offset or follows it.</summary>
     public OffsetRange? FirstFrom(Offset offset)

@@ -17,6 +17,7 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
     private readonly TransactionIndexCheck _transactions = new();
     private readonly Lock _gate = new();
     private bool _isDisposed;
+    private (object, int, Offset) _version;
     private SegmentWalk? _walk;
     private IndexCheck? _indexes;
 
@@ -39,6 +40,9 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
         _isDisposed || log.IsClosed
         || Position >= Offset.Min(offsets.To, ChecksOnlyEnds ? log.Segments.Active.BaseOffset : log.LogEndOffset);
 
+    /// <summary>Changes when compaction, retention or a truncation may have removed batches that the scrub has passed.</summary>
+    private (object, int, Offset) VersionOfLog => (log.Segments, log.Truncations, log.LogStartOffset);
+
     /// <summary>Verifies about a megabyte.</summary>
     /// <returns>The bytes that were read.</returns>
     /// <exception cref="IOException">The disk has failed.</exception>
@@ -60,6 +64,8 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
     private long ContinueLocked()
     {
         if (_walk is { IsCurrent: false }) EndSegment();
+        if (VersionOfLog != _version || log.Damage.IsStale || !log.Damage.Ranges.IsEmpty) _transactions.Reset();
+        _version = VersionOfLog;
         Position = Offset.Max(Position, Offset.Max(log.LogStartOffset, log.FirstSegmentOffset));
         if (IsDone) return 0;
         var walk = _walk ?? BeginSegment();
@@ -114,7 +120,7 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
         Position = header.NextOffset;
         if (header.NextOffset <= offsets.To) Digest += HashOf(header.BaseOffset, header.LeaderEpoch, header.Crc);
         if (ChecksOnlyEnds || _transactions.Matches(walk, log.HighWatermark)) return;
-        if (!walk.IsCurrent || !log.Damage.Ranges.IsEmpty) return;
+        if (VersionOfLog != _version || !log.Damage.Ranges.IsEmpty) return;
         HasFoundWrongIndex = true;
         log.Damage.MarkStale(walk.Segment.BaseOffset);
     }

@@ -85,6 +85,9 @@ internal sealed class SegmentRepair : IDisposable
 
     internal bool HasMarkers { get; private set; }
 
+    /// <summary>True if corrupt batches were left out, or replaced by batches without records.</summary>
+    internal bool LacksBatches { get; private set; }
+
     internal bool HasFilledTransactions { get; private set; }
 
     /// <summary>The files belong to the log, also if installing them has failed.</summary>
@@ -164,6 +167,7 @@ internal sealed class SegmentRepair : IDisposable
     public void Leave(Offset end)
     {
         var needed = Needed!.Value;
+        LacksBatches = true;
         WriteOut();
         if (_remaining is not [.., var last] || last.To != needed.From)
         {
@@ -210,6 +214,7 @@ internal sealed class SegmentRepair : IDisposable
 
         if (_log.Epochs.At(header.LastOffset) != header.LeaderEpoch) _epochs.Add(new(header.LeaderEpoch, header.BaseOffset));
         HasFilledTransactions |= header.Attributes.IsTransactional;
+        LacksBatches |= header.RecordCount == 0;
         FilledBytes += batch.Bytes.Length;
         Need(needed with { From = header.NextOffset });
         return true;
@@ -235,6 +240,7 @@ internal sealed class SegmentRepair : IDisposable
 
     private void AddEmpty(OffsetRange range)
     {
+        LacksBatches = true;
         foreach (var batch in new RecordBatches(EmptyBatches.Of(range, _log.Epochs))) Add(batch.Bytes, batch.Header);
     }
 

@@ -10,11 +10,18 @@ internal sealed class TransactionIndexCheck
     /// <summary>For each producer, the first offset with records of its open transaction.</summary>
     private readonly Dictionary<long, Offset> _open = [];
 
+    /// <summary>Forgets the open transactions, because the walk may skip their markers.</summary>
+    public void Reset() => _open.Clear();
+
+    /// <summary>Returns whether a transaction that began before the offset has not ended yet.</summary>
+    public bool IsOpenBefore(Offset offset) => _open.Values.Any(first => first < offset);
+
     /// <returns>False if the walk's current batch is an abort marker that its segment's index does not describe.</returns>
     public bool Matches(SegmentWalk walk, Offset committed)
     {
         var batch = walk.Batches.Header;
-        if (walk.Batches.SkippedBytes > 0) _open.Clear();
+        // Corrupt bytes, and the empty batch that replaces them, may have been a marker.
+        if (walk.Batches.SkippedBytes > 0 || batch is { RecordCount: 0, HasProducerId: false }) Reset();
         if (!batch.Attributes.IsTransactional) return true;
         if (!batch.Attributes.IsControl)
         {

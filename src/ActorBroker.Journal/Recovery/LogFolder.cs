@@ -40,6 +40,8 @@ internal sealed class LogFolder
 
     public IReadOnlyList<Offset> SnapshotOffsets => Offsets(SegmentName.ProducerSnapshot);
 
+    public IReadOnlyList<Offset> ReindexingOffsets => Offsets(SegmentName.Reindexing);
+
     public SegmentSizes SizesOf(Offset offset) => new(
         Info(offset, SegmentName.Log).LengthBytes,
         Info(offset, SegmentName.OffsetIndex).LengthBytes,

@@ -52,6 +52,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         else Scan(_segments.Count - 1);
 
         FindLostTail();
+        foreach (var offset in folder.ReindexingOffsets) _damage.MarkStale(offset);
         _logStart = FindLogStart();
         _damage.KeepOnly(new(_logStart, _logEnd));
         _savedEpochs.Epochs = _epochs.TruncatedTo(_logEnd).TruncatedBefore(_logStart);

@@ -102,9 +102,9 @@ internal sealed class SharedFile : IDisposable
     {
         lock (_opening)
         {
+            IsDeleted = true; // A reader that no longer finds the file by its name must already see why.
             if (_files.FileExists(_path)) _files.Rename(_path, path);
             _path = path;
-            IsDeleted = true;
         }
     }
 

@@ -36,6 +36,8 @@ internal sealed class TransactionIndex(IndexFile file)
         }
     }
 
+    public IEnumerable<AbortedTransaction> Entries() => Enumerable.Range(0, Count).Select(entry => this[entry]);
+
     public void Append(in AbortedTransaction aborted)
     {
         Span<byte> bytes = stackalloc byte[EntryBytes];

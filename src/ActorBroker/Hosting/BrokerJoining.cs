@@ -41,7 +41,7 @@ internal sealed class BrokerJoining(BrokerParts parts, ControllerClient controll
                 [$"cluster.id = {wanted}: the cluster has the id {id}. Correct this key or CLUSTER_ID, or remove it."]);
         if (image.ClusterId.Length == 0) ControllerStorage.CheckIsNew(parts.Directories);
         else if (!image.Brokers.ContainsKey(_options.Id)) ControllerStorage.CheckIsKnown(parts.Directories, image);
-        var directories = parts.Directories.Identify(image.Brokers.GetValueOrDefault(_options.Id)?.Directories ?? []);
+        var directories = parts.Directories.Identify(image, _options.Id);
         var registration = RegisterAsync(newId, directories, stopped, registered);
         Registration = registration;
         var answer = await registration.ConfigureAwait(false);

@@ -28,10 +28,7 @@ internal sealed partial class DataDirectories : IDataDirectories
     /// <summary>Partitions whose directory could not be opened.</summary>
     private readonly HashSet<TopicPartition> _unopened = [];
 
-    /// <summary>Partitions whose directory was replaced or rolled back, until the controller has recorded that.</summary>
-    private readonly Dictionary<TopicPartition, ReplicaFaultKind> _losses = [];
-
-    private DirectoryIdentities _identities = DirectoryIdentities.Unknown;
+    private readonly DirectoryLosses _losses;
 
     /// <summary>The errors of the failed directories, by path.</summary>
     private readonly Dictionary<string, Exception> _failures;
@@ -47,6 +44,7 @@ internal sealed partial class DataDirectories : IDataDirectories
     {
         (_paths, _directories, _failures, _files, _time, _logger) = (paths, directories, failures, files, time, logger);
         _withDeleted = [.. directories];
+        _losses = new(files, directories, logger);
         if (failures.Count == 0) ResolveCopies();
         foreach (var directory in directories)
             foreach (var found in directory.Found)
@@ -180,22 +178,20 @@ internal sealed partial class DataDirectories : IDataDirectories
 
     /// <summary>Compares the directories with those of the broker's last registration.</summary>
     /// <returns>The directories for the next registration.</returns>
-    public ImmutableArray<DirectoryImage> Identify(ImmutableArray<DirectoryImage> recorded)
+    public ImmutableArray<DirectoryImage> Identify(MetadataImage image, BrokerId broker)
     {
-        var identities = DirectoryIdentities.Of(_files, _directories, _directories.Length < _paths.Length, recorded, _logger);
-        lock (_gate) _identities = identities;
-        return identities.Directories;
+        var replicas =
+            from topic in image.Topics.Values
+            from partition in topic.Partitions
+            where partition.Replicas.Contains(broker)
+            let name = new TopicPartition(topic.Name, partition.Index)
+            select (name, _directories.FirstOrDefault(directory => directory.Has(name)));
+        return _losses.Identify(image.Brokers.GetValueOrDefault(broker)?.Directories ?? [], replicas, _directories.Length < _paths.Length);
     }
 
-    public ReplicaFaultKind LossOf(TopicPartition partition)
-    {
-        lock (_gate) return _losses.GetValueOrDefault(partition);
-    }
+    public ReplicaFaultKind LossOf(TopicPartition partition) => _losses.Of(partition);
 
-    public void AcknowledgeLoss(TopicPartition partition)
-    {
-        lock (_gate) _losses.Remove(partition);
-    }
+    public void AcknowledgeLoss(TopicPartition partition) => _losses.Remove(partition);
 
     /// <summary>Renames the folders of stray partitions, which the metadata does not have: their files are kept, but a new topic
     /// of that name does not use them. If a directory could not be opened, partitions without a folder are expected to be
@@ -207,13 +203,6 @@ internal sealed partial class DataDirectories : IDataDirectories
         lock (_gate)
         {
             if (_directories.Length < _paths.Length) _unopened.UnionWith(known.Keys.Where(p => !_homes.Contains(p)));
-            foreach (var partition in known.Keys)
-            {
-                var hasHome = _homes.TryGet(partition, out var home);
-                if (!hasHome && _identities.HasLostDirectory) _losses[partition] = ReplicaFaultKind.DiskReplaced;
-                else if (hasHome ? _identities.RolledBack.Contains(home!) : !_identities.RolledBack.IsEmpty)
-                    _losses[partition] = ReplicaFaultKind.RolledBack;
-            }
         }
 
         void RenameStraysOf(LogDirectory directory)
@@ -265,11 +254,11 @@ internal sealed partial class DataDirectories : IDataDirectories
 
     public void Delete(TopicPartition partition, TopicId topic)
     {
+        _losses.Remove(partition);
         LogDirectory? home;
         lock (_gate)
         {
             _targets.Remove(partition);
-            _losses.Remove(partition);
             if (!_homes.Remove(partition, out home)) return;
             _withDeleted.Add(home);
         }

@@ -57,8 +57,8 @@ internal static partial class Log
         + "replicas")]
     public static partial void DirectoryRolledBack(ILogger log, string directory);
 
-    [LoggerMessage(6042, LogLevel.Warning, "The generation of data directory {Directory} could not be raised; the next start tries again")]
-    public static partial void GenerationNotRaised(ILogger log, Exception cause, string directory);
+    [LoggerMessage(6042, LogLevel.Warning, "The files by which {Directory} detects a rollback could not be read or written")]
+    public static partial void IdentityNotUpdated(ILogger log, Exception cause, string directory);
 
     [LoggerMessage(6020, LogLevel.Error,
         "No space left in data directory {Directory}. Replicas on other brokers lead its partitions; those without such a replica refuse "

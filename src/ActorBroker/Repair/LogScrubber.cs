@@ -164,7 +164,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
         if (_environment.Replicas.TryFind(log.TopicId, log.Partition.Partition, out var replica) && !log.IsClosed)
         {
             if (stepped.Failure is { } cause && LogStorageException.IsOfDisk(cause)) replica.Actor.Tell(new Replica.StorageFailed(cause));
-            if (!log.Damage.Ranges.IsEmpty) replica.Actor.Tell(new Replica.DamageFound(Offset.None));
+            if (!log.Damage.Ranges.IsEmpty || log.Damage.IsStale) replica.Actor.Tell(new Replica.DamageFound(Offset.None));
             if (stepped.HasEnded && scrub.HasFoundWrongIndex) replica.Actor.Tell(Replica.Maintain.Instance);
         }
         _environment.Counts.Scrubbed(stepped.Bytes);

@@ -234,6 +234,8 @@ internal sealed class FollowerAppends(
         var isLoss = discardsCommitted || lastEpoch < uncleanEpoch;
         Truncate(fetched, () => PartitionLog.TruncateTo(end, environment.NowMs, quarantines: isLoss), () =>
         {
+            var wanted = new OffsetRange(PartitionLog.LogEndOffset, Offset.Min(end, highWatermark));
+            if (!wanted.IsEmpty) health.ReportDropped(wanted);
             if (isLoss) ReportLoss(PartitionLog.LogEndOffset, logEnd, highWatermark);
             follower.Truncated(PartitionLog.LogEndOffset);
             Processed(fetched, succeeded: true);

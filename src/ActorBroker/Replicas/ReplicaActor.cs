@@ -355,7 +355,11 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         _health.ReportPosition(_state.HighWatermark);
     }
 
-    private void AcknowledgeLoss() => _disk!.Run("acknowledging lost records", _disk.PartitionLog!.AcknowledgeLostTail, failure =>
+    private void AcknowledgeLoss() => _disk!.Run("acknowledging lost records", () =>
+    {
+        _disk.PartitionLog!.AcknowledgeLostTail();
+        _environment.Logs.AcknowledgeLoss(_replica!.Partition);
+    }, failure =>
     {
         if (failure is not null)
         {

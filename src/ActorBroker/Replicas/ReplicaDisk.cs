@@ -96,6 +96,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
             }
             if (!old.IsClosed) return;
             PartitionLog = environment.Logs.Open(replica.Partition, replica.Topic, old.Config);
+            PartitionLog.InheritDamage(old);
             // Opening drops a leader epoch without records, and the leader needs it to compare its followers' logs.
             if (PartitionLog.Epochs.Latest < old.Epochs.Latest) PartitionLog.BeginEpoch(old.Epochs.Latest);
         },

@@ -84,7 +84,7 @@ internal interface IDataDirectories
     /// <summary>Returns whether the partition's data directory was replaced or rolled back before this start. Does not block.</summary>
     ReplicaFaultKind LossOf(TopicPartition partition) => ReplicaFaultKind.None;
 
-    /// <summary>Forgets <see cref="LossOf"/>, after the controller has recorded it. Does not block.</summary>
+    /// <summary>Forgets <see cref="LossOf"/>, after the controller has recorded it.</summary>
     void AcknowledgeLoss(TopicPartition partition)
     {
     }

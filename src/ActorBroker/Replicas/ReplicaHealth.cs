@@ -32,6 +32,8 @@ internal sealed class ReplicaHealth
     /// <summary>The committed offsets that the leader lacks, or null.</summary>
     private OffsetRange? _diverged;
 
+    private bool _hasRequestedRebuild;
+
     public ReplicaHealth(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk, Replica.Assign assigned)
     {
         _environment = environment;
@@ -57,7 +59,7 @@ internal sealed class ReplicaHealth
 
     /// <summary>True if the log can't tell a retry from a new batch until it is repaired. An only replica goes on, as no repair will
     /// come.</summary>
-    public bool LacksProducerState => !PartitionLog.Damage.StaleFrom.IsNone && _assigned.Image.Replicas.Length > 1;
+    public bool LacksProducerState => PartitionLog.Damage.IsStale && _assigned.Image.Replicas.Length > 1;
 
     private PartitionLog PartitionLog => _disk.PartitionLog!;
 
@@ -67,6 +69,7 @@ internal sealed class ReplicaHealth
     {
         _assigned = assigned;
         if (assigned.Image.Isr.Contains(Self) && !Recorded(ReplicaFaultKind.Diverged).Any()) _diverged = null;
+        _hasRequestedRebuild = false; // A replica without a role does no maintenance.
         if (!IsLossRecorded) Report(ReplicaFaultKind.AnyIncomplete, _incomplete);
         _corrupt = PartitionLog.Damage.Ranges;
         if (_corrupt.IsEmpty && _diverged is null && assigned.Image.Health.IsHealthy) return;
@@ -76,15 +79,18 @@ internal sealed class ReplicaHealth
         RequestRepair(); // Another replica may have become available, or an operator may have accepted the loss.
     }
 
-    public void Acknowledge()
-    {
-        _incomplete = [];
-        _environment.Logs.AcknowledgeLoss(_replica.Partition);
-    }
+    public void Acknowledge() => _incomplete = [];
+
+    /// <summary>Reports committed offsets that a truncation has dropped only because they were corrupt.</summary>
+    public void ReportDropped(OffsetRange committed) =>
+        Report(ReplicaFaultKind.Truncated, [new(Self, ReplicaFaultKind.Truncated, committed.From, committed.To)]);
 
     /// <summary>Reports corrupt offsets that are new or repaired. It runs after each message, so it is cheap without any.</summary>
     public void CheckDamage()
     {
+        var canRebuild = PartitionLog.Damage.CanRebuild;
+        if (canRebuild && !_hasRequestedRebuild) _replica.Actor.Tell(Replica.Maintain.Instance, _replica.Actor);
+        _hasRequestedRebuild = canRebuild;
         var ranges = PartitionLog.Damage.Ranges;
         if (ranges == _corrupt) return;
         _corrupt = ranges;

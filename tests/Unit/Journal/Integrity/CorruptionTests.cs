@@ -145,6 +145,24 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    public void Missing_records_do_not_expire_by_the_age_of_the_segment_before_them()
+    {
+        using (var filled = _disk.Open(Flushed))
+        {
+            for (var i = 0; i < 35; i++) filled.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + (i < 10 ? 0 : 5000)));
+            filled.Close(clean: true);
+        }
+        _disk.Files.DeleteFile(_disk.PathOf(10));
+        using var log = _disk.OpenClean(Flushed with { RetentionMs = 1000 });
+        log.HighWatermark = log.LogEndOffset;
+        log.Scrub();
+        log.ApplyRetention(TestBatch.Time + 2000);
+        Assert.Equal(0, log.LogStartOffset.Value);
+        log.ApplyRetention(TestBatch.Time + 7000);
+        Assert.Equal(35, log.LogStartOffset.Value);
+    }
+
+    [Fact]
     public void Discarded_records_stay_in_the_quarantine_until_their_time_has_passed()
     {
         using var log = Filled(25);

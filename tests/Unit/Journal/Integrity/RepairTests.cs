@@ -1,8 +1,6 @@
 using ActorBroker.Journal;
 using ActorBroker.Journal.Integrity;
-using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
-using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
 
 namespace ActorBroker.Tests.Unit.Journal.Integrity;
@@ -126,41 +124,6 @@ public sealed class RepairTests
         log.RepairFrom(other);
         Assert.True(log.Damage.StaleFrom.IsNone);
         Assert.True(log.Producers.Check(TestBatch.Header(TestBatch.Idempotent(producerId: 7, epoch: 0, sequence: 0))).IsDuplicate);
-    }
-
-    [Fact]
-    public void A_lost_transaction_index_is_found_and_rebuilt_and_a_repair_keeps_it()
-    {
-        using var other = WithAbortedTransaction(_otherDisk);
-        WithAbortedTransaction(_disk).Close(clean: true);
-        _disk.Files.DeleteFile(_disk.PathOf(0, SegmentName.TransactionIndex));
-        using var log = _disk.Open(Config, new(IsClean: true, other.LogEndOffset, Offset.Zero, other.LogEndOffset));
-        Assert.True(log.Scrub().HasFoundWrongIndex);
-        log.ApplyRetention(TestBatch.Time);
-        AssertAborted();
-
-        _disk.Files.FlipBit(_disk.PathOf(0), 8 * 65);
-        log.Scrub();
-        log.RepairFrom(other);
-        AssertAborted();
-
-        void AssertAborted()
-        {
-            Assert.True(log.TryReadCommitted(Offset.Zero, log.LogEndOffset, int.MaxValue, true, out var range, out var aborted));
-            range.Dispose();
-            Assert.Equal(7, Assert.Single(aborted).ProducerId);
-        }
-    }
-
-    private static PartitionLog WithAbortedTransaction(TestDisk disk)
-    {
-        var log = disk.Open(Config);
-        using var builder = new RecordBatchBuilder(new() { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true });
-        builder.Append(TestBatch.Time, default, "value"u8.ToArray());
-        log.Append(builder.Build());
-        log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, 7, producerEpoch: 0));
-        log.AppendMany(20);
-        return log;
     }
 
     private static PartitionLog Filled(TestDisk disk, LogConfig config)

@@ -1,0 +1,112 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Journal.Checkpoints;
+using ActorBroker.Journal.Directories;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
+using Microsoft.Extensions.Logging;
+
+namespace ActorBroker.Logs;
+
+/// <summary>Finds the replicas that were in a replaced or rolled-back data directory, by comparing the directories with those that the
+/// controller has recorded (KIP-858). Thread-safe.</summary>
+/// <remarks>The next registration replaces the controller's record. So each directory lists these replicas in a file until the controller
+/// has recorded their faults, and a restart meanwhile forgets nothing.</remarks>
+internal sealed class DirectoryLosses(ILogFileSystem files, ImmutableArray<LogDirectory> directories, ILogger log)
+{
+    /// <summary>The file has the format of Kafka's checkpoints, with a <see cref="ReplicaFaultKind"/> for each offset.</summary>
+    private const string FileName = "lost-replicas-checkpoint";
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<TopicPartition, Offset> _losses = [];
+
+    /// <summary>Compares the directories, and raises their generations.</summary>
+    /// <param name="recorded">The directories of the broker's last registration.</param>
+    /// <param name="replicas">The broker's replicas, each with its directory if it has a folder.</param>
+    /// <param name="hasFailedDirectory">True if a directory could not be opened. It may be any of those that are missing.</param>
+    /// <returns>The directories for the next registration.</returns>
+    public ImmutableArray<DirectoryImage> Identify(
+        ImmutableArray<DirectoryImage> recorded, IEnumerable<(TopicPartition Partition, LogDirectory? Home)> replicas,
+        bool hasFailedDirectory)
+    {
+        Dictionary<LogDirectory, long?> generations = [];
+        Dictionary<TopicPartition, Offset> saved = [];
+        foreach (var directory in directories)
+            Try(directory, () =>
+            {
+                generations[directory] = DirectoryGeneration.Read(files, directory.Path);
+                foreach (var (partition, kind) in FileIn(directory).Read(out _)) saved[partition] = kind;
+            });
+        var rolledBack = directories.RemoveAll(directory => !(generations.GetValueOrDefault(directory) < RecordedOf(directory)));
+        var missing = recorded.RemoveAll(known => directories.Any(directory => directory.Identity.DirectoryId == known.Id));
+        var isReplaced = !missing.IsEmpty && !hasFailedDirectory;
+        foreach (var directory in rolledBack) Log.DirectoryRolledBack(log, directory.Path);
+        foreach (var directory in isReplaced ? missing : []) Log.DirectoryReplaced(log, directory.Id);
+
+        Dictionary<TopicPartition, Offset> losses = [];
+        foreach (var (partition, home) in replicas)
+        {
+            var kind = home is null && isReplaced ? ReplicaFaultKind.DiskReplaced
+                : (home is null ? !rolledBack.IsEmpty : rolledBack.Contains(home)) ? ReplicaFaultKind.RolledBack
+                : (ReplicaFaultKind)saved.GetValueOrDefault(partition).Value;
+            if (kind is ReplicaFaultKind.DiskReplaced or ReplicaFaultKind.RolledBack) losses[partition] = new((long)kind);
+        }
+        if (losses.Count > 0 || saved.Count > 0) Save(losses);
+        lock (_gate)
+            foreach (var (partition, kind) in losses)
+                _losses[partition] = kind;
+        return [.. directories.Select(Raised), .. hasFailedDirectory ? missing : []];
+
+        long RecordedOf(LogDirectory directory) => recorded.FirstOrDefault(each => each.Id == directory.Identity.DirectoryId).Generation;
+
+        DirectoryImage Raised(LogDirectory directory)
+        {
+            var found = generations.GetValueOrDefault(directory) ?? 0;
+            var next = Math.Max(found, RecordedOf(directory)) + 1;
+            var isWritten = Try(directory, () => DirectoryGeneration.Write(files, directory.Path, next));
+            return new(directory.Identity.DirectoryId, isWritten ? next : found);
+        }
+    }
+
+    public ReplicaFaultKind Of(TopicPartition partition)
+    {
+        lock (_gate) return (ReplicaFaultKind)_losses.GetValueOrDefault(partition).Value;
+    }
+
+    /// <summary>Forgets a replica. The files are deleted with the last one.</summary>
+    public void Remove(TopicPartition partition)
+    {
+        lock (_gate)
+            if (!_losses.Remove(partition) || _losses.Count > 0)
+                return;
+        Save([]);
+    }
+
+    private void Save(Dictionary<TopicPartition, Offset> losses)
+    {
+        foreach (var directory in directories)
+            Try(directory, () =>
+            {
+                if (losses.Count > 0) FileIn(directory).Write(losses);
+                else files.DeleteFile(FileIn(directory).Path);
+                files.FlushDirectory(directory.Path);
+            });
+    }
+
+    private OffsetCheckpoint FileIn(LogDirectory directory) => new(files, Path.Combine(directory.Path, FileName));
+
+    /// <summary>A broker must be able to start on a full disk, and a disk that has failed is found by its next write.</summary>
+    private bool Try(LogDirectory directory, Action work)
+    {
+        try
+        {
+            work();
+            return true;
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e))
+        {
+            Log.IdentityNotUpdated(log, e, directory.Path);
+            return false;
+        }
+    }
+}

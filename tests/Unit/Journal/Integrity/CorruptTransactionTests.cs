@@ -1,0 +1,114 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Compaction;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Journal.Support;
+
+namespace ActorBroker.Tests.Unit.Journal.Integrity;
+
+/// <summary>No fault of a marker or a transaction index may turn aborted records into committed ones. Each log has an aborted record at
+/// offset 0, its marker at 1, and a committed transaction of the same producer at 2 and 3.</summary>
+public sealed class CorruptTransactionTests
+{
+    private const int Producer = 7;
+
+    private static readonly LogConfig Config = new() { SegmentBytes = 1000, FlushMessages = 1 };
+    private static readonly int BitOfAbortMarker = 8 * (Record(0).Length + 65);
+
+    private readonly TestDisk _disk = new();
+
+    [Fact]
+    public void A_lost_index_is_found_by_the_scrubber_and_rebuilt()
+    {
+        using var log = WithoutIndex(Config);
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+        Assert.Null(AbortedAtStart(log));
+        log.ApplyRetention(TestBatch.Time);
+        Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+    }
+
+    [Fact]
+    public void Compaction_does_not_run_with_a_lost_index()
+    {
+        using var log = WithoutIndex(Config with { CleanupCompact = true });
+        using var compaction = new LogCompaction(log, log.FindDirty(TestBatch.Time)!.Value, maxKeyBytes: 1 << 20, TestBatch.Time);
+        Assert.Throws<LogStorageException>(() => compaction.Continue());
+        Assert.True(log.Damage.CanRebuild);
+    }
+
+    [Fact]
+    public void A_crash_while_the_index_is_rebuilt_leaves_it_stale()
+    {
+        using (var log = WithoutIndex(Config))
+        {
+            log.Scrub();
+            _disk.Files.FailWrite = path => path.EndsWith(SegmentName.TransactionIndex, StringComparison.Ordinal);
+            Assert.Throws<LogStorageException>(() => log.ApplyRetention(TestBatch.Time));
+            _disk.Files.FailWrite = null;
+        }
+        using var reopened = _disk.OpenClean(Config);
+        Assert.True(reopened.Damage.CanRebuild);
+    }
+
+    [Fact]
+    public void Transactions_are_not_served_while_recovery_lacks_a_marker_and_are_after_the_repair()
+    {
+        using var other = Filled(new TestDisk(), later: 0);
+        Filled(_disk, later: 0).Dispose();
+        _disk.Files.FlipBit(_disk.PathOf(0), BitOfAbortMarker);
+        using var log = _disk.Open(Config);
+        Assert.Null(AbortedAtStart(log));
+        log.RepairFrom(other);
+        Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+    }
+
+    [Fact]
+    public void A_transaction_stays_aborted_when_its_marker_is_given_up()
+    {
+        using var log = Filled(_disk, later: 20);
+        _disk.Files.FlipBit(_disk.PathOf(0), BitOfAbortMarker);
+        log.Scrub();
+        EmptyBatches.ReplaceDamage(log, TestBatch.Time);
+        Assert.False(log.Scrub().HasFoundWrongIndex);
+        Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+    }
+
+    /// <returns>The producers whose records a read_committed consumer skips, or null if it gets no records.</returns>
+    private static long[]? AbortedAtStart(PartitionLog log)
+    {
+        Assert.True(log.TryReadCommitted(Offset.Zero, log.LogEndOffset, int.MaxValue, minOneBatch: true, out var range, out var aborted));
+        using (range) return range.IsEmpty ? null : [.. aborted.Select(transaction => transaction.ProducerId)];
+    }
+
+    private PartitionLog WithoutIndex(LogConfig config)
+    {
+        var filled = Filled(_disk, later: 20);
+        filled.Close(clean: true);
+        _disk.Files.DeleteFile(_disk.PathOf(0, SegmentName.TransactionIndex));
+        return _disk.Open(config, new(IsClean: true, filled.LogEndOffset, Offset.Zero, filled.LogEndOffset));
+    }
+
+    private static PartitionLog Filled(TestDisk disk, int later)
+    {
+        var log = disk.Open(Config);
+        log.Append(Record(0));
+        log.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        log.Append(Record(1));
+        log.Append(new ControlRecord(ControlRecordType.Commit, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+        log.AppendMany(later);
+        log.Flush();
+        log.HighWatermark = log.LogEndOffset;
+        return log;
+    }
+
+    private static byte[] Record(int sequence)
+    {
+        using var builder = new RecordBatchBuilder(
+            new() { ProducerId = Producer, ProducerEpoch = 0, BaseSequence = sequence, IsTransactional = true });
+        builder.Append(TestBatch.Time, "key"u8.ToArray(), "value"u8.ToArray());
+        return builder.Build();
+    }
+}

@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+using ActorBroker.Core.Metadata;
+using ActorBroker.Journal.Directories;
+using ActorBroker.Journal.Files;
+using ActorBroker.Logs;
+using ActorBroker.Protocol;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace ActorBroker.Tests.Unit.Logs;
+
+public sealed class DirectoryLossesTests : IDisposable
+{
+    private static readonly TopicPartition Orders = new("orders", 0);
+
+    private readonly InMemoryFileSystem _files = new(TimeProvider.System);
+    private readonly LogDirectory _directory;
+    private ImmutableArray<DirectoryImage> _recorded = [];
+
+    public DirectoryLossesTests() => _directory = LogDirectory.Open(_files, "data", new("cluster", new(1), new(5)), NullLogger.Instance);
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    public void A_directory_that_is_older_than_the_last_registration_is_rolled_back()
+    {
+        Start(_directory);
+        Assert.Equal(ReplicaFaultKind.None, Start(_directory).Of(Orders));
+        DirectoryGeneration.Write(_files, "data", 1);
+        Assert.Equal(ReplicaFaultKind.RolledBack, Start(_directory).Of(Orders));
+    }
+
+    [Fact]
+    public void A_replaced_disk_is_remembered_across_restarts_until_the_controller_knows_it()
+    {
+        _recorded = [new(new(4), 3)];
+        Assert.Equal(ReplicaFaultKind.DiskReplaced, Start(home: null).Of(Orders));
+        var second = Start(_directory);
+        Assert.Equal(ReplicaFaultKind.DiskReplaced, second.Of(Orders));
+        second.Remove(Orders);
+        Assert.Equal(ReplicaFaultKind.None, Start(_directory).Of(Orders));
+    }
+
+    private DirectoryLosses Start(LogDirectory? home)
+    {
+        var losses = new DirectoryLosses(_files, [_directory], NullLogger.Instance);
+        _recorded = losses.Identify(_recorded, [(Orders, home)], hasFailedDirectory: false);
+        return losses;
+    }
+}
