@@ -56,7 +56,9 @@ internal sealed class Field(IPropertySymbol property, IParameterSymbol? paramete
         if (parameter is not null) return Empty();
         if (property.DeclaringSyntaxReferences.FirstOrDefault()?.GetSyntax() is not PropertyDeclarationSyntax declaration)
             throw new SchemaException(property, "the default of a property in another project is unknown. Use Tag's argument Default");
-        if (declaration.Initializer?.Value is not { } initializer) return property.IsRequired ? Empty() : "default";
+        // A property that is computed from others can't have an initializer.
+        var isComputed = declaration.AccessorList?.Accessors.Any(accessor => accessor.ExpressionBody is not null) == true;
+        if (declaration.Initializer?.Value is not { } initializer) return property.IsRequired || isComputed ? Empty() : "default";
 
         var model = compilation.GetSemanticModel(initializer.SyntaxTree);
         if (model.GetConstantValue(initializer).Value is { } constant) return Constant(constant);

@@ -232,7 +232,8 @@ internal sealed partial class PartitionLog : IDisposable
         {
             Truncations = _truncations,
             Epochs = epochs,
-            Flushed = Config.HasFlushRule ? (_mark, _mark.Generation) : null,
+            // The recovery point is checkpointed only once a minute, and at a clean stop.
+            Flushed = Config.HasFlushRule || _rollsSinceFlush > 0 ? (_mark, _mark.Generation) : null,
             FlushesNames = _namesAreUnflushed || epochs is not null,
         };
         var segments = _segments;

@@ -34,7 +34,7 @@ internal sealed class PendingFlush
 
     internal bool FlushesNames { get; init; }
 
-    /// <summary>The mark to raise after the flush, with its generation when the flush began. Null for a log without a flush rule.</summary>
+    /// <summary>The mark to raise after the flush, with its generation when the flush began. Null if the flush raises none.</summary>
     internal (FlushedMark Mark, int Generation)? Flushed { get; init; }
 
     internal WriteBackStep? Step { get; init; }

@@ -47,7 +47,7 @@ internal static class CheckpointText
     public static List<T>? Read<T>(ILogFileSystem files, string path, ParseEntry<T> parse)
     {
         if (!files.FileExists(path)) return [];
-        var lines = Encoding.UTF8.GetString(WholeFile.Read(files, path)).Split('\n');
+        var lines = Encoding.UTF8.GetString(WholeFile.ReadUnlessCorrupt(files, path)).Split('\n');
         // The last line ends with a newline too, so the last piece of the split is empty.
         if (lines.Length < 3 || lines[0] != "0" || lines[^1].Length != 0) return null;
         if (!TryNumber(lines[1], out var count) || count != lines.Length - 3) return null;

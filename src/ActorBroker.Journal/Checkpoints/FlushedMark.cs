@@ -47,7 +47,7 @@ internal sealed class FlushedMark : IDisposable
     public static FlushedMark Open(ILogFileSystem files, string path)
     {
         var mark = new FlushedMark(files, path);
-        ReadOnlySpan<byte> slots = files.FileExists(path) ? WholeFile.Read(files, path) : [];
+        ReadOnlySpan<byte> slots = files.FileExists(path) ? WholeFile.ReadUnlessCorrupt(files, path) : [];
         for (var at = 0; at + SlotBytes <= slots.Length; at += SlotBytes)
         {
             var slot = slots.Slice(at, SlotBytes);

@@ -15,7 +15,7 @@ internal static class PartitionMetadata
     {
         var path = Path.Combine(directory, FileName);
         if (!files.FileExists(path)) return TopicId.None;
-        foreach (var line in Encoding.UTF8.GetString(WholeFile.Read(files, path)).Split('\n'))
+        foreach (var line in Encoding.UTF8.GetString(WholeFile.ReadUnlessCorrupt(files, path)).Split('\n'))
             if (line.StartsWith(IdKey, StringComparison.Ordinal) && TopicId.TryParse(line.AsSpan(IdKey.Length), out var id))
                 return id;
         return TopicId.None;

@@ -16,7 +16,7 @@ internal static class CleanShutdownMark
     {
         var path = Path.Combine(directory, FileName);
         if (!files.FileExists(path)) return null;
-        var epoch = EpochIn(WholeFile.Read(files, path));
+        var epoch = EpochIn(WholeFile.ReadUnlessCorrupt(files, path));
         files.DeleteFile(path);
         files.FlushDirectory(directory);
         return epoch;

@@ -15,7 +15,7 @@ internal static class DirectoryGeneration
     {
         var path = Path.Combine(directory, FileName);
         if (!files.FileExists(path)) return null;
-        var lines = Encoding.UTF8.GetString(WholeFile.Read(files, path)).Split('\n');
+        var lines = Encoding.UTF8.GetString(WholeFile.ReadUnlessCorrupt(files, path)).Split('\n');
         if (lines is not [var number, var copy, ""] || number != copy) return null;
         return long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var generation) ? generation : null;
     }

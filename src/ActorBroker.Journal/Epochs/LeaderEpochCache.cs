@@ -22,6 +22,9 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     private LeaderEpochs? _saved = LeaderEpochs.Empty;
     private bool _isUnflushed;
 
+    /// <summary>Null until the file was read or written.</summary>
+    private EpochChecksum? _checksum;
+
     public string Path { get; } = System.IO.Path.Combine(directory, FileName);
 
     public LeaderEpochs Epochs
@@ -33,15 +36,20 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     /// <summary>True if the file is known to have all epochs.</summary>
     public bool IsSaved => ReferenceEquals(_epochs, _saved);
 
+    private string Folder => System.IO.Path.GetDirectoryName(Path)!;
+
     /// <summary>Returns whether the file is known to have no epoch that starts before the offset.</summary>
     public bool Starts(Offset offset) => _saved is { } saved && (saved.Entries.IsEmpty || saved.Entries[0].StartOffset >= offset);
 
     /// <summary>Reads the file; a missing one has no epochs.</summary>
     /// <param name="isFlushed">False if the last process may have written the file without flushing it.</param>
+    /// <param name="checksums">The names of the folder's <see cref="EpochChecksum"/> files.</param>
     /// <returns>False if the file is damaged. The next <see cref="Save"/> replaces it.</returns>
-    public bool TryLoad(bool isFlushed)
+    public bool TryLoad(bool isFlushed, IEnumerable<string> checksums)
     {
         var entries = CheckpointText.Read<EpochStart>(files, Path, TryParse);
+        _checksum = new(files, Folder, [.. checksums]);
+        if (entries is { Count: > 0 } && !_checksum.Confirms(LeaderEpochs.Of(entries))) entries = null;
         _epochs = LeaderEpochs.Of(entries ?? []);
         (_saved, _isUnflushed) = (entries is null ? null : _epochs, !isFlushed);
         return entries is not null;
@@ -55,7 +63,7 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
         if (ReferenceEquals(epochs, _saved)) return;
         if (_saved is null || !epochs.Entries.AsSpan().SequenceEqual(_saved.Entries.AsSpan()))
         {
-            CheckpointText.Write(files, Path, epochs.Entries, TryFormat, durable: false);
+            Write(epochs);
             _isUnflushed = true;
         }
         _saved = epochs;
@@ -84,6 +92,11 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
         using var file = files.Open(Path, LogFileMode.OpenExisting);
         file.Flush();
     }
+
+    /// <summary>This is a method of its own, because its closure would be allocated for each append.</summary>
+    private void Write(LeaderEpochs epochs) =>
+        (_checksum ??= new(files, Folder, []))
+            .Replace(epochs, () => CheckpointText.Write(files, Path, epochs.Entries, TryFormat, durable: false));
 
     private static bool TryFormat(EpochStart entry, Span<byte> line, out int lengthBytes) =>
         Utf8.TryWrite(line, CultureInfo.InvariantCulture, $"{entry.Epoch.Value} {entry.StartOffset.Value}\n", out lengthBytes);

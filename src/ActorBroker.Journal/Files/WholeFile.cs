@@ -18,9 +18,29 @@ internal static class WholeFile
         if (durable) files.FlushDirectory(Path.GetDirectoryName(path)!);
     }
 
+    /// <summary>Reads a file that can be rebuilt. A bad sector makes it empty, like any other corruption, instead of failing the
+    /// disk.</summary>
+    public static byte[] ReadUnlessCorrupt(ILogFileSystem files, string path)
+    {
+        using var file = files.Open(path, LogFileMode.ReadExisting);
+        try
+        {
+            return ReadAll(file);
+        }
+        catch (IOException e) when (LogStorageException.IsOfDisk(e))
+        {
+            return [];
+        }
+    }
+
     public static byte[] Read(ILogFileSystem files, string path)
     {
         using var file = files.Open(path, LogFileMode.ReadExisting);
+        return ReadAll(file);
+    }
+
+    private static byte[] ReadAll(ILogFile file)
+    {
         var bytes = new byte[file.LengthBytes];
         return bytes.AsSpan(0, file.Read(bytes, 0)).ToArray();
     }

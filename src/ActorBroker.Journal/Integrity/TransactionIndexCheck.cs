@@ -1,3 +1,5 @@
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
@@ -32,9 +34,17 @@ internal sealed class TransactionIndexCheck
         if (!_open.Remove(batch.ProducerId, out var first) || batch.NextOffset > committed) return true;
         if (ControlRecord.Of(walk.Batches.Bytes) is not { Type: ControlRecordType.Abort }) return true;
         if (walk.Segment.Aborted is not { } index) return false;
-        var at = index.FirstFrom(batch.LastOffset);
-        if (at == index.Count) return false;
-        var entry = index[at];
-        return entry.ProducerId == batch.ProducerId && entry.LastOffset == batch.LastOffset && entry.FirstOffset <= first;
+        try
+        {
+            var at = index.FirstFrom(batch.LastOffset);
+            return at < index.Count && Describes(index[at], batch, first);
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            return false;
+        }
     }
+
+    private static bool Describes(in AbortedTransaction entry, in RecordBatchHeader marker, Offset first) =>
+        entry.ProducerId == marker.ProducerId && entry.LastOffset == marker.LastOffset && entry.FirstOffset <= first;
 }

@@ -26,7 +26,8 @@ internal sealed class ProducerSnapshots
     public static Dictionary<long, (Offset Oldest, Offset Newest)>? RecentBatchesAt(ILogFileSystem files, string directory, Offset offset)
     {
         var path = Path.Combine(directory, SegmentName.Of(offset, SegmentName.ProducerSnapshot));
-        if (!files.FileExists(path) || !ProducerSnapshot.TryRead(WholeFile.Read(files, path), out var entries)) return null;
+        if (!files.FileExists(path)) return null;
+        if (!ProducerSnapshot.TryRead(WholeFile.ReadUnlessCorrupt(files, path), out var entries)) return null;
         return entries.GroupBy(entry => entry.ProducerId)
             .ToDictionary(batches => batches.Key, batches => (batches.First().LastOffset, batches.Last().LastOffset));
     }
@@ -47,7 +48,7 @@ internal sealed class ProducerSnapshots
         {
             if (offset > atOrBelow.Value) continue;
             var path = PathOf(offset);
-            if (_files.FileExists(path) && ProducerSnapshot.TryRead(WholeFile.Read(_files, path), out var entries))
+            if (_files.FileExists(path) && ProducerSnapshot.TryRead(WholeFile.ReadUnlessCorrupt(_files, path), out var entries))
             {
                 into.Load(entries, nowMs);
                 return new(offset);

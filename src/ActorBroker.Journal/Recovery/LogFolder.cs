@@ -1,4 +1,5 @@
 using ActorBroker.Journal.Directories;
+using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
@@ -32,6 +33,8 @@ internal sealed class LogFolder
     }
 
     public bool HasQuarantine { get; }
+
+    public IEnumerable<string> EpochChecksums => _names.Keys.Where(name => name.StartsWith(EpochChecksum.Prefix, StringComparison.Ordinal));
 
     public bool Has(string name) => _names.ContainsKey(name);
 

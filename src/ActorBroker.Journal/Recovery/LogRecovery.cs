@@ -112,7 +112,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
     private void LoadEpochs(LogFolder folder, int firstToScan)
     {
         var isMissing = !folder.Has(LeaderEpochCache.FileName) && _segments.Take(firstToScan).Any(segment => segment.SizeBytes > 0);
-        if (_savedEpochs.TryLoad(checkpoint.IsClean) && !isMissing)
+        if (_savedEpochs.TryLoad(checkpoint.IsClean, folder.EpochChecksums) && !isMissing)
         {
             _epochs = _savedEpochs.Epochs;
             // The scan reads the later epochs from the batches.

@@ -28,6 +28,9 @@ internal sealed class IndexFile : IDisposable
     /// <summary>Another program has removed or truncated the file: the index must be rebuilt.</summary>
     public bool HasLostEntries => Volatile.Read(ref _hasLostEntries);
 
+    /// <summary>True if readers check each entry against the log, so that an unreadable entry only slows them down.</summary>
+    public bool IsOnlyHint { get; init; }
+
     public string Path => _file.Path;
 
     public SharedFile Shared => _file;
@@ -71,8 +74,13 @@ internal sealed class IndexFile : IDisposable
             var file = _file.Acquire();
             try
             {
-                var read = file.Read(entries[..inFile], (long)first * _entryBytes);
+                var read = file.ReadBatches(entries[..inFile], (long)first * _entryBytes);
                 entries[read..inFile].Clear(); // Another program may have truncated the file. No batch matches zeros.
+            }
+            catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged && IsOnlyHint)
+            {
+                entries[..inFile].Clear();
+                Volatile.Write(ref _hasLostEntries, true);
             }
             finally
             {

@@ -375,7 +375,7 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
         Aborted is { } aborted ? [Offsets.File, Times.File, aborted.File] : [Offsets.File, Times.File];
 
     private IndexFile Index(string name, int entryBytes, long fileBytes) =>
-        new(_files, PathOf(name) + _suffix, entryBytes, fileBytes);
+        new(_files, PathOf(name) + _suffix, entryBytes, fileBytes) { IsOnlyHint = name != SegmentName.TransactionIndex };
 
     private TransactionIndex NewTransactionIndex(long fileBytes) =>
         new(Index(SegmentName.TransactionIndex, TransactionIndex.EntryBytes, fileBytes));

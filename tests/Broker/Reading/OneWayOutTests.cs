@@ -41,7 +41,8 @@ public sealed class OneWayOutTests : AcceptanceTest
         foreach (var value in new[] { "before", "damaged", "after" }) await Client.ProduceAsync("t", 0, value);
         await DamageAsync("t-0", "damaged");
         var member = await ShareMember.JoinAsync(Client, "m", "t");
-        Assert.Equal(["before", "after"], (await member.FetchAsync()).Select(each => each.Value));
+        // A read ends before corrupt offsets, so the records come in two responses.
+        Assert.Equal(["before", "after"], (await member.FetchAsync()).Concat(await member.FetchAsync()).Select(each => each.Value));
     }
 
     [Fact]
@@ -53,8 +54,10 @@ public sealed class OneWayOutTests : AcceptanceTest
         await DamageAsync("x-0", "damaged");
         await Client.AskAsync(new AlterConfigsRequest(
             [new(ConfigResourceType.Topic, "x", [new("exchange.type", "fanout"), new("exchange.bindings", "t")])]));
-        await UntilAsync(async () => (await Client.ReadAsync("t", 0)).Count >= 2);
-        Assert.Equal(["before", "after"], (await Client.ReadValuesAsync("t", 0)).Take(2));
+        await UntilAsync(async () => (await Client.ReadValuesAsync("t", 0)).Contains("after"));
+        Assert.Equal(["before", "after"], (await Client.ReadValuesAsync("t", 0)).Where(value => !IsMarker(value)));
+
+        static bool IsMarker(string? value) => value is ['\0', ..];
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
@@ -80,6 +81,21 @@ public sealed class CorruptionTests
         Filled(25).Close(clean: true);
         using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { LogStartOffset = new(17) });
         Assert.Equal(0, log.LogStartOffset.Value);
+    }
+
+    [Fact]
+    public void No_flipped_bit_in_the_file_of_the_epochs_changes_them()
+    {
+        var filled = Filled(12);
+        filled.Close(clean: true);
+        var path = Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName);
+        var intact = _disk.Files.ReadAll(path);
+        for (var bit = 0; bit < 8 * intact.Length; bit++)
+        {
+            _disk.Files.FlipBit(path, bit);
+            using (var log = _disk.OpenClean(Flushed)) Assert.Equal(filled.Epochs.Entries.ToArray(), log.Epochs.Entries.ToArray());
+            _disk.Files.WriteAll(path, intact);
+        }
     }
 
     [Fact]

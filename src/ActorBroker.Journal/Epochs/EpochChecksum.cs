@@ -1,0 +1,40 @@
+using System.Globalization;
+using System.Text;
+using ActorBroker.Journal.Files;
+using ActorBroker.Protocol.Records;
+
+namespace ActorBroker.Journal.Epochs;
+
+/// <summary>The checksum of a log's leader epochs, in the name of an empty file. Kafka's format for the epochs has no room for one, and a
+/// wrong digit there would make replicas truncate their logs. A name needs no flush of its own.</summary>
+/// <param name="names">The names of the checksum files that the folder has. After a crash there may be two, and a log of an earlier
+/// release has none.</param>
+internal sealed class EpochChecksum(ILogFileSystem files, string directory, List<string> names)
+{
+    public const string Prefix = LeaderEpochCache.FileName + ".crc-";
+
+    public bool Confirms(LeaderEpochs epochs) => names.Count == 0 || names.Contains(NameOf(epochs));
+
+    /// <summary>Runs <paramref name="write"/> while the checksums of both the old and the new epochs exist.</summary>
+    public void Replace(LeaderEpochs epochs, Action write)
+    {
+        var name = NameOf(epochs);
+        if (!names.Contains(name))
+        {
+            files.Open(Path.Combine(directory, name), LogFileMode.CreateEmpty).Dispose();
+            names.Add(name);
+        }
+        write();
+        foreach (var old in names.FindAll(each => each != name))
+        {
+            files.DeleteFile(Path.Combine(directory, old));
+            names.Remove(old);
+        }
+    }
+
+    private static string NameOf(LeaderEpochs epochs)
+    {
+        var text = string.Join(' ', epochs.Entries.Select(entry => $"{entry.Epoch} {entry.StartOffset}"));
+        return Prefix + Crc32C.Compute(Encoding.ASCII.GetBytes(text)).ToString("x8", CultureInfo.InvariantCulture);
+    }
+}
