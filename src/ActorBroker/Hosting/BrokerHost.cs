@@ -12,6 +12,7 @@ using ActorBroker.Membership;
 using ActorBroker.Metadata;
 using ActorBroker.Metrics;
 using ActorBroker.Protocol;
+using ActorBroker.Repair;
 using ActorBroker.Replicas;
 using ActorBroker.Shares.Handlers;
 using ActorBroker.Threads;
@@ -72,6 +73,8 @@ internal sealed class BrokerHost : IAsyncDisposable
 
     public BrokerOptions Options => _parts.Options;
 
+    public RepairMetrics Repairs => _parts.Repairs;
+
     public BrokerId Id => _parts.Options.Id;
 
     public ActorSystem System => _parts.System.ActorSystem;
@@ -98,6 +101,8 @@ internal sealed class BrokerHost : IAsyncDisposable
     public IReadOnlyList<BrokerEndpoint> Endpoints => _listeners.Endpoints;
 
     public bool HasFullDisk => _parts.Directories.Healthy.Any(directory => directory.Reserve.IsFull);
+
+    public bool HasStalledDisk => _parts.StalledDirectories.Any();
 
     /// <summary>Connects clients in this process.</summary>
     public IActorRef Gateway => _listeners.Gateway;
@@ -136,6 +141,7 @@ internal sealed class BrokerHost : IAsyncDisposable
         environment = environment with { Logging = LoggerLevels.Of(environment.Logging) };
         var log = environment.Logging.CreateLogger<BrokerHost>();
         foreach (var warning in options.Warnings) Log.ConfigWarning(log, warning);
+        var bound = await OwnAddresses.WaitAsync(options, environment, log, cancellation).ConfigureAwait(false);
 
         var topicIds = new TopicIds(environment.NewId);
         var foundId = DataDirectories.ClusterIdOf(environment.Files, options.Logs.Directories);
@@ -156,11 +162,13 @@ internal sealed class BrokerHost : IAsyncDisposable
             var lease = options.Cluster.IsClustered
                 ? new ServingLease(options.Id, options.Cluster.SessionTimeout, environment.Time, environment.Pool)
                 : ServingLease.Always;
-            var metadata = new MetadataCache(environment.Pool) { Lease = lease };
+            var clock = options.Cluster.IsClustered ? new ClusterClock(environment.Time) : ClusterClock.Standalone;
+            var metadata = new MetadataCache(environment.Pool) { Lease = lease, Clock = clock };
             var parts = new BrokerParts(
                 options, environment, directories, metadata, new LocalReplicas { Lease = lease, Metadata = metadata },
                 new LocalCoordinators(TopicImage.ConsumerOffsets), system);
             host = new BrokerHost(parts, metadataFolder);
+            if (bound is not null) system.Start(AddressWatch.Props(parts, bound, environment.ResolveOwnHost!), AddressWatch.Name);
             host.PlanStop();
             using var stop = cancellation.Register(host.BeginStop);
             var stopped = Task.WhenAny(system.Stopped, host._guardianEnded); // The guardian stops at once if it can't start.

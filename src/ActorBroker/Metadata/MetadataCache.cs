@@ -13,6 +13,7 @@ internal sealed class MetadataCache(WorkPool? pool = null)
     private long _waiters;
     private volatile MetadataImage _current = MetadataImage.Empty;
     private volatile MetadataImage _shown = MetadataImage.Empty;
+    private volatile MetadataImage _newest = MetadataImage.Empty;
     private volatile int _controller = BrokerId.None.Value;
     private BrokerId _lastController = BrokerId.None;
     private int _controllerChanges;
@@ -23,11 +24,17 @@ internal sealed class MetadataCache(WorkPool? pool = null)
     /// applied all changes yet. So no client is sent to a broker that has stopped.</summary>
     public MetadataImage Shown => _shown;
 
+    /// <summary>The newest image, which this broker's replicas may not have applied. It does not wait for a stalled disk.</summary>
+    public MetadataImage Newest => _newest;
+
     /// <summary>Is raised after each change of <see cref="Shown"/>, on the thread that publishes it.</summary>
     public event Action? ShownChanged;
 
     /// <summary>Decides whether this broker may serve the partitions that it leads according to the image.</summary>
     public ServingLease Lease { get; init; } = ServingLease.Always;
+
+    /// <summary>Checks this broker's wall clock against the clocks of the other brokers.</summary>
+    public ClusterClock Clock { get; init; } = ClusterClock.Standalone;
 
     /// <summary>The broker that runs the controller, or none while the controller does not answer this broker. Only
     /// <see cref="ActorBroker.Controller.ControllerNode"/> sets it.</summary>
@@ -62,6 +69,7 @@ internal sealed class MetadataCache(WorkPool? pool = null)
     /// <summary>Shows the leaders of a newer image, which this broker's replicas have not applied yet.</summary>
     public void ShowLeadersOf(MetadataImage newest)
     {
+        _newest = newest;
         _shown = _current.WithLeadersOf(newest);
         ShownChanged?.Invoke();
     }
@@ -75,6 +83,7 @@ internal sealed class MetadataCache(WorkPool? pool = null)
         {
             Invariant.Holds(image.Version >= _current.Version);
             _current = image;
+            _newest = newest ?? image;
             _shown = newest is null ? image : image.WithLeadersOf(newest);
             while (_waiting.Count > 0 && _waiting.First() is var (place, waiter) && place.Version <= image.Version)
             {
