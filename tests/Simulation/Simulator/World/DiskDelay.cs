@@ -32,7 +32,7 @@ internal sealed class DiskDelay : IDisposable
         disk.BeforeStartFlush = _ => Block();
         disk.Watch = call =>
         {
-            if (call.Kind == FileCallKind.Flush && call.Path.EndsWith(".probe", StringComparison.Ordinal)) Block();
+            if (call.Kind == FileCallKind.Flush && call.Path.EndsWith(DiskProbe.FileName, StringComparison.Ordinal)) Block();
         };
     }
 
@@ -82,7 +82,7 @@ internal sealed class DiskDelay : IDisposable
 
     private static bool CanBlock(IRunnable work) =>
         work is ActionRunnable && ActionOfRunnable.GetValue(work) is Action { Target: { } owner }
-        && (owner is FlushGroup || owner.GetType().DeclaringType?.Name == "DiskProbe");
+        && (owner is FlushGroup || owner.GetType().DeclaringType == typeof(DiskProbe));
 
     private void Start(IRunnable work)
     {
