@@ -59,14 +59,11 @@ internal static partial class Regressions
             Survives(Features.None with { WrongClock = true }, new Fault(20, FaultKind.WrongClock, [host], [], 30 * 86_400));
     }
 
-    public static void When_the_flushes_of_a_leader_hang_another_replica_leads_within_ten_seconds()
-    {
-        using var run = new ClusterRun(1, features: Flushing);
-        Assert.Null(run.Begin());
-        var leader = LeaderOf(run);
-        leader.DiskDelay.Latency = TimeSpan.FromHours(1);
-        AssertIsReplaced(run, leader);
-    }
+    public static void When_the_flushes_of_a_leader_hang_another_replica_leads_within_ten_seconds() =>
+        HangLeader(affectsJournal: false);
+
+    public static void When_the_disk_of_a_leader_that_is_the_controller_hangs_another_replica_leads_within_ten_seconds() =>
+        HangLeader(affectsJournal: true);
 
     public static void When_all_disks_are_slow_the_leader_stays()
     {
@@ -93,6 +90,18 @@ internal static partial class Regressions
         AssertIsReplaced(run, leader);
     }
 
+    private static void HangLeader(bool affectsJournal)
+    {
+        Action<string>? trace = Environment.GetEnvironmentVariable("SIMULATION_TRACE") is null ? null : Console.WriteLine;
+        using var run = new ClusterRun(1, trace, features: Flushing);
+        Assert.Null(run.Begin());
+        var leader = LeaderOf(run);
+        Assert.True(leader.RunsController || !affectsJournal);
+        leader.DiskDelay.Latency = TimeSpan.FromHours(1);
+        leader.DiskDelay.AffectsJournal = affectsJournal;
+        AssertIsReplaced(run, leader);
+    }
+
     private static Fault Damage(double atSeconds, IReadOnlyList<string> hosts, DiskDamage damage) =>
         new(atSeconds, FaultKind.Damage, hosts, [], Seconds: 2) { Damage = damage };
 
@@ -111,9 +120,11 @@ internal static partial class Regressions
     private static void AssertIsReplaced(ClusterRun run, SimulatedBroker leader)
     {
         var others = run.Brokers.Remove(leader);
+        var start = run.World.Now;
         Assert.True(
-            run.World.RunUntil(() => others.Any(other => other.Metadata.Partition(First)?.Leader == other.Id), FailoverLimit),
+            run.World.RunUntil(() => others.Any(other => other.Metadata.Partition(First)?.Leader == other.Id), Limit),
             $"{leader.Host} still leads.");
+        Assert.InRange(run.World.Now - start, TimeSpan.Zero, FailoverLimit);
         var end = run.AcknowledgedEnd(First);
         Assert.True(run.World.RunUntil(() => run.AcknowledgedEnd(First) > end, FailoverLimit * 2), "The new leader accepts no records.");
     }

@@ -59,7 +59,7 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
         // An election need not wait for a replica that was out of sync, so the last copy must be on one that is in sync.
         return IsDestroyedElsewhere(victim, batch)
             ? !ReplicasMove && holders.Any(holder => _partitions[batch.Partition].Isr.Contains(holder.Id))
-            : mayLoseUnreplicated || holders.Any();
+            : holders.Any() || (mayLoseUnreplicated && IsBelowAnotherEnd(victim, batch));
     }
 
     /// <summary>Records the damage, and makes the remaining copies durable, so that a later power cut can't take them.</summary>
@@ -68,6 +68,12 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
         foreach (var batch in batches) _destroyed.Add((victim, batch));
         foreach (var broker in brokers) broker.Disk.Sync();
     }
+
+    /// <summary>If the longest log loses its flushed end, the controller can't know that those records were uncommitted, and rightly
+    /// reports them as lost.</summary>
+    private bool IsBelowAnotherEnd(SimulatedBroker victim, BatchId batch) => brokers.Any(other =>
+        other != victim && IsReplica(other, batch)
+        && _intact[other].Any(each => each.Partition == batch.Partition && each.Last >= batch.Last));
 
     private bool IsReplica(SimulatedBroker broker, BatchId batch) =>
         _partitions.TryGetValue(batch.Partition, out var partition) && partition.Replicas.Contains(broker.Id);
