@@ -10,9 +10,6 @@ namespace ActorBroker.Tests.Simulation.Simulator.World;
 /// to the page cache, and are not delayed.</remarks>
 internal sealed class DiskDelay : IDisposable
 {
-    private static readonly FieldInfo ActionOfRunnable =
-        typeof(ActionRunnable).GetFields(BindingFlags.Instance | BindingFlags.NonPublic).Single();
-
     private readonly SimulatedWorld _world;
     private readonly FaultyFileSystem _disk;
 
@@ -80,9 +77,13 @@ internal sealed class DiskDelay : IDisposable
         }));
     }
 
-    private static bool CanBlock(IRunnable work) =>
-        work is ActionRunnable && ActionOfRunnable.GetValue(work) is Action { Target: { } owner }
-        && (owner is FlushGroup || owner.GetType().DeclaringType == typeof(DiskProbe));
+    /// <summary>Akka wraps a scheduled action in runnables that don't expose it.</summary>
+    private static bool CanBlock(object? work) => work switch
+    {
+        Action { Target: { } owner } => owner is FlushGroup || owner.GetType().DeclaringType == typeof(DiskProbe),
+        IRunnable => work.GetType().GetFields(BindingFlags.Instance | BindingFlags.NonPublic).Any(field => CanBlock(field.GetValue(work))),
+        _ => false,
+    };
 
     private void Start(IRunnable work)
     {
