@@ -213,7 +213,7 @@ internal sealed partial class ClusterRun
             Name = name,
             NumPartitions = partitions,
             ReplicationFactor = BrokerCount,
-            Configs = [.. configs.DistinctBy(config => config.Key).Select(config => new CreateTopicsRequest.Config(config.Key, config.Value))],
+            Configs = [.. configs.DistinctBy(each => each.Key).Select(each => new CreateTopicsRequest.Config(each.Key, each.Value))],
         };
         while (true)
         {
