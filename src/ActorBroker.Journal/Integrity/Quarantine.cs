@@ -57,7 +57,7 @@ internal sealed class Quarantine(ILogFileSystem files, string partitionFolder, b
             if (!entry.IsDirectory) continue;
             if (!long.TryParse(entry.Name, NumberStyles.None, CultureInfo.InvariantCulture, out var sinceMs)) continue;
             var folder = FolderOf(sinceMs);
-            if (nowMs - sinceMs > keptMs || files.FileNames(folder).All(name => StartsBelow(name, logStart))) files.DeleteDirectory(folder);
+            if (nowMs - sinceMs > keptMs || files.FileNames(folder).Any(name => StartsBelow(name, logStart))) files.DeleteDirectory(folder);
         }
     }
 

@@ -98,7 +98,7 @@ internal sealed partial record FetchRequest
 
     private void WriteTags(WireWriter wire, short version)
     {
-        var hasReplicaState = version >= 15 && (ReplicaId != BrokerId.None || ReplicaEpoch != -1);
+        var hasReplicaState = version >= 15 && (!ReplicaId.IsNone || ReplicaId == AnyReplica || ReplicaEpoch != -1);
         wire.TagCount((ClusterId is null ? 0 : 1) + (hasReplicaState ? 1 : 0));
         if (ClusterId is not null)
         {
