@@ -72,8 +72,8 @@ if (args is ["amqp", .. var load])
 
 if (args is ["cold-read" or "scrub", .. var repeats])
 {
-    var pairs = repeats is [var number] ? int.Parse(number) : 3;
-    await (args[0] == "scrub" ? ColdData.ScrubAsync(Console.Out, pairs) : ColdData.ReadAsync(Console.Out, pairs));
+    var times = repeats is [var first] ? int.Parse(first) : 3;
+    await (args[0] == "scrub" ? ColdData.ScrubAsync(Console.Out, times) : ColdData.ReadAsync(Console.Out, times));
     return 0;
 }
 
