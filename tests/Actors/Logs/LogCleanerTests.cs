@@ -105,13 +105,25 @@ public sealed class LogCleanerTests : ReplicaTest
         await UntilAsync(() => IsCompacted);
     }
 
-    /// <summary>Each attempt reads the log up to the damaged batch.</summary>
+    [Fact]
+    public async Task A_corrupt_batch_is_recorded_and_pauses_compaction()
+    {
+        var replica = await AssignAsync(Assignment(Compacted));
+        await FillAsync(replica, batches: 100);
+        Logs.Disk.FlipBit(Path.Combine(TheLog.Directory, "00000000000000000000.log"), 8 * 500);
+        StartCleaner();
+        await UntilAsync(() => TheLog.Damage.Contains(Offset.Zero));
+        Assert.Null(TheLog.FindDirty(long.MaxValue));
+        Assert.Equal(Offset.Zero, TheLog.CleanedUpTo);
+    }
+
+    /// <summary>Each attempt reads the log before it fails.</summary>
     [Fact]
     public async Task After_each_failure_the_next_attempt_follows_later_up_to_a_day()
     {
         var replica = await AssignAsync(Assignment(Compacted));
         await FillAsync(replica, batches: 100);
-        Logs.Disk.FlipBit(Path.Combine(TheLog.Directory, "00000000000000000000.log"), 8 * 500);
+        Logs.Disk.Fault = path => path.EndsWith(".cleaned", StringComparison.Ordinal) ? new IOException("Too many open files", 24) : null;
         var (clock, lines) = (new TestClock(), new LogLines());
         StartCleaner(Parts with { Time = clock, Log = lines });
         foreach (var minutes in new[] { 5, 10, 20, 40, 80, 160, 320, 640, 1280, 1440 })

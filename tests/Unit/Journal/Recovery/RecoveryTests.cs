@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
@@ -19,7 +20,7 @@ public sealed class RecoveryTests
     public void A_log_that_is_truncated_anywhere_recovers_to_a_prefix_of_its_batches() => ForAnySeed(seed =>
     {
         var disk = new TestDisk();
-        var written = Fill(disk);
+        var written = FillWithoutMark(disk);
         var random = new Random(seed);
         var victim = disk.Names()[random.Next(disk.Names().Length)];
         var path = Path.Combine(TestDisk.Folder, victim);
@@ -36,7 +37,7 @@ public sealed class RecoveryTests
     public void A_log_with_a_flipped_bit_anywhere_recovers_to_a_prefix_of_its_batches() => ForAnySeed(seed =>
     {
         var disk = new TestDisk();
-        var written = Fill(disk);
+        var written = FillWithoutMark(disk);
         var random = new Random(seed);
         var path = Path.Combine(TestDisk.Folder, disk.Names()[random.Next(disk.Names().Length)]);
         var bit = random.Next(disk.Files.ReadAll(path).Length * 8);
@@ -52,6 +53,28 @@ public sealed class RecoveryTests
             recovered.RemoveAt(recovered.Count - 1);
         AssertPrefix(written, recovered);
         Assert.True(recovered.Count < written.Count);
+    });
+
+    [Fact]
+    public void A_flushed_log_that_is_truncated_anywhere_reports_the_damage_and_keeps_its_later_segments() => ForAnySeed(seed =>
+    {
+        var disk = new TestDisk();
+        var end = TestBatch.Header(Fill(disk)[^1]).NextOffset;
+        var random = new Random(seed);
+        var names = disk.Names();
+        var victim = names[random.Next(names.Length)];
+        var path = Path.Combine(TestDisk.Folder, victim);
+        var bytes = disk.Files.ReadAll(path);
+        disk.Files.WriteAll(path, bytes.AsSpan(0, random.Next(bytes.Length)));
+
+        using var log = disk.Open(Small);
+        if (victim == names[^1])
+        {
+            Assert.Equal(end, log.Damage.LostTail?.Flushed);
+            return;
+        }
+        Assert.Single(log.Damage.Ranges);
+        Assert.Equal(end, log.LogEndOffset);
     });
 
     [Fact]
@@ -331,6 +354,14 @@ public sealed class RecoveryTests
             written.Add(batch);
         }
         log.Close(clean: true);
+        return written;
+    }
+
+    /// <summary>Leaves no evidence of a flush, so that recovery must treat any damage as a torn write.</summary>
+    private static List<byte[]> FillWithoutMark(TestDisk disk)
+    {
+        var written = Fill(disk);
+        disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, FlushedMark.FileName));
         return written;
     }
 
