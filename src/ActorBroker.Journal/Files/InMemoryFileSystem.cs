@@ -23,10 +23,10 @@ internal sealed class InMemoryFileSystem(TimeProvider clock) : ILogFileSystem
                 if (mode == LogFileMode.CreateEmpty) file.SetLength(0);
                 return file;
             }
-            if (mode is LogFileMode.OpenExisting or LogFileMode.ReadExisting or LogFileMode.ReadUncached)
-                throw new FileNotFoundException($"Could not find file '{path}'.", path);
             if (Parent(path) is { Length: > 0 } parent && !_directories.Contains(parent))
                 throw new DirectoryNotFoundException($"Could not find a part of the path '{path}'.");
+            if (mode is LogFileMode.OpenExisting or LogFileMode.ReadExisting or LogFileMode.ReadUncached)
+                throw new FileNotFoundException($"Could not find file '{path}'.", path);
             AddFile(path, file = new MemoryFile(clock));
             return file;
         }

@@ -67,7 +67,7 @@ public sealed class LogStorageException : IOException
         {
             LogStorageFailure.DiskFull => ". Free space or lower retention.",
             LogStorageFailure.Inaccessible =>
-                ". Restore the file or the broker's access to it, then restart the broker; or delete the topic.",
+                ". Restore the file or the broker's access to it, then restart the broker. Other replicas repair lost files after that.",
             LogStorageFailure.OutOfHandles => ". Raise ulimit -n.",
             _ => "",
         };
@@ -96,6 +96,9 @@ public sealed class LogStorageException : IOException
     /// unusable if it is missing or the broker has no access.</summary>
     internal static bool IsOfDirectory(Exception failure) =>
         IsOfDisk(failure) || KindOf(failure) == LogStorageFailure.Inaccessible;
+
+    /// <summary>Returns whether an error of a scrub makes the log unusable. A single missing file is repaired instead.</summary>
+    internal static bool IsOfLog(Exception failure) => IsOfDisk(failure) || failure.GetBaseException() is DirectoryNotFoundException;
 
     internal static bool IsFull(Exception failure) => KindOf(failure) == LogStorageFailure.DiskFull;
 

@@ -163,7 +163,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
         if (stepped.Failure is { } failure && !log.IsClosed) Log.ScrubFailed(_environment.Log, failure, log.Directory);
         if (_environment.Replicas.TryFind(log.TopicId, log.Partition.Partition, out var replica) && !log.IsClosed)
         {
-            if (stepped.Failure is { } cause && LogStorageException.IsOfDisk(cause)) replica.Actor.Tell(new Replica.StorageFailed(cause));
+            if (stepped.Failure is { } cause && LogStorageException.IsOfLog(cause)) replica.Actor.Tell(new Replica.StorageFailed(cause));
             if (!log.Damage.Ranges.IsEmpty || log.Damage.IsStale) replica.Actor.Tell(new Replica.DamageFound(Offset.None));
             if (stepped.HasEnded && scrub.HasFoundWrongIndex) replica.Actor.Tell(Replica.Maintain.Instance);
         }

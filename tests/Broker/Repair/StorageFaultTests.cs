@@ -5,6 +5,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
+using ActorBroker.Tests.Broker.Server.Support;
 
 namespace ActorBroker.Tests.Broker.Repair;
 
@@ -71,6 +72,42 @@ public sealed class StorageFaultTests
         await client.AskAsync(new AcceptDataLossRequest([new(Topic, 0)], TimeoutMs: 30_000));
         await cluster.UntilAsync(image => PartitionIn(image).Health.IsHealthy);
         Assert.Equal(Values.Where((_, offset) => offset != 7), await ReadAsync(cluster));
+    }
+
+    [Fact]
+    public async Task A_loss_is_not_accepted_while_a_broker_that_may_have_the_records_is_down()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(2, voters: 1, Scrubs);
+        await FillAsync(cluster, 1, 2);
+        await cluster.StopAsync(2);
+        Corrupt(cluster, 1, offset: 7);
+        await cluster.UntilAsync(image => PartitionIn(image).Health.Has(new(1), ReplicaFaultKind.Unrepairable));
+
+        string[] command = ["log", "accept-loss", Topic, "--execute", "-b", cluster[1].BootstrapServers];
+        var (exit, io) = await TestIo.RunAsync("", command);
+        Assert.Equal(1, exit);
+        Assert.Contains("broker 2 (down) may have intact copies", io.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain(PartitionIn(cluster[1].Host.Metadata.Current).Health.Faults, fault => fault.IsAccepted);
+
+        Assert.Equal(0, (await TestIo.RunAsync("", [.. command, "--allow-offline"])).Exit);
+        await cluster.UntilAsync(image => PartitionIn(image).Health.IsHealthy);
+        Assert.Equal(Values.Where((_, offset) => offset != 7), await ReadAsync(cluster));
+    }
+
+    [Fact]
+    public async Task The_scrubber_takes_a_replica_offline_whose_folder_is_gone_and_a_restart_copies_it_again()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(2, voters: 1, Scrubs);
+        await FillAsync(cluster, 2, 1);
+        var intact = BytesOf(cluster, 2);
+        cluster.DiskOf(2).DeleteDirectory(Folder);
+
+        await cluster.UntilAsync(image => PartitionIn(image) is { Leader.Value: 1, Isr: [{ Value: 1 }] });
+        Assert.Equal(Values, await ReadAsync(cluster));
+        await cluster.StopAsync(2);
+        await cluster.StartOneAsync(2);
+        await cluster.UntilAsync(image => PartitionIn(image) is { Isr.Length: 2, Health.IsHealthy: true });
+        Assert.Equal(intact, BytesOf(cluster, 2));
     }
 
     [Fact]

@@ -67,6 +67,7 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
             ReplicaFaultKind.Stalled or ReplicaFaultKind.Corrupt => false,
             ReplicaFaultKind.Unrepairable or ReplicaFaultKind.Diverged => each.Fault.IsAccepted,
             ReplicaFaultKind.Slow => !Array.Exists(Brokers, b => b.Id == each.Fault.Replica && b.StalledDirectories.Length > 0),
+            ReplicaFaultKind.UnflushedLost => !Has(each.Partition, each.Fault.Replica, ReplicaFaultKind.Truncated),
             _ => true,
         })
         .OrderBy(each => each.Fault.Replica.Value)
@@ -82,7 +83,7 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
     private static string Describe(BrokerId broker, ReplicaFaultKind kind, List<DescribeHealthResponse.Partition> partitions)
     {
         var which = ListOf(partitions);
-        var recovery = partitions.TrueForAll(p => p.Leader.IsNone) ? "It catches up once there is a leader." : "It is catching up.";
+        var recovery = RecoveryOf(partitions);
         return kind switch
         {
             ReplicaFaultKind.Slow => $"The disk of broker {broker} is slow, or is recovering from a stall. "
@@ -100,6 +101,16 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
             _ => $"Broker {broker} reports a fault ({kind}) for {which}. Its log has the details.",
         };
     }
+
+    private static string RecoveryOf(List<DescribeHealthResponse.Partition> partitions)
+    {
+        if (partitions.TrueForAll(p => p.Leader.IsNone)) return "It catches up once there is a leader.";
+        var blocked = partitions.FindAll(p => Has(p, p.Leader, ReplicaFaultKind.Unrepairable));
+        return blocked.Count == 0 ? "It is catching up." : $"It can't catch up past the unrepairable offsets of {ListOf(blocked)}.";
+    }
+
+    private static bool Has(DescribeHealthResponse.Partition partition, BrokerId replica, ReplicaFaultKind kind) =>
+        Array.Exists(partition.Faults, fault => fault.Replica == replica && (ReplicaFaultKind)fault.Kind == kind);
 
     private static string LeadershipOf(BrokerId broker, List<DescribeHealthResponse.Partition> partitions) =>
         partitions.FindAll(p => p.Leader == broker) is { Count: > 0 } led

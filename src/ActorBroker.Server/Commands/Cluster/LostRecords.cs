@@ -13,6 +13,9 @@ namespace ActorBroker.Server.Commands;
 /// <param name="Effect">What accepting the loss does. It completes a sentence that begins with "Accepting the loss".</param>
 internal sealed record LostRecords(TopicPartition Partition, string Reason, Offset From, Offset To, string Cause, string Effect)
 {
+    /// <summary>The brokers that are down and may have an intact copy of unrepairable records.</summary>
+    public BrokerId[] Unasked { get; init; } = [];
+
     /// <summary>Returns the losses of a partition that no operator has accepted yet.</summary>
     public static IEnumerable<LostRecords> Of(DescribeHealthResponse.Partition partition)
     {
@@ -55,7 +58,10 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
         return new(
             partition, "unrepairable", from, to,
             $"Unrepairable corruption in {partition}: {OffsetsText(from, to)} on {BrokersText(corrupt)}. {outlook}",
-            "lets consumers continue past these records");
+            "lets consumers continue past these records")
+        {
+            Unasked = absent,
+        };
     }
 
     private static LostRecords Diverged(TopicPartition partition, DescribeHealthResponse.Fault fault) => new(

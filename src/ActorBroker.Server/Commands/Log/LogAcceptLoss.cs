@@ -16,6 +16,7 @@ internal static class LogAcceptLoss
         var partition = command.Flag<int?>("--partition", "One partition of the topic; default: all");
         var all = command.Switch("--all", "All topics");
         var execute = command.Switch("--execute", "Accept the losses. Without it, the command only lists them");
+        var allowOffline = command.Switch("--allow-offline", "Skip corrupt offsets even if a broker that is down may have them");
         var topic = Names.OneOrNone(command, "TOPIC", "The topic");
         return command.Runs(async (client, output, cancellation) =>
         {
@@ -29,6 +30,12 @@ internal static class LogAcceptLoss
             {
                 io.Warn("Nothing was changed. Add --execute to accept these losses; that can't be undone.");
                 return ExitCode.Ok;
+            }
+            if (!allowOffline.Value && losses.SelectMany(lost => lost.Unasked).Distinct().ToList() is { Count: > 0 } down)
+            {
+                io.Warn($"Nothing was changed, because {LostRecords.BrokersText(down)} (down) may have intact copies. "
+                    + "Add --allow-offline only if these copies are gone for good.");
+                return ExitCode.Failed;
             }
             var outcomes = await new HealthAdmin(client).AcceptLossAsync(losses.Select(lost => lost.Partition).Distinct(), cancellation);
             return PartitionOutcomes.Write(output, outcomes, "loss accepted");

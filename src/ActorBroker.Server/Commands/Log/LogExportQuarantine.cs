@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using ActorBroker.Client.Consuming;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Inspection;
 using ActorBroker.Protocol;
@@ -24,6 +25,8 @@ internal sealed class LogExportQuarantine(CommandIo io, Output output, RecordPri
             if (topic.Optional is null && partition.Value is not null) throw new UsageException("--partition needs a topic");
             if (!Directory.Exists(data.Value)) throw new UsageException($"{data.Value}: no such directory");
             var all = QuarantineDump.FindAll(PhysicalFileSystem.Instance, data.Value);
+            if (!all.Any() && !File.Exists(Path.Combine(data.Value, MetaProperties.FileName)))
+                throw new UsageException($"{data.Value} is not a data directory: it has no {MetaProperties.FileName}");
             if (topic.Optional is not { } name) return List(new(io, json.Value), all);
             var index = partition.Value;
             var selected = all.Where(each => each.Partition.Topic == name && (index is null || each.Partition.Partition == index)).ToList();

@@ -15,7 +15,7 @@ internal static class TopicsElectLeaders
         var type = command.Flag<string>(
             "--election-type",
             "preferred: the first replica of each partition, if it is in sync. "
-            + "unclean: any live replica of partitions without a leader; records may be lost", otherwise: () => "preferred");
+            + "unclean: the best available log of partitions without a leader; records may be lost", otherwise: () => "preferred");
         type.AcceptOnlyFromAmong("preferred", "unclean");
         var topic = Names.OneOrNone(command, "TOPIC", "The topic; default: all");
         return command.Runs(async (client, output, cancellation) =>

@@ -71,7 +71,7 @@ internal sealed class VerifyLogHandler(DataDirectories directories, LocalReplica
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
             if (log.IsClosed) return Unavailable();
-            if (LogStorageException.IsOfDisk(e)) replica.Actor.Tell(new Replica.StorageFailed(e));
+            if (LogStorageException.IsOfLog(e)) replica.Actor.Tell(new Replica.StorageFailed(e));
             return new(ErrorCode.KafkaStorageError, $"Failed to read the log: {e.Message}");
         }
         finally

@@ -30,6 +30,14 @@ public sealed class ExportQuarantineTests : IDisposable
     }
 
     [Fact]
+    public async Task A_folder_that_is_not_a_data_directory_is_rejected()
+    {
+        Assert.Equal(2, (await RunAsync()).Exit);
+        File.WriteAllText(Path.Combine(_data, "meta.properties"), "");
+        Assert.Equal(0, (await RunAsync()).Exit);
+    }
+
+    [Fact]
     public async Task Records_are_exported_as_consume_prints_them()
     {
         Write("t-0", 5, Batch(5));

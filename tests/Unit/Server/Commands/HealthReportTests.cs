@@ -49,6 +49,20 @@ public sealed class HealthReportTests
         }));
 
     [Fact]
+    public void A_truncated_log_is_not_also_blamed_on_a_power_cut() => Assert.Contains(
+        "truncated",
+        ProblemOf(Orders with { Faults = [Fault(Two, ReplicaFaultKind.Truncated), Fault(Two, ReplicaFaultKind.UnflushedLost)] }),
+        StringComparison.Ordinal);
+
+    [Fact]
+    public void A_replica_is_not_said_to_catch_up_past_offsets_that_its_leader_lacks()
+    {
+        var blocked = Orders with { Faults = [Fault(One, ReplicaFaultKind.Unrepairable), Fault(Two, ReplicaFaultKind.DiskReplaced)] };
+        var problems = new HealthReport([blocked], []).Problems();
+        Assert.EndsWith("It can't catch up past the unrepairable offsets of orders-0.", problems.Last(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_log_comparison_names_the_missing_brokers_and_offers_an_unclean_election_only_if_a_replica_runs()
     {
         var waiting = Orders with { Leader = BrokerId.None, Down = [Two, Three], Awaited = [Three, Two] };
