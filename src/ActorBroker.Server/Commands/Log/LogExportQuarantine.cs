@@ -24,8 +24,8 @@ internal sealed class LogExportQuarantine(CommandIo io, Output output, RecordPri
         {
             if (topic.Optional is null && partition.Value is not null) throw new UsageException("--partition needs a topic");
             if (!Directory.Exists(data.Value)) throw new UsageException($"{data.Value}: no such directory");
-            var all = QuarantineDump.FindAll(PhysicalFileSystem.Instance, data.Value);
-            if (!all.Any() && !File.Exists(Path.Combine(data.Value, MetaProperties.FileName)))
+            var all = QuarantineDump.FindAll(PhysicalFileSystem.Instance, data.Value).ToList();
+            if (all.Count == 0 && !File.Exists(Path.Combine(data.Value, MetaProperties.FileName)))
                 throw new UsageException($"{data.Value} is not a data directory: it has no {MetaProperties.FileName}");
             if (topic.Optional is not { } name) return List(new(io, json.Value), all);
             var index = partition.Value;
