@@ -110,7 +110,7 @@ public sealed class MissingFileTests
         var refused = Assert.Throws<LogStorageException>(() => log.Append(TestBatch.Of(1)));
         Assert.Equal(LogStorageFailure.Inaccessible, refused.Failure);
         Assert.False(LogStorageException.IsOfDisk(refused));
-        Assert.Contains("delete the topic", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("restart the broker", refused.Message, StringComparison.Ordinal);
         Assert.False(LogStorageException.IsOfDisk(Assert.Throws<LogStorageException>(() => log.Flush())));
     }
 
