@@ -118,7 +118,10 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
             StringComparison.Ordinal);
         await _cluster.RepeatAsync("echo b | actorbroker produce t --acks 1 -b $B");
         foreach (var id in (int[])[2, 3]) _cluster.Start(id); // They are a majority of the old voters, and have a longer log.
-        await _cluster.RepeatAsync($"{Healthy} > $BACKUP && grep 'Voters: 1,2,3, all counting' $BACKUP");
+        await _cluster.RepeatAsync($"! {Healthy} > $BACKUP && grep 'Data loss: t-0' $BACKUP");
+        // The returning replicas may report the lost offsets again after the first acceptance.
+        await _cluster.RepeatAsync(
+            $"actorbroker log accept-loss t --execute -b $B && {Healthy} > $BACKUP && grep 'Voters: 1,2,3, all counting' $BACKUP");
         await _cluster.StopAsync(1, "KILL");
         await ProduceAsync("c");
         Assert.Equal(["a", "b", "c"], await StoredAsync());
