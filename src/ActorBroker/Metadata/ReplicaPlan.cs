@@ -45,9 +45,10 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
         if (!topic.Partitions.Any(p => p.Replicas.Contains(broker))) return [];
         var values = new TopicSettings(topic.Name, image, broker, settings);
         var (rules, minInSync) = (values.RecordRules, TopicConfigs.MinInSyncReplicas.Of(values));
-        var log = LogOf(values, rules.TimestampType, BrokerConfigs.ProducerIdExpirationMs.Of(image, broker, settings))
-            with
-        { QuarantineMs = BrokerConfigs.LogQuarantineRetentionMs.Of(settings) };
+        var log = LogOf(values, rules.TimestampType, BrokerConfigs.ProducerIdExpirationMs.Of(image, broker, settings)) with
+        {
+            QuarantineMs = BrokerConfigs.LogQuarantineRetentionMs.Of(settings),
+        };
         return
         [
             .. topic.Partitions.Where(p => p.Replicas.Contains(broker)).Select(p => new Replica.Assign(
