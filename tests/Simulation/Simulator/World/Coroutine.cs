@@ -4,7 +4,7 @@ namespace ActorBroker.Tests.Simulation.Simulator.World;
 
 /// <summary>Work that can be suspended in the middle of a blocking call. It has its own thread, but that thread runs only while the
 /// caller of <see cref="Resume"/> waits, so the run stays deterministic.</summary>
-/// <remarks>The work must hold no lock while it is suspended: another step could wait for that lock for ever.</remarks>
+/// <remarks>The work must hold no lock while it is suspended: another step could wait for that lock forever.</remarks>
 internal sealed class Coroutine : IDisposable
 {
     [ThreadStatic]
