@@ -36,7 +36,7 @@ internal sealed class SegmentWalk : IDisposable
         }
         catch
         {
-            _close?.Invoke();
+            _close?.Invoke(); // Nobody can dispose a walk whose constructor has failed.
             throw;
         }
     }
