@@ -305,7 +305,7 @@ internal static class LogReading
                 var bytes = ArrayPool<byte>.Shared.Rent(place.SizeBytes);
                 try
                 {
-                    var batch = bytes.AsSpan(0, file.Read(bytes.AsSpan(0, place.SizeBytes), place.Position));
+                    var batch = bytes.AsSpan(0, file.ReadBatches(bytes.AsSpan(0, place.SizeBytes), place.Position));
                     if (FirstRecord(batch, timestampMs, from) is { } found) return found;
                     from = place.LastOffset + 1;
                 }

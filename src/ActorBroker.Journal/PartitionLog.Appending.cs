@@ -101,7 +101,7 @@ internal sealed partial class PartitionLog
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
-            DropStaged(nowMs);
+            DropStaged();
             throw LogStorageException.From(e, Directory, "Appending to");
         }
     }
@@ -183,7 +183,7 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>Resets the epochs and the producers to what the log has, after a failed write.</summary>
-    private void DropStaged(long nowMs)
+    private void DropStaged()
     {
         var haveProducers = _staged.HaveProducers;
         _staged.Clear(LogEndOffset);
@@ -193,10 +193,10 @@ internal sealed partial class PartitionLog
             var hasBegun = _epochsBeforeStaged.Entries is [.., var last] && last.StartOffset == LogEndOffset;
             _epochs.Epochs = hasBegun ? _epochsBeforeStaged : Epochs.TruncatedTo(LogEndOffset);
             if (!haveProducers) return;
-            if (_producersAtEnd is { } known) Producers.Load(known, nowMs);
+            if (_producersAtEnd is { } known) Producers.Load(known);
             else
             {
-                ProducerReplay.Run(_snapshots, Segments, LogEndOffset, Producers, nowMs, Damage);
+                ProducerReplay.Run(_snapshots, Segments, LogEndOffset, Producers, Damage);
                 _producersAtEnd = Producers.ToSnapshot();
             }
             PublishTransactions();

@@ -42,7 +42,7 @@ internal sealed partial class PartitionLog
             _snapshots.DeleteAbove(end);
             _epochs.Epochs = Epochs.TruncatedTo(end);
             Damage.KeepOnly(new(LogStartOffset, end));
-            ProducerReplay.Run(_snapshots, _segments, end, Producers, nowMs, Damage);
+            ProducerReplay.Run(_snapshots, _segments, end, Producers, Damage);
         });
         // Corrupt bytes at the log start may have begun before it.
         if (LogEndOffset < LogStartOffset) ResetTo(LogStartOffset, nowMs);
@@ -111,7 +111,7 @@ internal sealed partial class PartitionLog
                 Roll(LogEndOffset, Producers.ToSnapshot(), nowMs);
             }
             RebuildDamagedIndexes();
-            RebuildStaleProducers(nowMs);
+            RebuildStaleProducers();
             _mark.CloseIfIdle();
             UnlinkDeleted(nowMs);
             foreach (var segment in _segments.All) segment.CloseIdleFiles();

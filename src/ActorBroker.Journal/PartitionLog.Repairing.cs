@@ -66,7 +66,7 @@ internal sealed partial class PartitionLog
         if (repair.Offsets.To <= LogStartOffset) return false;
         Guarded("Repairing", () =>
         {
-            IndexTransactions(repair, _segments.UpTo(index).With(segment), nowMs);
+            IndexTransactions(repair, _segments.UpTo(index).With(segment));
             _epochs.Epochs = repair.Epochs.Aggregate(Epochs, (all, record) => all.Including(record)).TruncatedBefore(LogStartOffset);
             SaveEpochs();
         });
@@ -78,12 +78,12 @@ internal sealed partial class PartitionLog
         _truncations++;
         Damage.Replace(repair.Offsets, repair.Remaining);
         Damage.KeepOnly(new(LogStartOffset, LogEndOffset));
-        Guarded("Rebuilding the producers of", () => RebuildStaleProducers(nowMs));
+        Guarded("Rebuilding the producers of", RebuildStaleProducers);
         return true;
     }
 
     /// <summary>Rebuilds the transaction indexes and producer states, once no batch is missing any more.</summary>
-    private void RebuildStaleProducers(long nowMs)
+    private void RebuildStaleProducers()
     {
         if (!Damage.CanRebuild) return;
         var stale = _segments.All[_segments.IndexOf(Damage.StaleFrom)..];
@@ -96,9 +96,9 @@ internal sealed partial class PartitionLog
         _files.FlushDirectory(Directory);
         foreach (var segment in stale) segment.Aborted?.File.Clear();
         // A replay of compacted segments finds the aborted records, but not the true states: it may lack markers.
-        ProducerReplay.Run(_snapshots, _segments, LogEndOffset, new ProducerStates(), nowMs, Damage, stale[0].BaseOffset);
+        ProducerReplay.Run(_snapshots, _segments, LogEndOffset, new ProducerStates(), Damage, stale[0].BaseOffset);
         foreach (var segment in stale) segment.Aborted?.File.Flush();
-        ProducerReplay.Run(_snapshots, _segments, LogEndOffset, Producers, nowMs, Damage);
+        ProducerReplay.Run(_snapshots, _segments, LogEndOffset, Producers, Damage);
         PublishTransactions();
         if (!Damage.CanRebuild) return; // The replay has found more corruption.
         _files.FlushDirectory(Directory);
@@ -110,11 +110,11 @@ internal sealed partial class PartitionLog
 
     /// <summary>Builds the transaction index of a repaired segment. If the segment lacks batches, a replay can't know whether they were
     /// markers, so the entries of the corrupt segment take precedence.</summary>
-    private void IndexTransactions(SegmentRepair repair, SegmentList upToRepaired, long nowMs)
+    private void IndexTransactions(SegmentRepair repair, SegmentList upToRepaired)
     {
         var segment = repair.Target;
         if (repair.HasMarkers)
-            ProducerReplay.Run(_snapshots, upToRepaired, repair.Offsets.To, new ProducerStates(), nowMs, new(), segment.BaseOffset);
+            ProducerReplay.Run(_snapshots, upToRepaired, repair.Offsets.To, new ProducerStates(), new(), segment.BaseOffset);
         if (repair is { LacksBatches: true, Source.Aborted: { } known })
         {
             var all = known.Entries().Concat(segment.Aborted?.Entries() ?? [])

@@ -280,7 +280,7 @@ internal sealed partial class PartitionLog : IDisposable
             {
                 TruncateTornTail();
                 // The producer snapshot must not have batches that were never written: their retries would count as duplicates.
-                if (StagedCount > 0) DropStaged(_lastFlushMs);
+                if (StagedCount > 0) DropStaged();
                 Active.Seal();
                 _namesAreUnflushed |= Active.Aborted is not null; // The file of that index may be new.
                 if (_snapshots.Latest < LogEndOffset) WriteSnapshot(LogEndOffset, Producers.ToSnapshot());

@@ -87,6 +87,9 @@ internal sealed class DurableState
             case NameChangeKind.CreateDirectory:
                 _directories.Add(change.Path);
                 break;
+            case NameChangeKind.Rename when _files.Remove(change.Path, out var renamed): // A file has nothing below it.
+                _files[change.To!] = renamed;
+                break;
             case NameChangeKind.Rename:
                 foreach (var path in Under(_files.Keys, change.Path))
                 {
@@ -100,6 +103,7 @@ internal sealed class DurableState
                 }
                 break;
             case NameChangeKind.Delete:
+                if (_files.Remove(change.Path)) break;
                 foreach (var path in Under(_files.Keys, change.Path)) _files.Remove(path);
                 foreach (var path in Under(_directories, change.Path)) _directories.Remove(path);
                 break;

@@ -21,11 +21,14 @@ internal readonly record struct WalkBounds(Offset BaseOffset, long SizeBytes)
     /// <summary>The segment is closed, so its last batch ends exactly at <see cref="EndOffset"/>, even after compaction.</summary>
     public bool IsClosed { get; init; }
 
-    /// <summary>The log's leader epochs, which are complete below <see cref="FlushedEnd"/>.</summary>
+    /// <summary>The log's leader epochs. After a power cut they may be outdated from <see cref="FlushedEnd"/> on.</summary>
     public LeaderEpochs Epochs { get; init; } = LeaderEpochs.Empty;
 
     /// <summary>From this offset on, invalid bytes may be a torn write, so they end the walk.</summary>
     public Offset FlushedEnd { get; init; } = new(long.MaxValue);
+
+    /// <summary>Below this offset the walk steps over invalid bytes even if they were not flushed.</summary>
+    public Offset CommittedEnd { get; init; }
 
     /// <summary>No batch has a lower leader epoch.</summary>
     public Epoch FirstEpoch { get; init; } = Epoch.None;
@@ -42,6 +45,8 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
 {
     /// <summary>A follower of a compacted log starts a segment after a gap only if the gap is too large for an index entry.</summary>
     private const long LargestMissingRange = int.MaxValue / 2;
+
+    private const int SectorBytes = 512;
 
     private readonly ChunkReader _chunk = new(file, bounds.SizeBytes, bounds.NeededEnd);
     private Epoch _epoch = bounds.FirstEpoch;
@@ -76,8 +81,9 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     public bool MoveNext()
     {
         var position = EndPosition;
+        var maySkip = position < bounds.SizeBytes && NextOffset < Offset.Max(bounds.FlushedEnd, bounds.CommittedEnd);
         var isFound = IsIntact(position, out var header, out var suspectEnd)
-            || (position < bounds.SizeBytes && NextOffset < bounds.FlushedEnd && Resynchronize(ref position, suspectEnd, out header));
+            || (maySkip && Resynchronize(ref position, suspectEnd, out header));
         Position = isFound ? position : bounds.SizeBytes;
         SkippedBytes = Position - EndPosition;
         if (!isFound)
@@ -94,6 +100,21 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
         _epoch = header.LeaderEpoch;
         _contradictsEpochs = ContradictsEpochs(header);
         return true;
+    }
+
+    /// <summary>Returns whether the skipped bytes show a write that never reached the disk. File systems return zeros for those: from the
+    /// former end of the file, where a batch begins, or for whole sectors.</summary>
+    /// <exception cref="IOException">The disk has failed.</exception>
+    public bool HasSkippedUnwritten()
+    {
+        var start = Position - SkippedBytes;
+        if (IsZero(start, RecordBatchHeader.LeaderEpochAt)) return true;
+        for (var sector = (start + SectorBytes - 1) / SectorBytes * SectorBytes; sector + SectorBytes <= Position; sector += SectorBytes)
+            if (IsZero(sector, SectorBytes))
+                return true;
+        return false;
+
+        bool IsZero(long position, int count) => !_chunk.At(position, count)[..count].ContainsAnyExcept((byte)0);
     }
 
     public void Dispose() => _chunk.Dispose();
@@ -152,8 +173,7 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     /// <summary>A flush ends between two batches, so no batch can lie across its end.</summary>
     private bool OvershootsFlushed(in RecordBatchHeader header) => NextOffset < bounds.FlushedEnd && header.NextOffset > bounds.FlushedEnd;
 
-    private Epoch KnownEpochOf(in RecordBatchHeader header) =>
-        header.LastOffset < bounds.FlushedEnd ? bounds.Epochs.At(header.LastOffset) : Epoch.None;
+    private Epoch KnownEpochOf(in RecordBatchHeader header) => bounds.Epochs.At(header.LastOffset);
 
     private bool ContradictsEpochs(in RecordBatchHeader header) =>
         KnownEpochOf(header) is { IsNone: false } known && known != header.LeaderEpoch;

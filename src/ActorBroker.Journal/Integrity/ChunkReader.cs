@@ -3,8 +3,8 @@ using ActorBroker.Journal.Files;
 
 namespace ActorBroker.Journal.Integrity;
 
-/// <summary>Reads a file forward, in chunks. Blocks that the disk can't read appear as zeros, so they fail a checksum like any other
-/// corruption, and the blocks around them can be used.</summary>
+/// <summary>Reads a file forward, in chunks. Blocks that the disk can't read appear as 0xFF bytes, so they fail a checksum like any
+/// other corruption, and the blocks around them can be used.</summary>
 /// <param name="end">The position at which reading stops.</param>
 /// <param name="neededEnd">The caller expects to need few bytes after this position, so whole chunks are not read there.</param>
 internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = null) : IDisposable
@@ -70,7 +70,7 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
             }
             catch (IOException e) when (LogStorageException.IsOfDisk(e) && ++_unreadableBlocks <= MaxUnreadableBlocks)
             {
-                block.Clear();
+                block.Fill(byte.MaxValue);
             }
             done += block.Length;
         }

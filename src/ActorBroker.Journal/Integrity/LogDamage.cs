@@ -12,6 +12,9 @@ internal sealed class LogDamage
     private ImmutableArray<OffsetRange> _ranges = [];
     private long _staleFrom = Offset.None.Value;
 
+    /// <summary>The log start. A segment may have deleted records before it, whose corruption does not matter and can't be repaired.</summary>
+    private Offset _start;
+
     /// <summary>The corrupt or missing offsets, in ascending order. The ranges neither overlap nor touch.</summary>
     public ImmutableArray<OffsetRange> Ranges => _ranges;
 
@@ -46,6 +49,7 @@ internal sealed class LogDamage
     {
         lock (_gate)
         {
+            range = range with { From = Offset.Max(range.From, _start) };
             if (range.IsEmpty || isCurrent?.Invoke() == false || _ranges.Any(known => known.Intersect(range) == range)) return false;
             var touching = _ranges.Where(known => known.To >= range.From && known.From <= range.To).ToList();
             var joined = touching.Aggregate(range, (a, b) => new(Offset.Min(a.From, b.From), Offset.Max(a.To, b.To)));
@@ -74,8 +78,11 @@ internal sealed class LogDamage
     internal void KeepOnly(OffsetRange log)
     {
         lock (_gate)
+        {
+            _start = log.From;
             if (_ranges.Any(range => range.Intersect(log) != range))
                 _ranges = [.. _ranges.Select(range => range.Intersect(log)).Where(range => !range.IsEmpty)];
+        }
     }
 
     internal void MarkStale(Offset from)

@@ -46,12 +46,12 @@ internal sealed class KeyRun
     public static KeyRun? TryRead(ILogFile file, long position)
     {
         Span<byte> start = stackalloc byte[FixedBytes];
-        if (file.Read(start, position) < FixedBytes || BinaryPrimitives.ReadInt32BigEndian(start[4..]) != Version) return null;
+        if (!TryFill(file, start, position) || BinaryPrimitives.ReadInt32BigEndian(start[4..]) != Version) return null;
         var (count, filterBytes) = (BinaryPrimitives.ReadInt32BigEndian(start[8..]), BinaryPrimitives.ReadInt32BigEndian(start[12..]));
         if (count < 0 || count > (file.LengthBytes - position) / KeyEntry.SizeBytes) return null;
         if (filterBytes <= 0 || filterBytes > KeyFilter.SizeBytes(count)) return null;
         var run = new KeyRun(new byte[HeadBytes(count, filterBytes)], position);
-        return file.Read(run._head, position) == run._head.Length && (uint)run.Int32At(0) == Crc32C.Compute(run._head.AsSpan(4))
+        return TryFill(file, run._head, position) && (uint)run.Int32At(0) == Crc32C.Compute(run._head.AsSpan(4))
             && run.FileEnd <= file.LengthBytes ? run : null;
     }
 
@@ -103,12 +103,25 @@ internal sealed class KeyRun
             if (page != loaded)
             {
                 var span = bytes.AsSpan(0, SizeOf(page));
-                if (file().Read(span, _pagesAt + ((long)page * PageBytes)) < span.Length
+                if (!TryFill(file(), span, _pagesAt + ((long)page * PageBytes))
                     || BinaryPrimitives.ReadUInt32BigEndian(span) != CrcOf(page, span))
                     throw new InvalidDataException($"Page {page} of the run at position {_pagesAt - _head.Length} is damaged");
                 loaded = page;
             }
             return KeyEntry.Read(bytes.AsSpan(sizeof(uint) + (within * KeyEntry.SizeBytes)));
+        }
+    }
+
+    /// <summary>Unreadable sectors count as damage, because the index can be built again.</summary>
+    private static bool TryFill(ILogFile file, Span<byte> buffer, long position)
+    {
+        try
+        {
+            return file.Read(buffer, position) == buffer.Length;
+        }
+        catch (IOException e) when (LogStorageException.IsOfDisk(e))
+        {
+            return false;
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed class ProducerSnapshots
 
     /// <summary>Loads the newest valid snapshot at or below the offset, and removes damaged ones.</summary>
     /// <returns>The offset from which on the snapshot has no batches.</returns>
-    public Offset LoadNewest(Offset atOrBelow, ProducerStates into, long nowMs)
+    public Offset LoadNewest(Offset atOrBelow, ProducerStates into)
     {
         foreach (var offset in _offsets.Reverse().ToArray())
         {
@@ -50,7 +50,7 @@ internal sealed class ProducerSnapshots
             var path = PathOf(offset);
             if (_files.FileExists(path) && ProducerSnapshot.TryRead(WholeFile.ReadUnlessCorrupt(_files, path), out var entries))
             {
-                into.Load(entries, nowMs);
+                into.Load(entries);
                 return new(offset);
             }
             Delete(offset);

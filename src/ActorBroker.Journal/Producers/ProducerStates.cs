@@ -96,14 +96,19 @@ internal sealed class ProducerStates
     /// transaction.</summary>
     /// <remarks>The method never removes <see cref="RecordBatchHeader.DelayedProducerId"/>, because a broker that was down for long may
     /// repeat its last batch.</remarks>
+    /// <param name="nowMs">The time by which data expires, or 0 if the clock can't be trusted yet.</param>
     /// <returns>The number of removed producers.</returns>
     public int Expire(long nowMs, long idleMs)
     {
-        if (_producers is null) return 0;
+        if (_producers is null || nowMs == 0) return 0;
         var before = _producers.Count;
         foreach (var (id, producer) in _producers) // .NET allows removing during the enumeration.
+        {
+            // A stored time may be in the future. It is limited only here, because the clock is not verified yet when a log is opened.
+            producer.SeenMs = Math.Min(producer.SeenMs, nowMs);
             if (nowMs - producer.SeenMs > idleMs && producer.OpenTransaction.IsNone && id != RecordBatchHeader.DelayedProducerId)
                 _producers.Remove(id);
+        }
         return before - _producers.Count;
     }
 
@@ -114,7 +119,7 @@ internal sealed class ProducerStates
     }
 
     /// <summary>Replaces all producers by those of a snapshot.</summary>
-    public void Load(IReadOnlyList<ProducerSnapshotEntry> entries, long nowMs)
+    public void Load(IReadOnlyList<ProducerSnapshotEntry> entries)
     {
         Clear();
         foreach (var entry in entries)
@@ -125,8 +130,8 @@ internal sealed class ProducerStates
             producer.CoordinatorEpoch = entry.CoordinatorEpoch;
             producer.OpenTransaction = entry.OpenTransaction;
             if (!entry.OpenTransaction.IsNone) _open.Add(entry.OpenTransaction.Value);
-            // The clock may have moved back, and older versions stored the timestamp of a record, which may be missing.
-            producer.SeenMs = entry.TimestampMs >= 0 && entry.TimestampMs < nowMs ? entry.TimestampMs : nowMs;
+            // Older versions stored the timestamp of a record, which may be missing.
+            producer.SeenMs = entry.TimestampMs >= 0 ? entry.TimestampMs : long.MaxValue;
             if (entry.LastSequence >= 0)
                 producer.Batches.Add(new(entry.LastSequence, entry.LastOffset, entry.OffsetDelta, entry.TimestampMs));
         }

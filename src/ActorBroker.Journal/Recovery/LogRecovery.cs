@@ -14,7 +14,9 @@ namespace ActorBroker.Journal.Recovery;
 /// Otherwise it reads all batches from the recovery point on.
 /// </summary>
 /// <remarks>Invalid bytes after the last flush are a torn write, and the log is truncated there. Invalid bytes before it are corruption:
-/// the batches after them stay, and the offsets are reported in <see cref="LogDamage"/>, as is a log that ends too early.</remarks>
+/// the batches after them stay, and the offsets are reported in <see cref="LogDamage"/>, as is a log that ends too early. By default only
+/// closed segments are flushed, so invalid bytes between committed batches count as corruption too, unless they were never
+/// written.</remarks>
 internal sealed class LogRecovery(LogPlace place, LogConfig config, CheckpointedOffsets checkpoint, long nowMs, ILogger logger)
 {
     private readonly ILogFileSystem _files = place.Files;
@@ -63,10 +65,9 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         // Otherwise a power cut could bring back dropped segments and snapshots, and they would follow the next records.
         if (_hasScanned) _files.FlushDirectory(place.Directory);
         var producers = new ProducerStates();
-        ProducerReplay.Run(snapshots, new SegmentList([.. _segments]), _logEnd, producers, nowMs, _damage, _unindexedFrom);
+        ProducerReplay.Run(snapshots, new SegmentList([.. _segments]), _logEnd, producers, _damage, _unindexedFrom);
         _damage.KeepOnly(new(_logStart, _logEnd));
         foreach (var range in _damage.Ranges) Log.Corrupt(logger, place.Directory, range);
-        producers.Expire(nowMs, config.ProducerIdExpirationMs);
         return new RecoveredLog(
             _segments, _dropped, _logStart, _logEnd,
             RecoveryPoint: checkpoint.IsClean ? _logEnd : Offset.Min(checkpoint.RecoveryPoint, _logEnd),
@@ -159,7 +160,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
             using var batches = new BatchWalk(file, BoundsOf(segment, file.LengthBytes, nextBase));
             _logEnd = segment.BaseOffset;
             bool isFound;
-            while ((isFound = batches.MoveNext()) && TryKeep(segment, batches))
+            while ((isFound = batches.MoveNext()) && TryKeep(segment, batches, IsCommittedCorruption(batches)))
             {
                 var batch = batches.Header;
                 segment.Added(StagedBatch.Of(batch), config.IndexIntervalBytes, segment.LastWriteMs);
@@ -167,7 +168,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
                 _logEnd = batch.NextOffset;
                 if (batch.Attributes.IsControl) _unindexedFrom ??= firstScanned;
             }
-            if (!isFound && nextBase is not null && TryKeep(segment, batches))
+            if (!isFound && nextBase is not null && TryKeep(segment, batches, isCorruption: false))
             {
                 segment.Seal();
                 return true;
@@ -188,17 +189,24 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         Epochs = _savedEpochs.Epochs,
         FirstEpoch = _epochs.Latest,
         FlushedEnd = FlushedEnd,
+        CommittedEnd = checkpoint.HighWatermark,
     };
 
     /// <summary>After a clean stop everything was flushed, even if the checkpoint has lost its entry.</summary>
     private Offset FlushedEnd => checkpoint.IsClean && _flushed == Offset.Zero ? new(long.MaxValue) : _flushed;
 
+    /// <summary>After a power cut the log ends at the first lost write, so that it needs no operator even if no replica has that
+    /// write.</summary>
+    private bool IsCommittedCorruption(BatchWalk batches) =>
+        batches.SkippedBytes > 0 && batches.Gap.To <= checkpoint.HighWatermark && !batches.HasSkippedUnwritten();
+
     /// <summary>Keeps the corrupt bytes before the walk's position, unless they may be a torn write.</summary>
-    private bool TryKeep(LogSegment segment, BatchWalk batches)
+    /// <param name="isCorruption">The bytes are not a torn write, even if they were not flushed.</param>
+    private bool TryKeep(LogSegment segment, BatchWalk batches, bool isCorruption)
     {
         var gap = batches.Gap;
         if (gap.IsEmpty && batches.SkippedBytes == 0) return true;
-        if (gap.To > FlushedEnd) return false;
+        if (gap.To > FlushedEnd && !isCorruption) return false;
         if (batches.SkippedBytes > 0) segment.Skip(batches.SkippedBytes);
         _damage.Add(gap);
         foreach (var hidden in _savedEpochs.Epochs.Entries.Where(entry => gap.Contains(entry.StartOffset)))

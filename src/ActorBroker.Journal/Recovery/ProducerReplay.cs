@@ -8,7 +8,7 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Journal.Recovery;
 
 /// <summary>Rebuilds the producer states of a log from the newest snapshot and the headers of the batches after it.</summary>
-internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? unindexedFrom, long nowMs)
+internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? unindexedFrom)
 {
     /// <summary>The batches below this offset are in the states.</summary>
     private Offset _next = from;
@@ -17,12 +17,12 @@ internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? u
     /// <param name="unindexedFrom">The segments from this offset on have lost their index of aborted transactions, which is built
     /// again.</param>
     public static void Run(
-        ProducerSnapshots snapshots, SegmentList segments, Offset logEnd, ProducerStates into, long nowMs, LogDamage damage,
+        ProducerSnapshots snapshots, SegmentList segments, Offset logEnd, ProducerStates into, LogDamage damage,
         Offset? unindexedFrom = null)
     {
-        var from = snapshots.LoadNewest(unindexedFrom ?? logEnd, into, nowMs);
+        var from = snapshots.LoadNewest(unindexedFrom ?? logEnd, into);
         if (from >= logEnd) return;
-        var replay = new ProducerReplay(into, from, unindexedFrom, nowMs);
+        var replay = new ProducerReplay(into, from, unindexedFrom);
         for (var i = segments.IndexOf(from); i < segments.Count; i++)
             replay.Run(segments.All[i], i + 1 < segments.Count ? segments.All[i + 1].BaseOffset : logEnd, damage);
         if (damage.FirstFrom(from) is { } skipped && skipped.From < logEnd) damage.MarkStale(skipped.From);
@@ -75,8 +75,8 @@ internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? u
 
     private void Update(LogSegment segment, in RecordBatchHeader batch, ControlRecord? marker)
     {
-        // The log does not have the time of each append, and timestamps are the producer's. The last write is never too early.
-        var aborted = into.Update(batch, Math.Min(segment.LastWriteMs, nowMs), marker);
+        // The log does not have the time of each append. The last write is too early only if this broker's clock was behind.
+        var aborted = into.Update(batch, Math.Max(segment.LastWriteMs, batch.MaxTimestampMs), marker);
         if (aborted is { } transaction && transaction.LastOffset >= unindexedFrom) segment.AddAborted(transaction);
         _next = batch.NextOffset;
     }

@@ -121,6 +121,8 @@ internal sealed partial class LogSegment
             MarkIndexesDamaged();
             start = 0;
         }
+        // Deleted records may be corrupt, because nothing repairs them.
+        start = Math.Max(start, Before(file, offset, end, buffer).NextPosition);
         var batches = new BatchCursor(file, start, end, buffer);
         while (batches.MoveNext())
             if (batches.Header.MaxTimestampMs >= timestampMs && batches.Header.LastOffset >= offset)

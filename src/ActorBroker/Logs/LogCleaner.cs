@@ -19,7 +19,7 @@ namespace ActorBroker.Logs;
 internal sealed class LogCleaner : ReceiveActor, IWithTimers
 {
     /// <summary>The delays before a failed compaction is retried. Each further failure doubles the delay, because each attempt reads the
-    /// log in vain if a batch is damaged.</summary>
+    /// log in vain if the cause persists.</summary>
     private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromMinutes(5), MaxRetryDelay = TimeSpan.FromDays(1);
 
     private readonly CleanerParts _parts;

@@ -154,7 +154,7 @@ internal sealed partial class ClusterRun
 
     private IEnumerable<ReplicaLog> Logs(TopicImage topic) =>
         ReplicasOf(topic)
-            .Select(replica => DataDirectory.Read(replica.Broker.Disk, replica.Directory, replica.Broker.Id, replica.Partition));
+            .Select(replica => DataDirectory.Read(replica.Disk(), replica.Directory, replica.Broker.Id, replica.Partition));
 
     private IEnumerable<Replica> ReplicasOf(TopicImage topic) =>
         from partition in topic.Partitions
@@ -166,8 +166,10 @@ internal sealed partial class ClusterRun
     {
         public string Directory => Broker.Folders.Single(folder => Broker.Disk.DirectoryExists(Path.Combine(folder, Partition.ToString())));
 
-        public ReplicaFiles Files() => new(Broker.Disk, Directory, Partition);
+        public FaultyFileSystem Disk() => DeletedCorruption.Without(Broker.Disk, Directory, Partition);
 
-        public CommittedLog Committed() => new(Broker.Disk, Path.Combine(Directory, Partition.ToString()));
+        public ReplicaFiles Files() => new(Disk(), Directory, Partition);
+
+        public CommittedLog Committed() => new(Disk(), Path.Combine(Directory, Partition.ToString()));
     }
 }

@@ -145,10 +145,10 @@ internal sealed partial class ClusterRun
         var mayLoseUnreplicated = !victim.IsRunning && !HasAnotherLostRecords(victim);
         if (!mayOverlap && destroyed.Any(batch => _copies.IsDestroyedElsewhere(victim, batch))) return false;
         if (!destroyed.All(batch => _copies.MayDestroy(victim, batch, mayLoseUnreplicated))) return false;
+        if (_copies.NeedsOperator(victim, edit, after)) return false;
         if (JournalGuard.IsChanged(image, after))
         {
-            var isRollback = edit is { DeletedFolder: not null, Written.Count: > 0 };
-            if (_features.VoterChanges || (_replaced ?? victim) != victim || !_journal.MayDamage(victim, isRollback)) return false;
+            if (_features.VoterChanges || (_replaced ?? victim) != victim || !_journal.MayDamage(victim, edit.IsRollback)) return false;
             _journal.Damages(victim, edit, after);
         }
         _copies.Destroys(victim, destroyed);

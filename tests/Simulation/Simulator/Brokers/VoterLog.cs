@@ -12,6 +12,9 @@ internal sealed class VoterLog
     /// <summary>A new process: its disk was not read yet.</summary>
     public void Starts() => _isOpen = false;
 
+    /// <summary>The journal was replaced by an earlier copy, which has its own disk id.</summary>
+    public void RollsBack() => _isNew = false;
+
     /// <param name="entry">Name of the voter's log entry.</param>
     public void Logs(string? entry)
     {

@@ -62,6 +62,19 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
             : holders.Any() || (mayLoseUnreplicated && IsBelowAnotherEnd(victim, batch));
     }
 
+    /// <summary>Returns whether the broker is right to ask an operator after this edit, although no record is lost.</summary>
+    public bool NeedsOperator(SimulatedBroker victim, DiskEdit edit, DiskImage after)
+    {
+        if (edit.DeletedFolder is not { } folder) return false;
+        // Nobody knows that the only replica was empty.
+        if (_partitions.Values.Any(partition => partition.Replicas is [var only] && only == victim.Id)) return true;
+        // A partition that has moved since the backup is in two directories.
+        if (after.PartitionFolders.CountBy(path => Path.GetFileName(path)).Any(each => each.Value > 1)) return true;
+        // The directory's high watermark makes an old folder's truncated records look committed.
+        return _partitions.ContainsKey(Path.GetFileName(folder))
+            && after.IntactBatches().Except(_intact[victim]).Any(batch => IsReplacedElsewhere(victim, batch));
+    }
+
     /// <summary>Records the damage, and makes the remaining copies durable, so that a later power cut can't take them.</summary>
     public void Destroys(SimulatedBroker victim, IEnumerable<BatchId> batches)
     {
@@ -74,6 +87,9 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
     private bool IsBelowAnotherEnd(SimulatedBroker victim, BatchId batch) => brokers.Any(other =>
         other != victim && IsReplica(other, batch)
         && _intact[other].Any(each => each.Partition == batch.Partition && each.Last >= batch.Last));
+
+    private bool IsReplacedElsewhere(SimulatedBroker victim, BatchId batch) => brokers.Any(other => other != victim
+        && _intact[other].Any(each => each.Partition == batch.Partition && each.First <= batch.Last && each.Epoch > batch.Epoch));
 
     private bool IsReplica(SimulatedBroker broker, BatchId batch) =>
         _partitions.TryGetValue(batch.Partition, out var partition) && partition.Replicas.Contains(broker.Id);

@@ -18,6 +18,8 @@ internal sealed record DiskEdit(string Description)
     /// <summary>The batch whose header is changed, as it is afterwards.</summary>
     public byte[]? RottenBatch { get; init; }
 
+    public bool IsRollback => DeletedFolder is not null && Written.Count > 0;
+
     public DiskImage AppliedTo(DiskImage image)
     {
         var files = image.Files.RemoveRange(DeletedFolder is null ? DeletedFiles : image.Under(DeletedFolder));

@@ -1,4 +1,7 @@
 using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
@@ -13,6 +16,10 @@ internal readonly record struct BatchId(string Partition, Offset First, Offset L
 /// <summary>An immutable copy of a broker's files. Unreadable ranges appear as inverted bytes, so they count as corrupt.</summary>
 internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files)
 {
+    /// <summary>The folders of the partitions, in all data directories.</summary>
+    public IEnumerable<string> PartitionFolders =>
+        Files.Keys.Where(path => Path.GetFileName(path) == PartitionMetadata.FileName).Select(path => Path.GetDirectoryName(path)!);
+
     public static DiskImage Of(SimulatedBroker broker)
     {
         var files = ImmutableSortedDictionary.CreateBuilder<string, byte[]>(StringComparer.Ordinal);
@@ -58,13 +65,33 @@ internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files
     /// <summary>The paths of the files in a folder, without those of its subfolders.</summary>
     public IEnumerable<string> In(string folder) => Files.Keys.Where(path => Path.GetDirectoryName(path) == folder);
 
-    /// <summary>The intact batches of all segments, including those of the controller's journal.</summary>
+    /// <summary>The intact batches of all segments that survive a crash, including those of the controller's journal.</summary>
     public HashSet<BatchId> IntactBatches() =>
-    [
-        .. from file in Files
-           where IsSegment(file.Key)
-           let partition = Path.GetFileName(Path.GetDirectoryName(file.Key))
-           from batch in IntactBatchesOf(file.Value)
-           select new BatchId(partition, batch.Header.BaseOffset, batch.Header.LastOffset, batch.Header.LeaderEpoch),
-    ];
+        [.. Files.Keys.Where(IsSegment).GroupBy(path => Path.GetDirectoryName(path)!).SelectMany(log => IntactBatchesIn(log.Key, log))];
+
+    /// <summary>Above the checkpointed high watermark, recovery may take invalid bytes for a torn write and drop all that follows.</summary>
+    private IEnumerable<BatchId> IntactBatchesIn(string folder, IEnumerable<string> segments)
+    {
+        var committed = HighWatermarkOf(folder);
+        foreach (var path in segments)
+        {
+            var end = 0L;
+            foreach (var (position, header) in IntactBatchesOf(Files[path]))
+            {
+                if (position > end && header.BaseOffset > committed) yield break;
+                end = position + header.TotalBytes;
+                yield return new(Path.GetFileName(folder), header.BaseOffset, header.LastOffset, header.LeaderEpoch);
+            }
+        }
+    }
+
+    private Offset HighWatermarkOf(string folder)
+    {
+        var checkpoint = Files.GetValueOrDefault(Path.Combine(Path.GetDirectoryName(folder)!, OffsetCheckpoint.Replication), []);
+        foreach (var line in Encoding.UTF8.GetString(checkpoint).Split('\n'))
+            if (line.Split(' ') is [var topic, var index, var text] && $"{topic}-{index}" == Path.GetFileName(folder)
+                && long.TryParse(text, CultureInfo.InvariantCulture, out var offset))
+                return new(offset);
+        return Offset.Zero;
+    }
 }

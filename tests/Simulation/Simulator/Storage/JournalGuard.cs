@@ -40,6 +40,7 @@ internal sealed class JournalGuard(IReadOnlyList<SimulatedBroker> brokers)
     {
         Victim = victim;
         if (!victim.IsRunning) victim.Voter.Starts();
+        if (edit.IsRollback) victim.Voter.RollsBack();
         if (edit.Unreadable is var (path, _)) _corrupt.Add((path, after.Files[path]));
         else if (victim.IsRunning) _corrupt.AddRange(edit.Written);
     }

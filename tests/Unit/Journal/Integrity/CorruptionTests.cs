@@ -4,6 +4,7 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
 
 namespace ActorBroker.Tests.Unit.Journal.Integrity;
@@ -38,6 +39,74 @@ public sealed class CorruptionTests
         Assert.Empty(log.Corrupt());
         Assert.Null(log.Damage.LostTail);
         Assert.Equal(22, log.LogEndOffset.Value);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Corruption_between_committed_records_that_were_not_flushed_keeps_the_records_after_it(bool isUnreadable)
+    {
+        using (var filled = _disk.Open()) filled.AppendMany(200);
+        var position = (100 * BatchBytes) + 70;
+        if (isUnreadable) _disk.Files.MakeUnreadable(_disk.PathOf(0), position..(position + 1));
+        else _disk.Files.FlipBit(_disk.PathOf(0), 8 * position);
+
+        using var log = _disk.Open(checkpoint: CheckpointedOffsets.None with { HighWatermark = new(200) });
+
+        Assert.Equal(200, log.LogEndOffset.Value);
+        Assert.True(log.Damage.Contains(new(100)));
+        Assert.Null(log.Damage.LostTail);
+    }
+
+    [Theory]
+    [InlineData(0, 20)]
+    [InlineData(30, 1024)]
+    public void A_write_that_a_power_cut_has_lost_ends_the_log_even_below_the_high_watermark(int within, int length)
+    {
+        using (var filled = _disk.Open()) filled.AppendMany(200);
+        var bytes = _disk.Files.ReadAll(_disk.PathOf(0));
+        bytes.AsSpan((100 * BatchBytes) + within, length).Clear();
+        _disk.Files.WriteAll(_disk.PathOf(0), bytes);
+
+        using var log = _disk.Open(checkpoint: CheckpointedOffsets.None with { HighWatermark = new(200) });
+
+        Assert.Empty(log.Corrupt());
+        Assert.Equal(new LostTail(new(100), new(100), new(200)), log.Damage.LostTail);
+    }
+
+    [Fact]
+    public void A_last_batch_whose_leader_epoch_has_changed_after_the_last_flush_is_a_torn_tail()
+    {
+        using (var filled = Filled(22)) Append(filled, 1);
+        _disk.Files.FlipBit(_disk.PathOf(20), 8 * ((2 * BatchBytes) + RecordBatchHeader.LeaderEpochAt));
+        using var log = _disk.Open(Flushed);
+        Assert.Equal(22, log.LogEndOffset.Value);
+        Assert.Equal(5, log.Epochs.Latest.Value);
+    }
+
+    [Fact]
+    public void Corruption_in_deleted_records_does_not_fail_a_search_by_timestamp()
+    {
+        using var log = Filled(8);
+        log.HighWatermark = new(8);
+        log.AdvanceLogStart(new(5), TestBatch.Time);
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * RecordBatchHeader.MagicAt);
+        Assert.Equal(5, log.OffsetForTimestamp(0)?.Offset.Value);
+    }
+
+    [Fact]
+    public void Corruption_in_deleted_records_needs_no_repair_after_a_crash()
+    {
+        using (var filled = Filled(8))
+        {
+            filled.HighWatermark = new(8);
+            filled.AdvanceLogStart(new(5), TestBatch.Time);
+        }
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (BatchBytes + RecordBatchHeader.MagicAt));
+        using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { LogStartOffset = new(5) });
+        log.ApplyRetention(TestBatch.Time);
+        Assert.Empty(log.Corrupt());
+        Assert.False(log.Damage.IsStale);
     }
 
     [Fact]

@@ -140,6 +140,22 @@ public sealed class KeyIndexTests
         Assert.Equal(3, Read(log, "a", 1).Count);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(100)]
+    public void An_unreadable_index_is_built_again(int position)
+    {
+        using (var filled = _disk.Open(Journal with { SegmentBytes = 100 }))
+        {
+            for (var i = 1; i <= 3; i++) filled.Append(Batch(("a", i, 0)));
+            Assert.Equal(3, Read(filled, "a", 1).Count);
+            filled.Close(clean: true);
+        }
+        _disk.Files.MakeUnreadable(_disk.PathOf(0, SegmentName.KeyIndex), position..(position + 1));
+        using var log = _disk.OpenClean(Journal);
+        Assert.Equal(3, Read(log, "a", 1).Count);
+    }
+
     [Fact]
     public void A_damaged_batch_fails_the_search_instead_of_hiding_a_record()
     {

@@ -62,7 +62,7 @@ public sealed class ProducerStatesTests
     {
         for (var i = 0; i < 6; i++) Add(0, i, offset: 100 + i);
         var restored = new ProducerStates();
-        restored.Load(_producers.ToSnapshot(), nowMs: 5000);
+        restored.Load(_producers.ToSnapshot());
         for (var i = 1; i < 6; i++)
         {
             var check = restored.Check(Header(0, i));
@@ -126,7 +126,7 @@ public sealed class ProducerStatesTests
     public void A_producer_whose_records_have_no_timestamps_counts_as_active()
     {
         var restored = new ProducerStates();
-        restored.Load([new(7, 0, 5, new(5), 0, TimestampMs: -1, -1, Offset.None)], nowMs: 5000);
+        restored.Load([new(7, 0, 5, new(5), 0, TimestampMs: -1, -1, Offset.None)]);
         Assert.Equal(0, restored.Expire(5000, idleMs: 100));
         Assert.Equal(1, restored.Count);
     }
@@ -161,7 +161,7 @@ public sealed class ProducerStatesTests
         var next = batch with { BaseSequence = 1, BaseOffset = new(2) };
         _producers.Update(next, 0);
         var restored = new ProducerStates();
-        restored.Load(_producers.ToSnapshot(), 0);
+        restored.Load(_producers.ToSnapshot());
         Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, restored.Check(batch).Error);
         Assert.True(restored.Check(next).IsDuplicate);
     }
@@ -180,10 +180,33 @@ public sealed class ProducerStatesTests
         log.Close(clean);
 
         using var reopened = disk.Open(config, CheckpointedOffsets.None with { IsClean = clean });
+        reopened.ApplyRetention(TestBatch.Time);
         reopened.ApplyRetention(TestBatch.Time + 1000);
         Assert.True(reopened.Producers.Check(TestBatch.Header(batch)).IsDuplicate);
         reopened.ApplyRetention(TestBatch.Time + 1001);
         Assert.Equal(0, reopened.Producers.Count);
+    }
+
+    [Theory]
+    [InlineData(30, true)]
+    [InlineData(30, false)]
+    [InlineData(-30, true)]
+    [InlineData(-30, false)]
+    public void A_clock_that_is_wrong_during_a_restart_expires_no_producer(int days, bool clean)
+    {
+        var disk = new TestDisk();
+        var config = new LogConfig { CleanupDelete = false };
+        var log = disk.Open(config);
+        var batch = TestBatch.Idempotent(7, 0, 0);
+        log.Append(batch);
+        log.Close(clean);
+
+        var wrongMs = TestBatch.Time + (long)TimeSpan.FromDays(days).TotalMilliseconds;
+        using var reopened = disk.Open(config, CheckpointedOffsets.None with { IsClean = clean }, nowMs: wrongMs);
+        reopened.ApplyRetention(wrongMs, expiryMs: 0);
+        reopened.ApplyRetention(wrongMs, expiryMs: TestBatch.Time);
+
+        Assert.True(reopened.Producers.Check(TestBatch.Header(batch)).IsDuplicate);
     }
 
     [Fact]

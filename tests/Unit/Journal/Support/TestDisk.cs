@@ -17,9 +17,9 @@ internal sealed class TestDisk
 
     public PartitionLog Open(
         LogConfig? config = null, CheckpointedOffsets? checkpoint = null, Action<PartitionLog>? saveCheckpoints = null,
-        ILogger? logger = null) =>
+        ILogger? logger = null, long nowMs = TestBatch.Time) =>
         PartitionLog.Open(
-            new LogPlace(Files, Folder, Orders, Id), config ?? LogConfig.Default, checkpoint ?? CheckpointedOffsets.None, TestBatch.Time,
+            new LogPlace(Files, Folder, Orders, Id), config ?? LogConfig.Default, checkpoint ?? CheckpointedOffsets.None, nowMs,
             logger ?? NullLogger.Instance, saveCheckpoints);
 
     public PartitionLog OpenClean(LogConfig? config = null, ILogger? logger = null) =>
