@@ -9,7 +9,8 @@ namespace ActorBroker.Journal.Integrity;
 /// <param name="offsets">The offsets to verify.</param>
 internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposable
 {
-    private const int StepBytes = 1 << 20;
+    /// <summary>A step keeps a processor from the producers. With steps of a megabyte, their p99 doubled on two cores.</summary>
+    private const int StepBytes = 128 << 10;
 
     /// <summary>A step counts as at least this many bytes, because it costs a seek.</summary>
     private const int SeekBytes = 64 << 10;
@@ -43,7 +44,7 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
     /// <summary>Changes when compaction, retention or a truncation may have removed batches that the scrub has passed.</summary>
     private (object, int, Offset) VersionOfLog => (log.Segments, log.Truncations, log.LogStartOffset);
 
-    /// <summary>Verifies about a megabyte.</summary>
+    /// <summary>Verifies about 128 KB, or one batch that is larger.</summary>
     /// <returns>The bytes that were read.</returns>
     /// <exception cref="IOException">The disk has failed.</exception>
     public long Continue()

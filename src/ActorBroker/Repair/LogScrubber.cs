@@ -10,7 +10,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Repair;
 
-/// <summary>Verifies each log of one data directory once per <c>log.scrub.interval.ms</c>, a megabyte at a time and throttled. It only
+/// <summary>Verifies each log of one data directory once per <c>log.scrub.interval.ms</c>, in small steps and throttled. It only
 /// finds damage; the replica asks for the repair.</summary>
 /// <remarks>Logs that something has cast doubt on come first. After a start, the scrubber also checks where each closed segment ends,
 /// which finds lost and truncated files without reading them.</remarks>
@@ -20,6 +20,9 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
     private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan LongestSearchInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>The time that steps and late timers take counts toward the throttle up to this limit, so that the rate is reached.</summary>
+    private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(20);
 
     private readonly RepairEnvironment _environment;
     private readonly LogDirectory _directory;
@@ -66,7 +69,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
         _directory = directory;
         _disk = environment.Disks.Of(directory.Path);
         _intervalMs = BrokerConfigs.LogScrubIntervalMs.Of(environment.Settings);
-        _quota = new() { PerSecond = BrokerConfigs.LogScrubIoMaxBytesPerSecond.Of(environment.Settings), Burst = TimeSpan.Zero };
+        _quota = new() { PerSecond = BrokerConfigs.LogScrubIoMaxBytesPerSecond.Of(environment.Settings), Burst = Burst };
         _unchecked = [.. directory.Found.Select(found => found.Partition)];
         Receive<Tick>(tick =>
         {

@@ -19,6 +19,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     private static readonly TimeSpan RepetitionDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly TicketTable<ReadRequest> _delayed = new();
+    private readonly ReplicaDisk _disk = disk;
+    private readonly ReadAhead _ahead = new(disk);
 
     /// <summary>The delayed fetches of followers that found nothing, and have had no news since.</summary>
     private readonly List<ReadRequest> _idleFollowers = [];
@@ -29,7 +31,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     private TimeSpan? _repeatedSince;
 
     /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
-    private PartitionLog PartitionLog => disk.PartitionLog!;
+    private PartitionLog PartitionLog => _disk.PartitionLog!;
 
     /// <summary>True if followers that are not in sync count against the broker's quota (KIP-73).</summary>
     public bool ThrottlesFollowers { get; set; }
@@ -181,6 +183,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
                     Log.ShortOfHandles(environment.Log, count, environment.Handles.Limit);
                 return NothingFor(read);
             }
+            _ahead.After(range, read.IsLoaded, from, upTo, read.MaxBytes);
             read.Aborted = aborted;
             read.Found(range.IsEmpty ? null : range, endsEarly: !range.IsEmpty && PartitionLog.HasRecordsAfter(range), null);
             return ErrorCode.None;
@@ -221,7 +224,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
 
     /// <summary>Searches on a thread that may wait for the disk, only to fill the page cache. That thread must not answer, because the
     /// replica may lose its role and truncate its log meanwhile.</summary>
-    private void LoadAndRepeat(PartitionLog log, ReadRequest read, Offset upTo) => disk.Read(() =>
+    private void LoadAndRepeat(PartitionLog log, ReadRequest read, Offset upTo) => _ahead.Schedule(read.From, () =>
     {
         var segments = log.Segments;
         try

@@ -83,6 +83,25 @@ public sealed class DiskAccessTests : AcceptanceTest
         Assert.InRange(reads.Sum(r => r.Bytes), 0, fetched.Records.Length / 10);
     }
 
+    [Fact]
+    public async Task A_consumer_of_records_from_an_earlier_process_makes_the_broker_read_one_fetch_ahead()
+    {
+        const int FetchBytes = 1_000_000;
+        await Client.CreateAsync("t", 1);
+        for (var i = 0; i < 8; i++) await Client.ProduceAsync("t", 0, new string('x', 900_000));
+        await RestartAsync();
+        var before = CallsToTheLog(FileCallKind.Read).Count();
+
+        var fetched = await Client.FetchAsync("t", 0, from: 0, FetchBytes);
+
+        Assert.InRange(fetched.Records.Length, 900_000, FetchBytes);
+        await UntilAsync(() => ReadUpTo() >= 2 * fetched.Records.Length);
+        Assert.InRange(ReadUpTo(), 0, 3 * fetched.Records.Length);
+
+        long ReadUpTo() => CallsToTheLog(FileCallKind.Read).Skip(before).Where(read => read.Bytes > 100_000)
+            .Max(read => read.Position + read.Bytes);
+    }
+
     private int FlushesOfTheLog() => CallsToTheLog(FileCallKind.Flush).Count();
 
     private IEnumerable<FileCall> CallsToTheLog(FileCallKind kind) =>

@@ -16,6 +16,8 @@ internal readonly record struct BatchId(string Partition, Offset First, Offset L
 /// <summary>An immutable copy of a broker's files. Unreadable ranges appear as inverted bytes, so they count as corrupt.</summary>
 internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files)
 {
+    private const int PageBytes = 4096;
+
     /// <summary>The folders of the partitions, in all data directories.</summary>
     public IEnumerable<string> PartitionFolders =>
         Files.Keys.Where(path => Path.GetFileName(path) == PartitionMetadata.FileName).Select(path => Path.GetDirectoryName(path)!);
@@ -43,10 +45,12 @@ internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files
     public static bool IsUnder(string folder, string path) =>
         path.StartsWith(folder + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 
+    /// <summary>Inverts all pages that overlap the unreadable range, because an operating system reads only whole pages.</summary>
     public static byte[] Inverted(byte[] bytes, Range range)
     {
         byte[] inverted = [.. bytes];
-        for (var i = range.Start.Value; i < Math.Min(range.End.Value, bytes.Length); i++) inverted[i] ^= 0xFF;
+        var end = (range.End.Value + PageBytes - 1) / PageBytes * PageBytes;
+        for (var i = range.Start.Value / PageBytes * PageBytes; i < Math.Min(end, bytes.Length); i++) inverted[i] ^= 0xFF;
         return inverted;
     }
 

@@ -52,8 +52,8 @@ internal sealed class ReplicaFiles(FaultyFileSystem disk, string directory, Topi
     /// <summary>Describes how an intact replica of a partition without compaction differs from this one; null if it does not.</summary>
     public string? DifferenceTo(ReplicaFiles other)
     {
-        var start = Start;
-        if (start != other.Start) return $"the logs start at offsets {start} and {other.Start}";
+        // A leader that fails just after a deletion may be the only replica that has heard of it.
+        var start = Offset.Max(Start, other.Start);
         // The index entries of an active segment may still be in the broker's memory.
         var indexedEnd = Offset.Min(BaseOffsets().Last(), other.BaseOffsets().Last());
         var mine = Contents(start, indexedEnd);

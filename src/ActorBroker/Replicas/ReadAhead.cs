@@ -1,0 +1,79 @@
+using ActorBroker.Journal;
+using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
+using ActorBroker.Journal.Segments;
+using ActorBroker.Protocol;
+
+namespace ActorBroker.Replicas;
+
+/// <summary>Loads and verifies a reader's next records while its current ones are being sent, if they come from the disk.</summary>
+/// <remarks>It stays one fetch ahead of one reader, so it takes little of the page cache and of the disk's threads.</remarks>
+internal sealed class ReadAhead(ReplicaDisk disk)
+{
+    /// <summary>The kernel's own read-ahead covers smaller reads.</summary>
+    private const int MinBytes = 128 << 10;
+
+    private const int MaxBytes = 8 << 20;
+
+    /// <summary>The last load that was started, or null.</summary>
+    private Load? _load;
+
+    private sealed class Load(Offset from)
+    {
+        public Offset From => from;
+
+        /// <summary>The result tells whether the records came from the disk.</summary>
+        public TaskCompletionSource<bool> Done { get; } = new();
+    }
+
+    /// <summary>Starts loading the records after a range that is about to be sent, if the range itself had to be loaded.</summary>
+    /// <param name="isLoaded">True if the reader has waited for the disk.</param>
+    /// <param name="upTo">The reader may read up to this offset.</param>
+    public void After(LogRange range, bool isLoaded, Offset from, Offset upTo, int maxBytes)
+    {
+        if (_load is { Done.Task.IsCompleted: false } || range.LengthBytes < MinBytes || range.EndOffset >= upTo) return;
+        if (!isLoaded && !(_load?.From == from && _load.Done.Task.Result)) return;
+        var log = disk.PartitionLog!;
+        var load = _load = new(range.EndOffset);
+        disk.Read(() =>
+        {
+            var wasCold = false;
+            try
+            {
+                wasCold = Verify(log, load.From, upTo, Math.Min(maxBytes, MaxBytes));
+            }
+            finally
+            {
+                load.Done.SetResult(wasCold);
+            }
+        });
+    }
+
+    /// <summary>Runs a read on a thread that may wait for the disk. If its records are being loaded, it runs afterwards, so that they are
+    /// not verified twice.</summary>
+    public void Schedule(Offset from, Action read)
+    {
+        if (_load is { Done.Task.IsCompleted: false } load && load.From == from)
+            _ = load.Done.Task.ContinueWith(_ => read(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        else disk.Read(read);
+    }
+
+    /// <returns>True if the records were not in the page cache, or not verified yet.</returns>
+    private static bool Verify(PartitionLog log, Offset from, Offset upTo, int maxBytes)
+    {
+        try
+        {
+            if (log.IsClosed || !log.TryRead(from, upTo, maxBytes, minOneBatch: true, out var range)) return false;
+            using (range)
+            {
+                if (range.IsTrusted()) return false;
+                log.Verify(from, range.LengthBytes);
+                return true;
+            }
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e) || log.IsClosed)
+        {
+            return false; // The reader's own request meets the same failure, and reports it.
+        }
+    }
+}
