@@ -234,6 +234,7 @@ internal sealed partial class PartitionLog : IDisposable
             Epochs = epochs,
             // The recovery point is checkpointed only once a minute, and at a clean stop.
             Flushed = Config.HasFlushRule || _rollsSinceFlush > 0 ? (_mark, _mark.Generation) : null,
+            ClosesSegment = _rollsSinceFlush > 0,
             FlushesNames = _namesAreUnflushed || epochs is not null,
         };
         var segments = _segments;

@@ -87,6 +87,10 @@ internal sealed class PendingFlush
         }
     }
 
+    /// <summary>The flush covers the end of a segment. If the mark were lost, damage there would look like a torn write, and recovery would
+    /// drop all later segments.</summary>
+    internal bool ClosesSegment { get; init; }
+
     private void FlushAll()
     {
         // A step is not worth a file handle, and a failure to get one would take the log offline.
@@ -104,7 +108,7 @@ internal sealed class PendingFlush
     {
         try
         {
-            if (Flushed is var (mark, generation)) mark.Raise(UpTo, generation);
+            if (Flushed is var (mark, generation)) mark.Raise(UpTo, generation, flushes: ClosesSegment);
         }
         catch (IOException e) when (LogStorageException.KindOf(e) is LogStorageFailure.DiskFull or LogStorageFailure.OutOfHandles)
         {

@@ -33,7 +33,7 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
     {
         unclean = null;
         var (replicas, isr, adding, removing) = (edit.Replicas, edit.Isr, edit.Adding, edit.Removing);
-        if (IsMoveDone(edit))
+        if (IsMoveDone(edit, edit.Health ?? before.Health))
         {
             replicas = replicas.RemoveRange(removing);
             isr = isr.RemoveRange(removing);
@@ -98,10 +98,12 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
     }
 
     /// <summary>True if all added replicas are in sync, and enough replicas are in sync without the removed ones.</summary>
-    private bool IsMoveDone(PartitionEdit edit)
+    private bool IsMoveDone(PartitionEdit edit, PartitionHealth health)
     {
         if (edit.Adding.IsEmpty && edit.Removing.IsEmpty) return false;
         var isr = edit.Isr;
+        // A removed replica may have the only intact copy of corrupt offsets.
+        if (!edit.Removing.IsEmpty && isr.Except(edit.Removing).All(r => health.Has(r, ReplicaFaultKind.AnyCorruption))) return false;
         var staying = edit.Isr.Count(r => !edit.Removing.Contains(r));
         var target = edit.Replicas.Length - edit.Removing.Length;
         return edit.Adding.All(isr.Contains) && staying >= Math.Max(1, Math.Min(_policy.MinInSync, target));

@@ -23,12 +23,12 @@ internal static class CheckpointText
     /// <summary>Replaces the file as a whole. The text is built in a pooled buffer, because a new buffer for thousands of partitions is a
     /// large object, and a few of those cause a collection of the whole heap.</summary>
     /// <param name="durable">The method flushes the file and the folder before it returns.</param>
-    public static void Write<T>(ILogFileSystem files, string path, IReadOnlyCollection<T> entries, FormatEntry<T> format, bool durable)
+    public static void Write<T>(ILogFileSystem files, string path, int count, IEnumerable<T> entries, FormatEntry<T> format, bool durable)
     {
-        var text = ArrayPool<byte>.Shared.Rent(UsualLineBytes * (entries.Count + 1));
+        var text = ArrayPool<byte>.Shared.Rent(UsualLineBytes * (count + 1));
         try
         {
-            Utf8.TryWrite(text, CultureInfo.InvariantCulture, $"0\n{entries.Count}\n", out var length);
+            Utf8.TryWrite(text, CultureInfo.InvariantCulture, $"0\n{count}\n", out var length);
             foreach (var entry in entries)
             {
                 int added;

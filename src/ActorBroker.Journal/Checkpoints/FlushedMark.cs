@@ -11,9 +11,9 @@ namespace ActorBroker.Journal.Checkpoints;
 /// intact, and a log that ends below it has lost records. The class is thread-safe.
 /// </summary>
 /// <remarks>
-/// Two slots are written in turn, so that a crash leaves one of them. The mark is written after the log was flushed, and is not flushed
-/// itself: after a power cut it may be too low (by at most half a minute of writes), and never too high. Before the log is truncated, the
-/// lower mark is made durable.
+/// Two slots are written in turn, so that a crash leaves one of them. The mark is written after the log was flushed, and is flushed
+/// itself only once for each segment: after a power cut it may be too low (by at most half a minute of writes), and never too high. Before
+/// the log is truncated, the lower mark is made durable.
 /// </remarks>
 internal sealed class FlushedMark : IDisposable
 {
@@ -63,11 +63,12 @@ internal sealed class FlushedMark : IDisposable
     /// <summary>Records that the log was flushed up to <paramref name="end"/>.</summary>
     /// <param name="generation">The <see cref="Generation"/> at the start of a flush that ran beside the log's owner. After a truncation
     /// meanwhile, the offset may belong to other records.</param>
-    public void Raise(Offset end, int? generation = null)
+    /// <param name="flushes">Makes the mark durable, which costs another flush.</param>
+    public void Raise(Offset end, int? generation = null, bool flushes = false)
     {
         lock (_gate)
             if (end > End && !_isDisposed && (generation ?? Generation) == Generation)
-                Write(end, flushes: false);
+                Write(end, flushes);
     }
 
     /// <summary>Lowers the mark durably before the log is truncated to <paramref name="end"/>.</summary>
@@ -119,6 +120,7 @@ internal sealed class FlushedMark : IDisposable
             _writes++;
             End = end;
             if (flushes) file.Flush();
+            if (flushes && _writes == 1) _files.FlushDirectory(Path.GetDirectoryName(_path)!); // The file is new.
         }
         finally
         {

@@ -88,7 +88,7 @@ internal sealed class LogCompaction : IDisposable
         var transactions = new CompactedTransactions(aborted);
         var count = _segments.IndexOf(_range.To); // The range ends where this segment starts.
         for (var i = _segments.IndexOf(_range.From); i < count; i++)
-            for (var position = 0L; position < _segments.All[i].SizeBytes && _upTo == _range.To;)
+            for (var position = StartOf(_segments.All[i]); position < _segments.All[i].SizeBytes && _upTo == _range.To;)
             {
                 var bytes = AddKeys(_segments.All[i], position, transactions, latest);
                 position += bytes;
@@ -116,7 +116,7 @@ internal sealed class LogCompaction : IDisposable
             try
             {
                 for (var i = first; i < next; i++)
-                    for (var position = 0L; position < _segments.All[i].SizeBytes;)
+                    for (var position = StartOf(_segments.All[i]); position < _segments.All[i].SizeBytes;)
                     {
                         var read = Clean(_segments.All[i], position, cleaner, isLast: i == next - 1);
                         position += read;
@@ -162,6 +162,9 @@ internal sealed class LogCompaction : IDisposable
             if (_log.Damage.IsStale) throw Damaged(segment, "its transaction index is wrong, and will be rebuilt");
         }
     }
+
+    /// <summary>Skips corrupt bytes among the deleted records, which nothing repairs.</summary>
+    private long StartOf(LogSegment segment) => segment.ResumePosition(_log.LogStartOffset, segment.SizeBytes);
 
     private static LogStorageException Damaged(LogSegment segment, string why) =>
         new(LogStorageFailure.Damaged, segment.Path, $"Can't compact '{segment.Path}': {why}.");

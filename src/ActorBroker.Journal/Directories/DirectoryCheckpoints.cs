@@ -43,6 +43,12 @@ internal sealed class DirectoryCheckpoints
         lock (_writing) return _recoveryPoints.Has(partition);
     }
 
+    /// <summary>Returns the partitions that have a recovery point or a high watermark.</summary>
+    public List<TopicPartition> Partitions()
+    {
+        lock (_writing) return [.. _recoveryPoints.Partitions.Union(_highWatermarks.Partitions)];
+    }
+
     public CheckpointedOffsets Of(TopicPartition partition, bool isClean)
     {
         lock (_writing)
@@ -151,6 +157,8 @@ internal sealed class DirectoryCheckpoints
     {
         private long _changes = isDamaged ? 1 : 0;
         private long _writtenChanges;
+
+        public IEnumerable<TopicPartition> Partitions => offsets.Keys;
 
         public Offset Of(TopicPartition partition) => offsets.GetValueOrDefault(partition);
 

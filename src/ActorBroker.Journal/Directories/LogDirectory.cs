@@ -51,12 +51,17 @@ internal sealed partial class LogDirectory : IDisposable
                 && !copied.Contains(partition))
                 _checkpoints.Remove(partition);
         Found = [.. _unopened.Values];
+        Vanished = _checkpoints.Partitions().Except(_unopened.Keys).ToHashSet();
         // Without its recovery points, the directory can't notice that a log has lost its end, so it vouches for none of them.
         if (!Found.All(found => _checkpoints.Knows(found.Partition))) ClosedInEpoch = -1;
         Reserve.ReleaseIfFull(); // The start of a broker writes to the controller's journal.
     }
 
     public string Path { get; }
+
+    /// <summary>The partitions that were in the checkpoints and had no folder when the directory was opened. Only a log that is created here
+    /// again notices what it has lost.</summary>
+    public IReadOnlySet<TopicPartition> Vanished { get; }
 
     public MetaProperties Identity { get; private set; }
 

@@ -96,7 +96,7 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     /// <summary>This is a method of its own, because its closure would be allocated for each append.</summary>
     private void Write(LeaderEpochs epochs) =>
         (_checksum ??= new(files, Folder, []))
-            .Replace(epochs, () => CheckpointText.Write(files, Path, epochs.Entries, TryFormat, durable: false));
+            .Replace(epochs, () => CheckpointText.Write(files, Path, epochs.Entries.Length, epochs.Entries, TryFormat, durable: false));
 
     private static bool TryFormat(EpochStart entry, Span<byte> line, out int lengthBytes) =>
         Utf8.TryWrite(line, CultureInfo.InvariantCulture, $"{entry.Epoch.Value} {entry.StartOffset.Value}\n", out lengthBytes);

@@ -46,7 +46,7 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     /// <summary>A follower of a compacted log starts a segment after a gap only if the gap is too large for an index entry.</summary>
     private const long LargestMissingRange = int.MaxValue / 2;
 
-    private const int SectorBytes = 512;
+    private const int PageBytes = 4096;
 
     private readonly ChunkReader _chunk = new(file, bounds.SizeBytes, bounds.NeededEnd);
     private Epoch _epoch = bounds.FirstEpoch;
@@ -103,14 +103,14 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     }
 
     /// <summary>Returns whether the skipped bytes show a write that never reached the disk. File systems return zeros for those: from the
-    /// former end of the file, where a batch begins, or for whole sectors.</summary>
+    /// former end of the file, where a batch begins, or for whole pages.</summary>
     /// <exception cref="IOException">The disk has failed.</exception>
     public bool HasSkippedUnwritten()
     {
         var start = Position - SkippedBytes;
         if (IsZero(start, RecordBatchHeader.LeaderEpochAt)) return true;
-        for (var sector = (start + SectorBytes - 1) / SectorBytes * SectorBytes; sector + SectorBytes <= Position; sector += SectorBytes)
-            if (IsZero(sector, SectorBytes))
+        for (var page = (start + PageBytes - 1) / PageBytes * PageBytes; page + PageBytes <= Position; page += PageBytes)
+            if (IsZero(page, PageBytes))
                 return true;
         return false;
 
@@ -158,7 +158,7 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
 
         suspectEnd = position + header.TotalBytes;
         if (!TryPeek(suspectEnd, out var successor))
-            return (!contradictsEpochs || _contradictsEpochs) && !(skipsOffsets && position == EndPosition && OvershootsFlushed(header));
+            return (!contradictsEpochs || _contradictsEpochs) && !(skipsOffsets && position == EndPosition && Overshoots(header));
         if (skipsOffsets && successor.BaseOffset < header.NextOffset)
         {
             // Either offset may be the wrong one, unless the successor fits the offset that this batch would have without its jump.
@@ -170,8 +170,10 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
         return successor.LeaderEpoch >= header.LeaderEpoch || header.LeaderEpoch == _epoch || !KnownEpochOf(header).IsNone;
     }
 
-    /// <summary>A flush ends between two batches, so no batch can lie across its end.</summary>
-    private bool OvershootsFlushed(in RecordBatchHeader header) => NextOffset < bounds.FlushedEnd && header.NextOffset > bounds.FlushedEnd;
+    /// <summary>Returns whether a batch skips offsets, and nothing shows that the log ever reached its end. A flush ends between two batches,
+    /// so no batch can lie across its end.</summary>
+    private bool Overshoots(in RecordBatchHeader header) =>
+        header.NextOffset > (NextOffset < bounds.FlushedEnd ? bounds.FlushedEnd : bounds.CommittedEnd);
 
     private Epoch KnownEpochOf(in RecordBatchHeader header) => bounds.Epochs.At(header.LastOffset);
 

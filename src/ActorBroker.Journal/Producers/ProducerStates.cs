@@ -104,8 +104,7 @@ internal sealed class ProducerStates
         var before = _producers.Count;
         foreach (var (id, producer) in _producers) // .NET allows removing during the enumeration.
         {
-            // A stored time may be in the future. It is limited only here, because the clock is not verified yet when a log is opened.
-            producer.SeenMs = Math.Min(producer.SeenMs, nowMs);
+            if (producer.SeenMs < 0) producer.SeenMs = nowMs; // Older versions stored the timestamp of a record, which may be missing.
             if (nowMs - producer.SeenMs > idleMs && producer.OpenTransaction.IsNone && id != RecordBatchHeader.DelayedProducerId)
                 _producers.Remove(id);
         }
@@ -130,8 +129,7 @@ internal sealed class ProducerStates
             producer.CoordinatorEpoch = entry.CoordinatorEpoch;
             producer.OpenTransaction = entry.OpenTransaction;
             if (!entry.OpenTransaction.IsNone) _open.Add(entry.OpenTransaction.Value);
-            // Older versions stored the timestamp of a record, which may be missing.
-            producer.SeenMs = entry.TimestampMs >= 0 ? entry.TimestampMs : long.MaxValue;
+            producer.SeenMs = entry.TimestampMs;
             if (entry.LastSequence >= 0)
                 producer.Batches.Add(new(entry.LastSequence, entry.LastOffset, entry.OffsetDelta, entry.TimestampMs));
         }

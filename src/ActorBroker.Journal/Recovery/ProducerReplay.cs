@@ -51,7 +51,7 @@ internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? u
             if (!segment.TryFind(file, _next, segment.SizeBytes, out var first)) return _next >= end;
             var batches = new BatchCursor(file, first.Position, segment.SizeBytes, stackalloc byte[BatchCursor.BufferBytes]);
             while (batches.MoveNext() && batches.Header.NextOffset <= end)
-                Update(segment, batches.Header, batches.Header.Attributes.IsControl ? ReadMarker(file, batches) : null);
+                Update(segment, batches.Header, batches.Header.Attributes.IsControl ? ReadMarker(segment, file, batches) : null);
             return _next >= end;
         }
         catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
@@ -81,10 +81,12 @@ internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? u
         _next = batch.NextOffset;
     }
 
-    private static ControlRecord? ReadMarker(ILogFile file, in BatchCursor at)
+    private static ControlRecord? ReadMarker(LogSegment segment, ILogFile file, in BatchCursor at)
     {
         var batch = new byte[at.Header.TotalBytes];
         file.ReadBatches(batch, at.Position);
-        return ControlRecord.Of(batch);
+        return RecordBatchHeader.IsWholeBatch(batch)
+            ? ControlRecord.Of(batch)
+            : throw new LogStorageException(LogStorageFailure.Damaged, segment.Path, $"The marker at position {at.Position} is corrupt.");
     }
 }

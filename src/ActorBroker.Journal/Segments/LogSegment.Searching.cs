@@ -86,6 +86,10 @@ internal sealed partial class LogSegment
             }
             return batches.IsBroken;
         }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            return true;
+        }
         finally
         {
             Release();
@@ -151,6 +155,16 @@ internal sealed partial class LogSegment
         return false;
     }
 
+    /// <summary>Returns the position after the known corrupt bytes before an offset, or 0 if there are none.</summary>
+    public long ResumePosition(Offset offset, long end)
+    {
+        var resumed = 0L;
+        foreach (var point in _resumePoints)
+            if (point.Offset <= offset && point.Position < end)
+                resumed = Math.Max(resumed, point.Position);
+        return resumed;
+    }
+
     /// <summary>Returns where a scan for the offset starts: a position, and the lowest offset of the batch there.</summary>
     public (long Position, Offset Offset) StartFor(ILogFile file, Offset offset, long end)
     {
@@ -171,10 +185,7 @@ internal sealed partial class LogSegment
     private BatchCursor Before(ILogFile file, Offset offset, long end, Span<byte> buffer)
     {
         var hint = Offsets.AtOrBelow(offset);
-        var resumed = 0L;
-        foreach (var point in _resumePoints)
-            if (point.Offset <= offset && point.Position < end)
-                resumed = Math.Max(resumed, point.Position);
+        var resumed = ResumePosition(offset, end);
         return resumed > (hint?.Position ?? 0) ? new BatchCursor(file, resumed, end, buffer) : From(file, hint, end, buffer);
     }
 
@@ -220,6 +231,20 @@ internal sealed partial class LogSegment
     /// last entry of the offset index.
     /// </summary>
     private void ReadTimestamps(ILogFile file)
+    {
+        try
+        {
+            ScanTimestamps(file);
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            // Truncation and retention must go on despite unreadable sectors, which reads and the scrubber report.
+            Volatile.Write(ref _firstTimestampMs, -1);
+            SetHighest(Times.Last ?? TimestampOffset.None);
+        }
+    }
+
+    private void ScanTimestamps(ILogFile file)
     {
         Span<byte> buffer = stackalloc byte[BatchCursor.BufferBytes];
         var end = SizeBytes;

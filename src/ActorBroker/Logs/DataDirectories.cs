@@ -357,7 +357,8 @@ internal sealed partial class DataDirectories : IDataDirectories
                     $"{partition} must be in data directory {string.Join(" or ", _failures.Keys)}, which could not be opened. "
                     + "Repair it, or remove it from log.dirs, so that the partition is replicated again.");
             _targets.Remove(partition, out var target);
-            home = _directories.Where(d => !_failures.ContainsKey(d.Path)).MinBy(d => (d.Reserve.IsFull, d != target, _homes.CountIn(d)))
+            home = _directories.Where(d => !_failures.ContainsKey(d.Path))
+                .MinBy(d => (!d.Vanished.Contains(partition), d.Reserve.IsFull, d != target, _homes.CountIn(d)))
                 ?? throw Unusable(_paths[0], "All data directories have failed.");
             if (_failures.Count > 0) home.AddNewerCopy(partition);
             _homes.Set(partition, home);

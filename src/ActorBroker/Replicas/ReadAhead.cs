@@ -33,20 +33,8 @@ internal sealed class ReadAhead(ReplicaDisk disk)
     {
         if (_load is { Done.Task.IsCompleted: false } || range.LengthBytes < MinBytes || range.EndOffset >= upTo) return;
         if (!isLoaded && !(_load?.From == from && _load.Done.Task.Result)) return;
-        var log = disk.PartitionLog!;
-        var load = _load = new(range.EndOffset);
-        disk.Read(() =>
-        {
-            var wasCold = false;
-            try
-            {
-                wasCold = Verify(log, load.From, upTo, Math.Min(maxBytes, MaxBytes));
-            }
-            finally
-            {
-                load.Done.SetResult(wasCold);
-            }
-        });
+        _load = new(range.EndOffset);
+        Start(_load, disk.PartitionLog!, upTo, Math.Min(maxBytes, MaxBytes));
     }
 
     /// <summary>Runs a read on a thread that may wait for the disk. If its records are being loaded, it runs afterwards, so that they are
@@ -57,6 +45,20 @@ internal sealed class ReadAhead(ReplicaDisk disk)
             _ = load.Done.Task.ContinueWith(_ => read(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         else disk.Read(read);
     }
+
+    /// <summary>This is a method of its own, because its closure would be allocated for each fetch.</summary>
+    private void Start(Load load, PartitionLog log, Offset upTo, int maxBytes) => disk.Read(() =>
+    {
+        var wasCold = false;
+        try
+        {
+            wasCold = Verify(log, load.From, upTo, maxBytes);
+        }
+        finally
+        {
+            load.Done.SetResult(wasCold);
+        }
+    });
 
     /// <returns>True if the records were not in the page cache, or not verified yet.</returns>
     private static bool Verify(PartitionLog log, Offset from, Offset upTo, int maxBytes)

@@ -1,7 +1,5 @@
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
-using ActorBroker.Journal.Files;
-using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Replicas.Fetching;
@@ -20,7 +18,7 @@ namespace ActorBroker.Replicas;
 /// exception other than a storage failure stops the actor, and <see cref="Regions.ReplicaSupervisor"/> starts another one from the
 /// log.
 /// </remarks>
-internal sealed class ReplicaActor : UntypedActor, IWithTimers
+internal sealed partial class ReplicaActor : UntypedActor, IWithTimers
 {
     private const string DiskIsFull = "No space left on the disk of the leader. Free space or lower retention.";
 
@@ -248,233 +246,12 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
         else _isr!.Propose();
     }
 
-    private void Assign(Replica.Assign assign)
-    {
-        if (WritesInBackground(assign)) return;
-        if (_assigned is { } before && assign.Image.Leader == _environment.Broker)
-            _environment.Replicas.IsrChanges.Add(before.Image, assign.Image);
-        // While a topic has no key index, its leader does not count sequence numbers.
-        if (!assign.Rules.HasKeyIndex) _leaderAppends?.ForgetKeys();
-        _assigned = assign;
-        // An earlier actor of this replica may have reported it offline, and a new registration of the broker ends all reports.
-        _isReportedOffline = assign.Image.Offline.Contains(_environment.Broker);
-        if (_replica is null)
-        {
-            _replica = new LocalReplica(assign.Partition, assign.Topic, Self, assign.Rules);
-            _disk = new ReplicaDisk(_environment, _replica, GoOffline);
-            _environment.Replicas.Add(_replica);
-        }
-        _replica.Rules = assign.Rules;
-        _replica.MinInSync = assign.MinInSync;
-        _replica.ReplicaCount = assign.Image.Replicas.Length;
-        if (_state is null) Open(_asker);
-        else FlushAndTakeRole(_state, _asker);
-    }
-
-    private void Open(IActorRef asker) => _disk!.Open(_assigned!.Log, failure =>
-    {
-        if (failure is null)
-        {
-            var log = _disk.PartitionLog!;
-            log.Config = _assigned.Log;
-            _state = new OfflineState(_environment.Broker, log.LogStartOffset, log.LogEndOffset, log.HighWatermark);
-            _reads = new ReplicaReads(_environment, _replica!, _disk);
-            _offsets = new OffsetLookup(_environment, _replica!, _disk);
-            _keys = new KeyLookup(_environment, _replica!, _disk);
-            _health = new ReplicaHealth(_environment, _replica!, _disk, _assigned);
-            TakeRole(_state);
-        }
-        else if (!_disk.TakesOffline(failure))
-        {
-            Log.OpenFailed(_environment.Log, failure, _replica!.Partition, OpenRetryDelay);
-            Timers.StartSingleTimer(RetryOpen.Instance, RetryOpen.Instance, OpenRetryDelay);
-            SetOffline(true);
-        }
-        AnswerAssign(asker);
-    });
-
-    /// <summary>In a new role the records that wait for a flush count too, so they are flushed first.</summary>
-    private void FlushAndTakeRole(ReplicaState state, IActorRef asker)
-    {
-        var log = _disk!.PartitionLog!;
-        log.Config = _assigned!.Log;
-        if (log.IsOffline || log.LogEndOffset <= state.LogEnd || !state.ChangesRole(_assigned.Image))
-        {
-            TakeRole(state);
-            AnswerAssign(asker);
-            return;
-        }
-        // The disk may have stalled, and clients must not wait for it before they look for the new leader.
-        _leaderAppends?.RefuseUnflushed(ErrorCode.NotLeaderOrFollower);
-        if (IsDeposed) state.EndDelayedRequests(ErrorCode.NotLeaderOrFollower);
-        _disk.Run("flushing", () => log.Flush(_environment.NowMs), failure =>
-        {
-            if (failure is null) TakeRole(state);
-            else _disk.GoOffline(failure);
-            AnswerAssign(asker);
-        });
-    }
-
-    private void AnswerAssign(IActorRef asker)
-    {
-        ReportStorage();
-        asker.Tell(new Replica.Assigned(_replica!.Id), Self);
-    }
-
-    /// <summary>Takes the role that the newest metadata assign. The log must be open.</summary>
-    private void TakeRole(ReplicaState state)
-    {
-        var (log, image) = (_disk!.PartitionLog!, _assigned!.Image);
-        _reads!.ThrottlesFollowers = _assigned.Throttle.HasFlag(ReplicaThrottle.Leader);
-        if (log.IsOffline) return;
-        _health!.Assigned(_assigned);
-        if (_health.IsIncomplete)
-        {
-            if (_health.IsLossRecorded) AcknowledgeLoss();
-            return;
-        }
-        _keys!.CatchUp(isMaintenance: true);
-        if (!state.ChangesRole(image))
-        {
-            if (state is LeaderState known)
-            {
-                known.Update(image, _environment.Now);
-                known.SetMinInSync(_assigned.MinInSync);
-            }
-            else if (state is FollowerState) _followerAppends!.SetThrottled(IsThrottled);
-            _health.ReportPosition(state.HighWatermark);
-            return;
-        }
-        _leaderAppends?.RefuseUnflushed(ErrorCode.NotLeaderOrFollower);
-        _followerAppends?.DropUnflushed();
-        _state = state.ChangeRole(image, log.LogEndOffset, _assigned.MinInSync, _environment.Now);
-        RunEffects(); // This answers the delayed produces of the previous leader epoch, while its LeaderAppends is still in the field.
-        if (_state is LeaderState leader) Lead(leader);
-        else Follow((FollowerState)_state);
-        if (_state is not OfflineState) SetOffline(false);
-        _health.ReportPosition(_state.HighWatermark);
-    }
-
-    private void AcknowledgeLoss() => _disk!.Run("acknowledging lost records", () =>
-    {
-        _disk.PartitionLog!.AcknowledgeLostTail();
-        _environment.Logs.AcknowledgeLoss(_replica!.Partition);
-    }, failure =>
-    {
-        if (failure is not null)
-        {
-            _disk.GoOffline(failure);
-            return;
-        }
-        _health!.Acknowledge();
-        TakeRole(_state!);
-    });
-
-    private void Lead(LeaderState leader)
-    {
-        StopFetching();
-        _leaderAppends = new LeaderAppends(_environment, Self, leader, _disk!, _refused, new ConditionalAppends(_replica!, _disk!, _keys!));
-        _isr = new IsrProposer(_environment, _replica!, leader, Timers);
-        if (_disk!.PartitionLog!.Epochs.Latest < leader.LeaderEpoch) _disk.PartitionLog.BeginEpoch(leader.LeaderEpoch);
-        _environment.Replicas.RoleChanges.AddLeader(_replica!.Partition);
-        Log.Leads(
-            _environment.Log, _replica.Partition, leader.LeaderEpoch, leader.LogStart, leader.LogEnd, leader.HighWatermark);
-        _isr.WarnIfAlone();
-    }
-
-    private void Follow(FollowerState follower)
-    {
-        _followerAppends = new FollowerAppends(_environment, _replica!, follower, _disk!, _health!, _assigned!.Image.UncleanEpoch);
-        _followerAppends.Start(IsThrottled);
-    }
-
-    private void StopFetching() => _environment.Fetchers.Tell(new ReplicaFetchers.Unfollow(_replica!.Id), Self);
-
     private void CompleteFlush(PendingFlush flush)
     {
         if (!_disk!.Flushed(flush)) return;
         _leaderAppends?.Flushed(flush.UpTo);
         _followerAppends?.Flushed(flush.UpTo);
         if (_stop is null) _disk.FlushIfDue(); // The log may have grown meanwhile. A replica that stops flushes it or deletes it.
-    }
-
-    private void Maintain()
-    {
-        if (_state is null or OfflineState || _isStopping) return;
-        _disk!.FlushIfDue();
-        _keys!.CatchUp(isMaintenance: true);
-        if (WritesInBackground(Replica.Maintain.Instance)) return;
-        PublishOffsets(_state); // Retention deletes no records above the high watermark.
-        var log = _disk.PartitionLog!;
-        if (_disk.IsFull) log.Quarantine.Yield();
-        var expiryMs = _environment.ExpiryMs(_assigned!.Image.Replicas.Length);
-        _disk.TryRun("retention", () => log.ApplyRetention(_environment.NowMs, expiryMs), _ =>
-        {
-            _state!.AdvanceLogStart(log.LogStartOffset);
-            _disk.FlushIfDue(); // Maintenance may have closed a segment, which is compacted only after a flush.
-        });
-    }
-
-    private void ReplaceSegments(Replica.ReplaceSegments replace)
-    {
-        var (log, segment, asker) = (_disk?.PartitionLog, replace.By, _asker);
-        if (_state is null or OfflineState || _isStopping || log != segment.Log)
-        {
-            asker.Tell(new Replica.SegmentsReplaced(segment, false), Self);
-            return;
-        }
-        if (WritesInBackground(replace)) return;
-        var isReplaced = false;
-        _disk!.TryRun("replacing compacted segments", () => isReplaced = log.Replace(segment, _environment.NowMs), succeeded =>
-        {
-            if (_state is FollowerState) _followerAppends!.ReportCleaned();
-            asker.Tell(new Replica.SegmentsReplaced(segment, succeeded && isReplaced), Self);
-        });
-    }
-
-    /// <summary>Switches to the copy of the log. The replica keeps its role and its waiting requests, and only its files change.</summary>
-    private void TrySwitchLog()
-    {
-        var (move, asker) = _switch!.Value;
-        _disk?.HoldFlushes(true); // This also ends writes in the background, behind which the switch would never get its turn.
-        if (_disk is { IsBusy: true }) return;
-        if (_state is null or OfflineState || _stop is not null || _disk!.PartitionLog != move.Log || move.Log.IsOffline)
-        {
-            _switch = null;
-            _disk?.HoldFlushes(false);
-            asker.Tell(new Replica.LogSwitched(move, IsDone: false), Self);
-            return;
-        }
-        _leaderAppends?.Write();
-        if (!_disk.IsIdle) return;
-        _switch = null;
-        RunEffects(); // The copy gets the newest high watermark.
-        _disk.Move(move, (hasMoved, failure) =>
-        {
-            if (hasMoved) Log.Moved(_environment.Log, _replica!.Partition, _disk.PartitionLog!.Directory);
-            ReportStorage(); // The former directory may be full.
-            asker.Tell(new Replica.LogSwitched(move, hasMoved, failure), Self);
-        });
-    }
-
-    private void DeleteRecords(Replica.DeleteRecords delete)
-    {
-        var start = Offset.None;
-        var error = _state?.CheckDeleteRecords(delete.Before, out start) ?? ErrorCode.KafkaStorageError;
-        if (error != ErrorCode.None)
-        {
-            _asker.Tell(new Replica.RecordsDeleted(error, Offset.None), Self);
-            return;
-        }
-        if (WritesInBackground(delete)) return;
-        var (log, asker) = (_disk!.PartitionLog!, _asker);
-        _disk.TryRun("deleting records", () => log.AdvanceLogStart(start, _environment.NowMs), succeeded =>
-        {
-            _state!.AdvanceLogStart(log.LogStartOffset); // The start may have moved before a failure.
-            if (succeeded) Log.RecordsDeleted(_environment.Log, _replica!.Partition, log.LogStartOffset);
-            asker.Tell(
-                new Replica.RecordsDeleted(succeeded ? ErrorCode.None : ErrorCode.KafkaStorageError, log.LogStartOffset), Self);
-        });
     }
 
     /// <summary>Writes the staged appends. If that starts a new segment, it runs in the background, and the message is
@@ -510,33 +287,6 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             asker.Tell(new Replica.Stopped(how.Replica), Self);
             Context.Stop(Self);
         }
-    }
-
-    /// <summary>Finds out which offsets around this one are corrupt.</summary>
-    private void Verify(Offset at)
-    {
-        if (_state is null or OfflineState || _isStopping || at.IsNone || _disk!.PartitionLog!.Damage.Contains(at)) return;
-        if (WritesInBackground(new Replica.DamageFound(at))) return;
-        var log = _disk.PartitionLog;
-        _disk.TryRun("verifying records", () => log.Verify(at, bytes: 1), static _ => { });
-    }
-
-    private void RunRepairStep(Replica.RepairStep step)
-    {
-        var asker = _asker;
-        if (_state is null or OfflineState || _isStopping || _disk!.PartitionLog != step.Log)
-        {
-            asker.Tell(new Replica.RepairStepDone(false), Self);
-            return;
-        }
-        if (WritesInBackground(step)) return;
-        var isDone = false;
-        _disk.TryRun("repairing", () => isDone = step.Work(), succeeded =>
-        {
-            _leaderAppends?.ForgetKeys(); // The known sequence numbers may lack those of the repaired records.
-            if (_state is FollowerState) _followerAppends!.ReportCleaned();
-            asker.Tell(new Replica.RepairStepDone(succeeded && isDone), Self);
-        });
     }
 
     /// <summary>Takes the replica offline after a log failure. Requests get an error, and the controller elects another leader.</summary>

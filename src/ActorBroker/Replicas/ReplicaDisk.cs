@@ -96,6 +96,9 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
             }
             if (!old.IsClosed) return;
             PartitionLog = environment.Logs.Open(replica.Partition, replica.Topic, old.Config);
+            // The replica's state has the former end. The actor starts again, and reports the loss.
+            if (PartitionLog.LogEndOffset != old.LogEndOffset)
+                throw new InvalidOperationException($"The log ended at offset {old.LogEndOffset}, and now at {PartitionLog.LogEndOffset}.");
             PartitionLog.InheritDamage(old);
             // Opening drops a leader epoch without records, and the leader needs it to compare its followers' logs.
             if (PartitionLog.Epochs.Latest < old.Epochs.Latest) PartitionLog.BeginEpoch(old.Epochs.Latest);

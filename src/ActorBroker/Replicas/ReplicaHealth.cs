@@ -94,7 +94,7 @@ internal sealed class ReplicaHealth
         var ranges = PartitionLog.Damage.Ranges;
         if (ranges == _corrupt) return;
         _corrupt = ranges;
-        _unrepairable = _unrepairable.RemoveAll(range => !ranges.Contains(range));
+        _unrepairable = [.. _unrepairable.Intersect(ranges)];
         Report(OfLog, FaultsOfLog());
         RequestRepair();
     }

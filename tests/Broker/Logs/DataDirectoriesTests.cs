@@ -5,6 +5,7 @@ using ActorBroker.Journal.Files;
 using ActorBroker.Logs;
 using ActorBroker.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Broker.Logs;
@@ -42,6 +43,25 @@ public sealed class DataDirectoriesTests
             StringComparison.Ordinal);
         Assert.StartsWith("b", directories.Open(new("t", 3), new TopicId(1), LogConfig.Default).Directory,
             StringComparison.Ordinal);
+        directories.Close(clean: true, brokerEpoch: 1);
+    }
+
+    [Fact]
+    public void A_partition_whose_folder_has_vanished_returns_to_its_directory_and_notices_the_loss()
+    {
+        var directories = Open("a");
+        var log = directories.Open(new("t", 0), new TopicId(1), LogConfig.Default);
+        using var builder = new RecordBatchBuilder();
+        builder.Append(0, default, "value"u8);
+        var batch = builder.Build();
+        RecordBatchHeader.TryRead(batch, out var header);
+        log.Append(batch, header, new Epoch(0), nowMs: 0);
+        directories.Close(clean: true, brokerEpoch: 1);
+        _files.DeleteDirectory(log.Directory);
+
+        directories = Open("b", "a");
+
+        Assert.NotNull(directories.Open(new("t", 0), new TopicId(1), LogConfig.Default).Damage.LostTail);
         directories.Close(clean: true, brokerEpoch: 1);
     }
 

@@ -137,6 +137,17 @@ public sealed class LogComparisonTests
     }
 
     [Fact]
+    public void A_reassignment_removes_no_replica_while_all_that_stay_are_corrupt()
+    {
+        _cluster.ReportFault(0, "t", ReplicaFaultKind.Corrupt, from: 5, to: 6);
+        Assert.Equal(ErrorCode.None, _cluster.Move("t", 0));
+        Assert.Equal("[0,1,2]", Clusters.Ids(Partition.Replicas));
+
+        _cluster.Do(_cluster.ReportOf(0) with { Faults = [new(_cluster.Image.Topic("t")!.Id, 0, ReplicaFaultKind.AnyCorruption, [])] });
+        Assert.Equal("[0]", Clusters.Ids(Partition.Replicas));
+    }
+
+    [Fact]
     public void A_clean_stop_does_not_vouch_for_a_broker_that_has_lost_a_directory()
     {
         DirectoryImage[] both = [new(new(1), 1), new(new(2), 1)];

@@ -1,3 +1,4 @@
+using System.Text;
 using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Protocol;
 
@@ -22,10 +23,31 @@ public sealed class CheckpointTests
     {
         var offsets = new Dictionary<TopicPartition, Offset> { [new("a.b_c-d", 3)] = new(long.MaxValue), [new("t", 0)] = new(0) };
         _checkpoint.Write(offsets);
-        Assert.Equal("0\n2\na.b_c-d 3 9223372036854775807\nt 0 0\n"u8.ToArray(), _files.ReadAll(Path));
+        Assert.Matches("^0\n3\na.b_c-d 3 9223372036854775807\nt 0 0\n#crc32c 0 [0-9]+\n$", Encoding.ASCII.GetString(_files.ReadAll(Path)));
         Assert.Equal(offsets, _checkpoint.Read(out var isDamaged));
         Assert.False(isDamaged);
         Assert.False(_files.FileExists(Path + ".tmp"));
+    }
+
+    [Fact]
+    public void A_checkpoint_without_a_checksum_is_read()
+    {
+        _files.WriteAll(Path, "0\n1\nt 0 5\n"u8);
+        Assert.Equal(5, Assert.Single(_checkpoint.Read(out _)).Value.Value);
+    }
+
+    [Fact]
+    public void No_flipped_bit_changes_an_offset()
+    {
+        var orders = new TopicPartition("orders", 1);
+        _checkpoint.Write(new Dictionary<TopicPartition, Offset> { [orders] = new(123) });
+        for (var bit = 0; bit < 8 * _files.ReadAll(Path).Length; bit++)
+        {
+            _files.FlipBit(Path, bit);
+            var offsets = _checkpoint.Read(out var isDamaged);
+            Assert.True(isDamaged || offsets[orders].Value == 123);
+            _files.FlipBit(Path, bit);
+        }
     }
 
     [Fact]

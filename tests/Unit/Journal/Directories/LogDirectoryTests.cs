@@ -177,7 +177,8 @@ public sealed class LogDirectoryTests
             Assert.True(log.Compact());
             directory.Close(clean: true);
         }
-        Assert.Equal("0\n1\norders 0 2\n", System.Text.Encoding.ASCII.GetString(_files.ReadAll("/data/cleaner-offset-checkpoint")));
+        Assert.Matches(
+            "^0\n2\norders 0 2\n#crc32c 0 [0-9]+\n$", System.Text.Encoding.ASCII.GetString(_files.ReadAll("/data/cleaner-offset-checkpoint")));
         using (var directory = Open())
         {
             var log = directory.OpenLog(Orders, Id, config, TestBatch.Time);

@@ -5,6 +5,7 @@ using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
 
 namespace ActorBroker.Tests.Unit.Journal.Integrity;
@@ -28,6 +29,30 @@ public sealed class CorruptTransactionTests
         Assert.Null(AbortedAtStart(log));
         log.ApplyRetention(TestBatch.Time);
         Assert.Equal(Producer, Assert.Single(AbortedAtStart(log)!));
+    }
+
+    [Fact]
+    public void A_corrupt_marker_is_found_when_the_producers_are_read_from_the_log()
+    {
+        Filled(_disk, later: 0).Close(clean: true);
+        var intact = _disk.Files.ReadAll(_disk.PathOf(0));
+        _disk.Files.DeleteFile(_disk.PathOf(4, SegmentName.ProducerSnapshot));
+        for (var bit = BitOfAbortMarker - 32; bit < BitOfAbortMarker + 64; bit++)
+        {
+            _disk.Files.FlipBit(_disk.PathOf(0), bit);
+            using (var log = _disk.OpenClean(Config)) Assert.Equal([(1, 2)], log.Corrupt());
+            _disk.Files.WriteAll(_disk.PathOf(0), intact);
+        }
+    }
+
+    [Fact]
+    public void Compaction_skips_corruption_in_deleted_records()
+    {
+        using var log = Filled(_disk, later: 30);
+        log.Config = Config with { CleanupCompact = true };
+        log.AdvanceLogStart(new(4), TestBatch.Time);
+        _disk.Files.FlipBit(_disk.PathOf(0), BitOfAbortMarker);
+        Assert.True(log.Compact());
     }
 
     [Fact]

@@ -60,25 +60,27 @@ public sealed class CorruptionTests
 
     [Theory]
     [InlineData(0, 20)]
-    [InlineData(30, 1024)]
+    [InlineData(30, 8192)]
     public void A_write_that_a_power_cut_has_lost_ends_the_log_even_below_the_high_watermark(int within, int length)
     {
-        using (var filled = _disk.Open()) filled.AppendMany(200);
+        using (var filled = _disk.Open()) filled.AppendMany(300);
         var bytes = _disk.Files.ReadAll(_disk.PathOf(0));
         bytes.AsSpan((100 * BatchBytes) + within, length).Clear();
         _disk.Files.WriteAll(_disk.PathOf(0), bytes);
 
-        using var log = _disk.Open(checkpoint: CheckpointedOffsets.None with { HighWatermark = new(200) });
+        using var log = _disk.Open(checkpoint: CheckpointedOffsets.None with { HighWatermark = new(300) });
 
         Assert.Empty(log.Corrupt());
-        Assert.Equal(new LostTail(new(100), new(100), new(200)), log.Damage.LostTail);
+        Assert.Equal(new LostTail(new(100), new(100), new(300)), log.Damage.LostTail);
     }
 
-    [Fact]
-    public void A_last_batch_whose_leader_epoch_has_changed_after_the_last_flush_is_a_torn_tail()
+    [Theory]
+    [InlineData(RecordBatchHeader.LeaderEpochAt)]
+    [InlineData(RecordBatchHeader.LengthAt - 2)]
+    public void A_last_batch_whose_leader_epoch_or_offset_has_changed_after_the_last_flush_is_a_torn_tail(int position)
     {
         using (var filled = Filled(22)) Append(filled, 1);
-        _disk.Files.FlipBit(_disk.PathOf(20), 8 * ((2 * BatchBytes) + RecordBatchHeader.LeaderEpochAt));
+        _disk.Files.FlipBit(_disk.PathOf(20), 8 * ((2 * BatchBytes) + position));
         using var log = _disk.Open(Flushed);
         Assert.Equal(22, log.LogEndOffset.Value);
         Assert.Equal(5, log.Epochs.Latest.Value);
@@ -107,6 +109,40 @@ public sealed class CorruptionTests
         log.ApplyRetention(TestBatch.Time);
         Assert.Empty(log.Corrupt());
         Assert.False(log.Damage.IsStale);
+    }
+
+    [Fact]
+    public void After_a_power_cut_a_missing_segment_does_not_cost_the_segments_after_it()
+    {
+        _disk.Files.CreateDirectory(TestDisk.Folder);
+        _disk.Files.Sync();
+        Filled(35).Dispose();
+        _disk.Files.CutPower();
+        _disk.Files.DeleteFile(_disk.PathOf(10));
+        using var log = _disk.Open(Flushed);
+        Assert.Equal([(10, 20)], log.Corrupt());
+        Assert.Equal(35, log.LogEndOffset.Value);
+    }
+
+    [Fact]
+    public void An_unreadable_start_of_a_segment_does_not_stop_a_truncation_or_retention()
+    {
+        var config = Flushed with { SegmentBytes = 200 * BatchBytes, RetentionMs = 1000 };
+        using (var filled = _disk.Open(config))
+        {
+            filled.AppendMany(350);
+            filled.Close(clean: true);
+        }
+        using var log = _disk.OpenClean(config);
+        _disk.Files.MakeUnreadable(_disk.PathOf(0), 0..1);
+        _disk.Files.MakeUnreadable(_disk.PathOf(200), 0..1);
+
+        Assert.Equal(340, log.TruncateTo(new(340), TestBatch.Time).Value);
+        log.HighWatermark = log.LogEndOffset;
+        log.AdvanceLogStart(new(200), TestBatch.Time);
+        log.ApplyRetention(TestBatch.Time);
+
+        Assert.Equal(200, log.FirstSegmentOffset.Value);
     }
 
     [Fact]

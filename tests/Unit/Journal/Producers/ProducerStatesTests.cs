@@ -3,6 +3,7 @@ using ActorBroker.Journal.Producers;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Tests.Unit.Journal.Support;
+using Microsoft.Extensions.Time.Testing;
 using static ActorBroker.Tests.Unit.Journal.Support.Seeds;
 
 namespace ActorBroker.Tests.Unit.Journal.Producers;
@@ -171,7 +172,7 @@ public sealed class ProducerStatesTests
     [InlineData(false)]
     public void After_a_restart_a_producer_of_old_records_expires_by_the_clock_of_the_broker(bool clean)
     {
-        var disk = new TestDisk();
+        var disk = new TestDisk(new FakeTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(TestBatch.Time)));
         var config = new LogConfig { CleanupDelete = false, ProducerIdExpirationMs = 1000 };
         var log = disk.Open(config);
         var batch = TestBatch.Idempotent(7, 0, 0, timestampMs: 5);
@@ -180,7 +181,6 @@ public sealed class ProducerStatesTests
         log.Close(clean);
 
         using var reopened = disk.Open(config, CheckpointedOffsets.None with { IsClean = clean });
-        reopened.ApplyRetention(TestBatch.Time);
         reopened.ApplyRetention(TestBatch.Time + 1000);
         Assert.True(reopened.Producers.Check(TestBatch.Header(batch)).IsDuplicate);
         reopened.ApplyRetention(TestBatch.Time + 1001);
@@ -194,14 +194,14 @@ public sealed class ProducerStatesTests
     [InlineData(-30, false)]
     public void A_clock_that_is_wrong_during_a_restart_expires_no_producer(int days, bool clean)
     {
-        var disk = new TestDisk();
+        var wrongMs = TestBatch.Time + (long)TimeSpan.FromDays(days).TotalMilliseconds;
+        var disk = new TestDisk(new FakeTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(wrongMs)));
         var config = new LogConfig { CleanupDelete = false };
         var log = disk.Open(config);
         var batch = TestBatch.Idempotent(7, 0, 0);
         log.Append(batch);
         log.Close(clean);
 
-        var wrongMs = TestBatch.Time + (long)TimeSpan.FromDays(days).TotalMilliseconds;
         using var reopened = disk.Open(config, CheckpointedOffsets.None with { IsClean = clean }, nowMs: wrongMs);
         reopened.ApplyRetention(wrongMs, expiryMs: 0);
         reopened.ApplyRetention(wrongMs, expiryMs: TestBatch.Time);

@@ -7,13 +7,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace ActorBroker.Tests.Unit.Journal.Support;
 
 /// <summary>A disk in memory with the log of one partition.</summary>
-internal sealed class TestDisk
+/// <param name="clock">Gives the files their times. By default it is the system's clock.</param>
+internal sealed class TestDisk(TimeProvider? clock = null)
 {
     public const string Folder = "/data/orders-0";
     public static readonly TopicPartition Orders = new("orders", 0);
     public static readonly TopicId Id = new(42);
 
-    public FaultyFileSystem Files { get; } = new(TimeProvider.System);
+    public FaultyFileSystem Files { get; } = new(clock ?? TimeProvider.System);
 
     public PartitionLog Open(
         LogConfig? config = null, CheckpointedOffsets? checkpoint = null, Action<PartitionLog>? saveCheckpoints = null,
