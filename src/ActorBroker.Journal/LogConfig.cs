@@ -75,6 +75,9 @@ internal sealed record LogConfig
     /// <summary>Discarded records stay in the quarantine for this time (the broker's <c>log.quarantine.retention.ms</c>).</summary>
     public long QuarantineMs { get; init; } = 7 * 24 * 3600 * 1000L;
 
+    /// <summary>The partition has other replicas, from which corrupt offsets can be repaired.</summary>
+    public bool IsReplicated { get; init; }
+
     /// <summary>A producer id expires after this idle time (the broker's <c>producer.id.expiration.ms</c>).</summary>
     public long ProducerIdExpirationMs { get; init; } = 24 * 3600 * 1000L;
 }

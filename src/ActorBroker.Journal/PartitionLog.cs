@@ -378,4 +378,7 @@ internal readonly record struct CheckpointedOffsets(bool IsClean, Offset Recover
 
     /// <summary>The log may lack tombstones and markers below this offset.</summary>
     public Offset RemovedBelow { get; init; }
+
+    /// <summary>The machine has not restarted since the log was last written, so only its very last write can be torn.</summary>
+    public bool IsSameBoot { get; init; }
 }

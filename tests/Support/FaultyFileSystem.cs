@@ -29,6 +29,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
     private readonly List<IDisposable> _locks = [];
     private ILogFileSystem _disk;
     private DurableState? _durable;
+    private int _boots;
     private DurableState? _atPowerFailure;
 
     /// <summary>A disk in memory.</summary>
@@ -69,6 +70,8 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
     /// <summary>How often files were flushed.</summary>
     public int Flushes { get; private set; }
 
+    public string? BootId => _durable is null ? _disk.BootId : $"boot {_boots}";
+
     /// <summary>An error of the disk, as .NET reports it.</summary>
     public static IOException InputOutputError(string path) => new($"Input/output error : '{path}'", 5);
 
@@ -84,6 +87,7 @@ internal sealed partial class FaultyFileSystem : ILogFileSystem
             _durable = _atPowerFailure ?? _durable?.Copy() ?? throw new InvalidOperationException("Only a disk in memory loses power.");
             (_atPowerFailure, PowerFails) = (null, null);
             _durable.CutPower(random);
+            _boots++;
             _disk = new InMemoryFileSystem(_clock);
             _durableFiles.Clear();
             _locks.Clear();

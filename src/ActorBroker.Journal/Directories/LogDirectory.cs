@@ -19,6 +19,7 @@ internal sealed partial class LogDirectory : IDisposable
     private readonly ILogger _logger;
     private readonly IDisposable _lock;
     private readonly DirectoryCheckpoints _checkpoints;
+    private readonly bool _isSameBoot;
     private readonly NewerCopies _newer;
     private readonly ConcurrentDictionary<TopicPartition, FoundPartition> _unopened = new();
     private readonly ConcurrentDictionary<TopicPartition, PartitionLog> _logs = new();
@@ -34,6 +35,7 @@ internal sealed partial class LogDirectory : IDisposable
         Identity = Claim(owner);
         var mark = CleanShutdownMark.ReadAndDelete(files, path);
         (WasClosedCleanly, ClosedInEpoch) = (mark is not null, mark ?? -1);
+        _isSameBoot = !owner.IsNested && BootMark.Renew(files, path);
         _checkpoints = new(files, path, logger);
         _newer = new(files, path);
         Reserve = new(files, path);
@@ -59,8 +61,8 @@ internal sealed partial class LogDirectory : IDisposable
 
     public string Path { get; }
 
-    /// <summary>The partitions that were in the checkpoints and had no folder when the directory was opened. Only a log that is created here
-    /// again notices what it has lost.</summary>
+    /// <summary>The partitions that were in the checkpoints and had no folder when the directory was opened. Only a log that is created
+    /// here again notices what it has lost.</summary>
     public IReadOnlySet<TopicPartition> Vanished { get; }
 
     public MetaProperties Identity { get; private set; }
@@ -152,7 +154,8 @@ internal sealed partial class LogDirectory : IDisposable
             else _checkpoints.WriteRemoved(partition); // After a crash a new log must not get the offsets of a deleted one.
         });
         var place = new LogPlace(_files, FolderOf(partition), partition, topicId);
-        var log = PartitionLog.Open(place, config, _checkpoints.Of(partition, isClean), nowMs, _logger, WriteCheckpoints);
+        var checkpoint = _checkpoints.Of(partition, isClean) with { IsSameBoot = _isSameBoot };
+        var log = PartitionLog.Open(place, config, checkpoint, nowMs, _logger, WriteCheckpoints);
         _logs[partition] = log;
         _unopened.TryRemove(partition, out _);
         return log;

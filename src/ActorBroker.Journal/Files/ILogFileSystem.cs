@@ -9,6 +9,10 @@ namespace ActorBroker.Journal.Files;
 /// </remarks>
 internal interface ILogFileSystem
 {
+    /// <summary>Changes whenever writes that were not flushed may have been lost, as at a reboot. It is null if the system can't
+    /// tell.</summary>
+    string? BootId => null;
+
     /// <exception cref="FileNotFoundException">The mode needs an existing file, and there is none.</exception>
     ILogFile Open(string path, LogFileMode mode);
 

@@ -15,7 +15,24 @@ internal sealed class PhysicalFileSystem : ILogFileSystem
     private const UnixFileMode PrivateFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode PrivateFolder = PrivateFile | UnixFileMode.UserExecute;
 
+    private const string BootIdOfLinux = "/proc/sys/kernel/random/boot_id";
+
     public static readonly PhysicalFileSystem Instance = new();
+
+    public string? BootId
+    {
+        get
+        {
+            try
+            {
+                return OperatingSystem.IsLinux() ? File.ReadAllText(BootIdOfLinux) : null;
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                return null; // A sandbox hides the file.
+            }
+        }
+    }
 
     /// <summary>Only the owner may use new files and folders. On Windows they inherit the rights of the data directory.</summary>
     private bool IsPrivate { get; init; }

@@ -30,6 +30,9 @@ internal readonly record struct WalkBounds(Offset BaseOffset, long SizeBytes)
     /// <summary>Below this offset the walk steps over invalid bytes even if they were not flushed.</summary>
     public Offset CommittedEnd { get; init; }
 
+    /// <summary>The walk steps over all invalid bytes that an intact batch follows.</summary>
+    public bool AlwaysSkips { get; init; }
+
     /// <summary>No batch has a lower leader epoch.</summary>
     public Epoch FirstEpoch { get; init; } = Epoch.None;
 
@@ -81,7 +84,8 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     public bool MoveNext()
     {
         var position = EndPosition;
-        var maySkip = position < bounds.SizeBytes && NextOffset < Offset.Max(bounds.FlushedEnd, bounds.CommittedEnd);
+        var maySkip = position < bounds.SizeBytes
+            && (bounds.AlwaysSkips || NextOffset < Offset.Max(bounds.FlushedEnd, bounds.CommittedEnd));
         var isFound = IsIntact(position, out var header, out var suspectEnd)
             || (maySkip && Resynchronize(ref position, suspectEnd, out header));
         Position = isFound ? position : bounds.SizeBytes;
@@ -170,8 +174,8 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
         return successor.LeaderEpoch >= header.LeaderEpoch || header.LeaderEpoch == _epoch || !KnownEpochOf(header).IsNone;
     }
 
-    /// <summary>Returns whether a batch skips offsets, and nothing shows that the log ever reached its end. A flush ends between two batches,
-    /// so no batch can lie across its end.</summary>
+    /// <summary>Returns true if nothing shows that the log ever reached the end of this batch. A flush ends between two batches, so no
+    /// batch can lie across its end.</summary>
     private bool Overshoots(in RecordBatchHeader header) =>
         header.NextOffset > (NextOffset < bounds.FlushedEnd ? bounds.FlushedEnd : bounds.CommittedEnd);
 

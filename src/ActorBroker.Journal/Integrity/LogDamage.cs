@@ -12,7 +12,7 @@ internal sealed class LogDamage
     private ImmutableArray<OffsetRange> _ranges = [];
     private long _staleFrom = Offset.None.Value;
 
-    /// <summary>The log start. A segment may have deleted records before it, whose corruption does not matter and can't be repaired.</summary>
+    /// <summary>The log start. A segment may have deleted records before it, whose corruption needs no repair.</summary>
     private Offset _start;
 
     /// <summary>The corrupt or missing offsets, in ascending order. The ranges neither overlap nor touch.</summary>

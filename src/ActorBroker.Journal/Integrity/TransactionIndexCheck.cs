@@ -6,14 +6,21 @@ using ActorBroker.Protocol.Records;
 namespace ActorBroker.Journal.Integrity;
 
 /// <summary>Checks that the transaction indexes have each aborted transaction whose records a walk has passed. Without its entry,
-/// read_committed consumers would get those records.</summary>
+/// read_committed consumers would get those records. An entry that begins too early would hide committed ones.</summary>
 internal sealed class TransactionIndexCheck
 {
     /// <summary>For each producer, the first offset with records of its open transaction.</summary>
     private readonly Dictionary<long, Offset> _open = [];
 
-    /// <summary>Forgets the open transactions, because the walk may skip their markers.</summary>
-    public void Reset() => _open.Clear();
+    /// <summary>For each producer, the offset of its last marker.</summary>
+    private readonly Dictionary<long, Offset> _ended = [];
+
+    /// <summary>Forgets the transactions, because the walk may skip their markers.</summary>
+    public void Reset()
+    {
+        _open.Clear();
+        _ended.Clear();
+    }
 
     /// <summary>Returns whether a transaction that began before the offset has not ended yet.</summary>
     public bool IsOpenBefore(Offset offset) => _open.Values.Any(first => first < offset);
@@ -30,6 +37,8 @@ internal sealed class TransactionIndexCheck
             if (batch.RecordCount > 0) _open.TryAdd(batch.ProducerId, batch.BaseOffset);
             return true;
         }
+        var previous = _ended.GetValueOrDefault(batch.ProducerId, Offset.None);
+        _ended[batch.ProducerId] = batch.LastOffset;
         // An entry is added after its marker was written, but before the marker is committed.
         if (!_open.Remove(batch.ProducerId, out var first) || batch.NextOffset > committed) return true;
         if (ControlRecord.Of(walk.Batches.Bytes) is not { Type: ControlRecordType.Abort }) return true;
@@ -37,7 +46,7 @@ internal sealed class TransactionIndexCheck
         try
         {
             var at = index.FirstFrom(batch.LastOffset);
-            return at < index.Count && Describes(index[at], batch, first);
+            return at < index.Count && Describes(index[at], batch, previous, first);
         }
         catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
         {
@@ -45,6 +54,7 @@ internal sealed class TransactionIndexCheck
         }
     }
 
-    private static bool Describes(in AbortedTransaction entry, in RecordBatchHeader marker, Offset first) =>
-        entry.ProducerId == marker.ProducerId && entry.LastOffset == marker.LastOffset && entry.FirstOffset <= first;
+    private static bool Describes(in AbortedTransaction entry, in RecordBatchHeader marker, Offset previousMarker, Offset first) =>
+        entry.ProducerId == marker.ProducerId && entry.LastOffset == marker.LastOffset
+        && entry.FirstOffset > previousMarker && entry.FirstOffset <= first;
 }

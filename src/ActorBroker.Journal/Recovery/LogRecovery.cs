@@ -5,6 +5,7 @@ using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Producers;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Records;
 using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Journal.Recovery;
@@ -15,8 +16,8 @@ namespace ActorBroker.Journal.Recovery;
 /// </summary>
 /// <remarks>Invalid bytes after the last flush are a torn write, and the log is truncated there. Invalid bytes before it are corruption:
 /// the batches after them stay, and the offsets are reported in <see cref="LogDamage"/>, as is a log that ends too early. By default only
-/// closed segments are flushed, so invalid bytes between committed batches count as corruption too, unless they were never
-/// written.</remarks>
+/// closed segments are flushed, so there are two more signs of corruption: <see cref="KeepsAllBatches"/> and
+/// <see cref="IsCommittedCorruption"/>.</remarks>
 internal sealed class LogRecovery(LogPlace place, LogConfig config, CheckpointedOffsets checkpoint, long nowMs, ILogger logger)
 {
     private readonly ILogFileSystem _files = place.Files;
@@ -122,19 +123,33 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         }
         _needsFlush = true;
         Log.CheckpointDamaged(logger, _savedEpochs.Path, "leader epochs are read from the batches");
-        for (var i = 0; i < _segments.Count; i++)
+        for (var i = 0; i < firstToScan; i++) ReadEpochs(_segments[i], _segments.ElementAtOrDefault(i + 1));
+    }
+
+    /// <summary>A walk checks a batch's epoch against its successor's, which for the last batch is in the next segment.</summary>
+    private void ReadEpochs(LogSegment segment, LogSegment? next)
+    {
+        var beforeLast = _epochs;
+        foreach (var batch in IntactBatchesOf(segment))
         {
-            if (i >= firstToScan) break;
-            var file = _segments[i].Acquire();
-            try
-            {
-                using var batches = new BatchWalk(file, new(_segments[i].BaseOffset, _segments[i].SizeBytes));
-                while (batches.MoveNext()) _epochs = _epochs.Assign(batches.Header.LeaderEpoch, batches.Header.BaseOffset);
-            }
-            finally
-            {
-                _segments[i].Release();
-            }
+            beforeLast = _epochs;
+            _epochs = _epochs.Assign(batch.LeaderEpoch, batch.BaseOffset);
+        }
+        if (next is null || _epochs == beforeLast) return;
+        if (IntactBatchesOf(next).Take(1).Any(successor => successor.LeaderEpoch < _epochs.Latest)) _epochs = beforeLast;
+    }
+
+    private static IEnumerable<RecordBatchHeader> IntactBatchesOf(LogSegment segment)
+    {
+        var file = segment.Acquire();
+        try
+        {
+            using var batches = new BatchWalk(file, new(segment.BaseOffset, segment.SizeBytes));
+            while (batches.MoveNext()) yield return batches.Header;
+        }
+        finally
+        {
+            segment.Release();
         }
     }
 
@@ -160,7 +175,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
             using var batches = new BatchWalk(file, BoundsOf(segment, file.LengthBytes, nextBase));
             _logEnd = segment.BaseOffset;
             bool isFound;
-            while ((isFound = batches.MoveNext()) && TryKeep(segment, batches, IsCommittedCorruption(batches)))
+            while ((isFound = batches.MoveNext()) && TryKeep(segment, batches, KeepsAllBatches || IsCommittedCorruption(batches)))
             {
                 var batch = batches.Header;
                 segment.Added(StagedBatch.Of(batch), config.IndexIntervalBytes, segment.LastWriteMs);
@@ -168,7 +183,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
                 _logEnd = batch.NextOffset;
                 if (batch.Attributes.IsControl) _unindexedFrom ??= firstScanned;
             }
-            if (!isFound && nextBase is not null && TryKeep(segment, batches, isCorruption: false))
+            if (!isFound && nextBase is not null && TryKeep(segment, batches, KeepsAllBatches))
             {
                 segment.Seal();
                 return true;
@@ -190,10 +205,15 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         FirstEpoch = _epochs.Latest,
         FlushedEnd = FlushedEnd,
         CommittedEnd = checkpoint.HighWatermark,
+        AlwaysSkips = KeepsAllBatches,
     };
 
     /// <summary>After a clean stop everything was flushed, even if the checkpoint has lost its entry.</summary>
     private Offset FlushedEnd => checkpoint.IsClean && _flushed == Offset.Zero ? new(long.MaxValue) : _flushed;
+
+    /// <summary>If only the process has crashed, no write before the last one is torn, and the batches after invalid bytes may be the
+    /// only intact copies. A log without other replicas can't be repaired, so it is truncated to stay usable.</summary>
+    private bool KeepsAllBatches => checkpoint.IsSameBoot && config.IsReplicated;
 
     /// <summary>After a power cut the log ends at the first lost write, so that it needs no operator even if no replica has that
     /// write.</summary>

@@ -49,10 +49,11 @@ internal sealed class ReplicaPlan(BrokerId broker, BrokerSettings settings)
         {
             QuarantineMs = BrokerConfigs.LogQuarantineRetentionMs.Of(settings),
         };
+        var replicated = log with { IsReplicated = true };
         return
         [
             .. topic.Partitions.Where(p => p.Replicas.Contains(broker)).Select(p => new Replica.Assign(
-                new TopicPartition(topic.Name, p.Index), topic.Id, p, log, rules, minInSync)
+                new TopicPartition(topic.Name, p.Index), topic.Id, p, p.Replicas.Length > 1 ? replicated : log, rules, minInSync)
             {
                 Throttle = ThrottleOf(image.ConfigsOf(ConfigResource.Topic(topic.Name)), p.Index),
                 TracksHealth = image.Allows(MetadataVersion.V5),

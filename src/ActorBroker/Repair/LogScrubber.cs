@@ -21,7 +21,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
 
     private static readonly TimeSpan LongestSearchInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>The time that steps and late timers take counts toward the throttle up to this limit, so that the rate is reached.</summary>
+    /// <summary>The scrubber makes up for slow steps and late timers by at most this much, so that it reaches its rate.</summary>
     private static readonly TimeSpan Burst = TimeSpan.FromMilliseconds(20);
 
     private readonly RepairEnvironment _environment;

@@ -15,9 +15,6 @@ namespace ActorBroker.Replicas;
 /// more.</summary>
 internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica replica, ReplicaDisk disk)
 {
-    /// <summary>Consumers at the log's end ask for the same offset within a moment. A later request for it is a retry.</summary>
-    private static readonly TimeSpan RepetitionDelay = TimeSpan.FromMilliseconds(200);
-
     private readonly TicketTable<ReadRequest> _delayed = new();
     private readonly ReplicaDisk _disk = disk;
     private readonly ReadAhead _ahead = new(disk);
@@ -25,10 +22,8 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
     /// <summary>The delayed fetches of followers that found nothing, and have had no news since.</summary>
     private readonly List<ReadRequest> _idleFollowers = [];
 
-    /// <summary>The offset of the last read that had records to send, and when it was first requested again.</summary>
-    private Offset _lastFrom = Offset.None;
-
-    private TimeSpan? _repeatedSince;
+    /// <summary>Null until the first read that has records to send, because most replicas of a large broker are idle.</summary>
+    private RepeatedReads? _repeated;
 
     /// <summary>The log is not kept in a field, because it may move to another directory.</summary>
     private PartitionLog PartitionLog => _disk.PartitionLog!;
@@ -170,7 +165,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         if (read.From >= upTo) return NothingFor(read);
         try
         {
-            read.Distrusts |= !read.IsLoaded && (read.IsCopy || IsRepeated(read.From));
+            read.Distrusts |= !read.IsLoaded && (read.IsCopy || _repeated?.IsRepeated(read.From, environment.Now) is true);
             if (read.LoadFailure is { } failure) ExceptionDispatchInfo.Throw(failure);
             if (Search(PartitionLog, read, upTo) is not var (from, range, aborted)) return ErrorCode.OffsetOutOfRange;
             read.From = from;
@@ -183,6 +178,7 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
                     Log.ShortOfHandles(environment.Log, count, environment.Handles.Limit);
                 return NothingFor(read);
             }
+            if (!range.IsEmpty) (_repeated ??= new()).Sent(from, range.EndOffset);
             _ahead.After(range, read.IsLoaded, from, upTo, read.MaxBytes);
             read.Aborted = aborted;
             read.Found(range.IsEmpty ? null : range, endsEarly: !range.IsEmpty && PartitionLog.HasRecordsAfter(range), null);
@@ -239,22 +235,6 @@ internal sealed class ReplicaReads(ReplicaEnvironment environment, LocalReplica 
         read.IsLoaded = true;
         replica.Actor.Tell(read, ActorRefs.NoSender);
     });
-
-    /// <summary>Returns whether a reader may have received corrupt batches. The broker does not see the bytes that it sends, but a reader
-    /// that finds a wrong checksum comes back for the same offset.</summary>
-    private bool IsRepeated(Offset from)
-    {
-        if (from != _lastFrom)
-        {
-            _lastFrom = from;
-            _repeatedSince = null;
-            return false;
-        }
-        _repeatedSince ??= environment.Now;
-        if (environment.Now - _repeatedSince < RepetitionDelay) return false;
-        _repeatedSince = null;
-        return true;
-    }
 
     /// <summary>Finds the records, verifies those that can't be trusted, and loads them into the page cache, so that the thread that sends
     /// them need not wait.</summary>

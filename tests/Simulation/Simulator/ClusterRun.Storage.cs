@@ -26,6 +26,10 @@ internal sealed partial class ClusterRun
     /// <summary>The newest metadata that any broker has had. It is kept while all brokers are down.</summary>
     private MetadataImage _newest = MetadataImage.Empty;
 
+    /// <summary>The broker that has not been in sync since one of its directories was wiped or rolled back. With two such brokers, the
+    /// controller can't know whether the third has all records, and rightly reports that some may be lost.</summary>
+    private SimulatedBroker? _reverted;
+
     /// <summary>The damage that was done so far.</summary>
     public List<string> Damages { get; } = [];
 
@@ -145,11 +149,18 @@ internal sealed partial class ClusterRun
         var mayLoseUnreplicated = !victim.IsRunning && !HasAnotherLostRecords(victim);
         if (!mayOverlap && destroyed.Any(batch => _copies.IsDestroyedElsewhere(victim, batch))) return false;
         if (!destroyed.All(batch => _copies.MayDestroy(victim, batch, mayLoseUnreplicated))) return false;
-        if (_copies.NeedsOperator(victim, edit, after)) return false;
+        var revertsDirectory = edit.DeletedFolder is { } deleted && victim.Folders.Contains(deleted);
+        if (revertsDirectory && (_reverted ?? victim) != victim) return false;
+        if (_copies.NeedsOperator(victim, edit, after) || _copies.OverlapsEverywhere(victim, destroyed)) return false;
         if (JournalGuard.IsChanged(image, after))
         {
             if (_features.VoterChanges || (_replaced ?? victim) != victim || !_journal.MayDamage(victim, edit.IsRollback)) return false;
             _journal.Damages(victim, edit, after);
+        }
+        if (revertsDirectory)
+        {
+            _reverted = victim;
+            _unclean.TryAdd(victim, false);
         }
         _copies.Destroys(victim, destroyed);
         edit.ApplyTo(victim.Disk);

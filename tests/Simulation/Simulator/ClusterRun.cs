@@ -258,6 +258,7 @@ internal sealed partial class ClusterRun : IDisposable
             if (_replaced == broker && !broker.Voter.Counts) continue;
             _unclean.Remove(broker);
             if (_replaced == broker) _replaced = null;
+            if (_reverted == broker) _reverted = null;
         }
     }
 

@@ -95,6 +95,7 @@ internal sealed class QuorumVoterActor : ReceiveActor
     {
         var newName = string.Create(CultureInfo.InvariantCulture, $"{_parts.Folder}-{reason}-{NowMs}");
         _parts.Files.RenameDirectory(_parts.Folder, newName);
+        _parts.Files.FlushDirectory(Path.GetDirectoryName(_parts.Folder)!); // Otherwise a power cut could undo the replacement.
         (_durableEnd, _isConfirmed) = (null, false);
         return newName;
     }

@@ -1,4 +1,5 @@
 using ActorBroker.Core.Metadata;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
 
@@ -17,16 +18,30 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
     /// <summary>The partitions at the last <see cref="Refresh"/>, by the name of their folder.</summary>
     private Dictionary<string, PartitionImage> _partitions = [];
 
+    /// <summary>The offsets of compacted logs that damage has ever covered, with the gaps on both sides.</summary>
+    private readonly List<Hole> _holes = [];
+
+    private HashSet<string> _compacted = [];
+
+    private sealed record Hole(SimulatedBroker Broker, string Partition, OffsetRange Offsets);
+
     /// <summary>Replicas may be reassigned, which can remove any one copy before latent damage to the others is found.</summary>
     public bool ReplicasMove { get; init; }
 
     /// <summary>Reads all disks, and forgets damage that is repaired or no longer matters.</summary>
     public void Refresh(MetadataImage metadata)
     {
-        _intact = brokers.ToDictionary(broker => broker, broker => DiskImage.Of(broker).IntactBatches());
+        _intact = brokers.ToDictionary(broker => broker, broker => Surviving(DiskImage.Of(broker), DestroyedOn(broker)));
         _partitions = metadata.Topics.Values
             .SelectMany(topic => topic.Partitions, (topic, partition) => (new TopicPartition(topic.Name, partition.Index), partition))
             .ToDictionary(each => each.Item1.ToString(), each => each.partition);
+        _compacted =
+        [
+            .. from topic in metadata.Topics.Values
+               where metadata.ConfigsOf(ConfigResource.Topic(topic.Name)).GetValueOrDefault("cleanup.policy") == "compact"
+               from partition in topic.Partitions
+               select new TopicPartition(topic.Name, partition.Index).ToString(),
+        ];
         foreach (var (broker, batch) in _destroyed.ToArray())
         {
             var isNeeded = IsReplica(broker, batch) && OtherHolders(broker, batch).Any();
@@ -46,7 +61,7 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
 
     /// <summary>The batches of partitions that a broker loses if its files become <paramref name="after"/>.</summary>
     public BatchId[] DestroyedBy(SimulatedBroker victim, DiskImage after) =>
-        [.. _intact[victim].Except(after.IntactBatches()).Where(batch => _partitions.ContainsKey(batch.Partition))];
+        [.. _intact[victim].Except(Surviving(after, _intact[victim])).Where(batch => _partitions.ContainsKey(batch.Partition))];
 
     public bool IsDestroyedElsewhere(SimulatedBroker victim, BatchId batch) =>
         brokers.Any(other => other != victim && _destroyed.Contains((other, batch)));
@@ -75,9 +90,17 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
             && after.IntactBatches().Except(_intact[victim]).Any(batch => IsReplacedElsewhere(victim, batch));
     }
 
+    /// <summary>Returns whether some offset of a compacted log would be damaged on all replicas. Compaction may have removed its record,
+    /// but no replica could show that.</summary>
+    public bool OverlapsEverywhere(SimulatedBroker victim, BatchId[] destroyed) => HolesOf(victim, destroyed).Any(hole =>
+        brokers.Where(other => other != victim && _partitions[hole.Partition].Replicas.Contains(other.Id))
+            .All(other => _holes.Exists(known =>
+                known.Broker == other && known.Partition == hole.Partition && known.Offsets.Overlaps(hole.Offsets))));
+
     /// <summary>Records the damage, and makes the remaining copies durable, so that a later power cut can't take them.</summary>
-    public void Destroys(SimulatedBroker victim, IEnumerable<BatchId> batches)
+    public void Destroys(SimulatedBroker victim, BatchId[] batches)
     {
+        _holes.AddRange(HolesOf(victim, batches));
         foreach (var batch in batches) _destroyed.Add((victim, batch));
         foreach (var broker in brokers) broker.Disk.Sync();
     }
@@ -87,6 +110,38 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
     private bool IsBelowAnotherEnd(SimulatedBroker victim, BatchId batch) => brokers.Any(other =>
         other != victim && IsReplica(other, batch)
         && _intact[other].Any(each => each.Partition == batch.Partition && each.Last >= batch.Last));
+
+    /// <summary>The intact batches that survive a power cut. Above the checkpointed high watermark, recovery may take a corrupt batch for
+    /// a torn write, and drop all that follow.</summary>
+    /// <param name="expected">Batches that the broker has had.</param>
+    private static HashSet<BatchId> Surviving(DiskImage image, IEnumerable<BatchId> expected)
+    {
+        var intact = image.IntactBatches();
+        foreach (var lost in expected.Where(batch => !intact.Contains(batch)).GroupBy(batch => batch.Partition).ToList())
+        {
+            var folder = image.PartitionFolders.FirstOrDefault(path => Path.GetFileName(path) == lost.Key);
+            var committed = folder is null ? Offset.Zero : image.HighWatermarkOf(folder);
+            if (lost.Where(batch => batch.Last >= committed).Min(batch => (long?)batch.Last.Value) is { } end)
+                intact.RemoveWhere(batch => batch.Partition == lost.Key && batch.Last.Value >= end);
+        }
+        return intact;
+    }
+
+    private IEnumerable<Hole> HolesOf(SimulatedBroker victim, BatchId[] destroyed)
+    {
+        foreach (var lost in destroyed.GroupBy(batch => batch.Partition).Where(lost => _compacted.Contains(lost.Key)))
+        {
+            var first = lost.Min(batch => batch.First.Value);
+            var last = lost.Max(batch => batch.Last.Value);
+            var all = _intact[victim].Where(batch => batch.Partition == lost.Key).ToList();
+            var from = all.Select(batch => batch.Last.Value + 1).Where(end => end <= first).DefaultIfEmpty(0).Max();
+            var to = all.Select(batch => batch.First.Value).Where(start => start > last).DefaultIfEmpty(last + 1).Min();
+            yield return new(victim, lost.Key, new(new(from), new(to)));
+        }
+    }
+
+    private IEnumerable<BatchId> DestroyedOn(SimulatedBroker broker) =>
+        _destroyed.Where(each => each.Broker == broker).Select(each => each.Batch);
 
     private bool IsReplacedElsewhere(SimulatedBroker victim, BatchId batch) => brokers.Any(other => other != victim
         && _intact[other].Any(each => each.Partition == batch.Partition && each.First <= batch.Last && each.Epoch > batch.Epoch));

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol.Records;
 using static System.FormattableString;
@@ -49,7 +48,7 @@ internal sealed class DamageChooser(DiskImage image, DiskImage? backup, string f
         _ => throw new UnreachableException($"{kind}"),
     };
 
-    private static bool IsIdentity(string path) => Path.GetFileName(path) is PartitionMetadata.FileName or "meta.properties";
+    private static bool IsIdentity(string path) => Path.GetFileName(path) == "meta.properties";
 
     private static DiskEdit Wipe(string wiped) => new($"{wiped} is wiped") { DeletedFolder = wiped };
 

@@ -20,7 +20,8 @@ internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files
 
     /// <summary>The folders of the partitions, in all data directories.</summary>
     public IEnumerable<string> PartitionFolders =>
-        Files.Keys.Where(path => Path.GetFileName(path) == PartitionMetadata.FileName).Select(path => Path.GetDirectoryName(path)!);
+        Files.Keys.Where(path => IsSegment(path) || Path.GetFileName(path) == PartitionMetadata.FileName)
+            .Select(path => Path.GetDirectoryName(path)!).Distinct();
 
     public static DiskImage Of(SimulatedBroker broker)
     {
@@ -89,7 +90,7 @@ internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files
         }
     }
 
-    private Offset HighWatermarkOf(string folder)
+    public Offset HighWatermarkOf(string folder)
     {
         var checkpoint = Files.GetValueOrDefault(Path.Combine(Path.GetDirectoryName(folder)!, OffsetCheckpoint.Replication), []);
         foreach (var line in Encoding.UTF8.GetString(checkpoint).Split('\n'))

@@ -56,6 +56,28 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
+    public void An_entry_that_covers_an_earlier_committed_transaction_is_found_and_rebuilt()
+    {
+        using (var filled = Filled(_disk, later: 0))
+        {
+            filled.Append(Record(2));
+            filled.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+            filled.Close(clean: true);
+        }
+        var path = _disk.PathOf(0, SegmentName.TransactionIndex);
+        var intact = _disk.Files.ReadAll(path);
+        const int FirstOffsetOfSecondEntry = 34 + 17;
+        _disk.Files.FlipBit(path, (8 * FirstOffsetOfSecondEntry) + 2);
+        using var log = _disk.OpenClean(Config);
+        log.HighWatermark = log.LogEndOffset;
+
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+        log.ApplyRetention(TestBatch.Time);
+
+        Assert.Equal(intact, _disk.Files.ReadAll(path));
+    }
+
+    [Fact]
     public void Compaction_does_not_run_with_a_lost_index()
     {
         using var log = WithoutIndex(Config with { CleanupCompact = true });

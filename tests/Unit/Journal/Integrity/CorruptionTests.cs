@@ -1,4 +1,7 @@
+using System.Text;
 using ActorBroker.Journal;
+using ActorBroker.Journal.Checkpoints;
+using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
@@ -143,6 +146,71 @@ public sealed class CorruptionTests
         log.ApplyRetention(TestBatch.Time);
 
         Assert.Equal(200, log.FirstSegmentOffset.Value);
+    }
+
+    [Theory]
+    [InlineData(true, true, 300)]
+    [InlineData(true, false, 100)]
+    [InlineData(false, true, 100)]
+    public void A_replica_whose_process_has_crashed_keeps_all_intact_batches(bool isSameBoot, bool isReplicated, long end)
+    {
+        using (var filled = _disk.Open()) filled.AppendMany(300);
+        var bytes = _disk.Files.ReadAll(_disk.PathOf(0));
+        bytes.AsSpan(100 * BatchBytes, 8192).Clear();
+        _disk.Files.WriteAll(_disk.PathOf(0), bytes);
+
+        using var log = _disk.Open(new() { IsReplicated = isReplicated }, CheckpointedOffsets.None with { IsSameBoot = isSameBoot });
+
+        Assert.Equal(end, log.LogEndOffset.Value);
+    }
+
+    [Fact]
+    public void The_boot_mark_tells_a_crash_from_a_power_cut()
+    {
+        _disk.Files.CreateDirectory("/data");
+        Assert.False(BootMark.Renew(_disk.Files, "/data"));
+        Assert.True(BootMark.Renew(_disk.Files, "/data"));
+        _disk.Files.Sync();
+        _disk.Files.CutPower();
+        Assert.False(BootMark.Renew(_disk.Files, "/data"));
+    }
+
+    [Fact]
+    public void No_flipped_bit_gives_a_folder_the_id_of_another_topic()
+    {
+        Filled(1).Dispose();
+        var path = Path.Combine(TestDisk.Folder, PartitionMetadata.FileName);
+        for (var bit = 0; bit < 8 * _disk.Files.ReadAll(path).Length; bit++)
+        {
+            _disk.Files.FlipBit(path, bit);
+            Assert.Contains(PartitionMetadata.Read(_disk.Files, TestDisk.Folder), (TopicId[])[TestDisk.Id, TopicId.None]);
+            _disk.Files.FlipBit(path, bit);
+        }
+    }
+
+    [Fact]
+    public void A_topic_id_of_an_earlier_release_gets_its_checksum()
+    {
+        Filled(1).Dispose();
+        var path = Path.Combine(TestDisk.Folder, PartitionMetadata.FileName);
+        var checksummed = _disk.Files.ReadAll(path);
+        _disk.Files.WriteAll(path, Encoding.UTF8.GetBytes($"version: 0\ntopic_id: {TestDisk.Id}\n"));
+        _disk.Open().Dispose();
+        Assert.Equal(checksummed, _disk.Files.ReadAll(path));
+    }
+
+    [Fact]
+    public void Without_the_file_of_the_epochs_a_wrong_epoch_at_the_end_of_a_segment_does_not_cost_the_next_segment()
+    {
+        Filled(25).Dispose();
+        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.Files.FlipBit(_disk.PathOf(10), 8 * ((9 * BatchBytes) + RecordBatchHeader.LeaderEpochAt));
+
+        using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { RecoveryPoint = new(25) });
+
+        Assert.Equal(25, log.LogEndOffset.Value);
+        log.Scrub();
+        Assert.Equal([(19, 20)], log.Corrupt());
     }
 
     [Fact]
