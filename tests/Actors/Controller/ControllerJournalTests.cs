@@ -29,7 +29,7 @@ public class ControllerJournalTests : TestKit
     /// <summary>Between two checks of a condition; the TestKit's default is a tenth of the patience.</summary>
     private static readonly TimeSpan Often = TimeSpan.FromMilliseconds(20);
 
-    private readonly InMemoryFileSystem _files = new(TimeProvider.System);
+    private readonly FaultyFileSystem _files = new(TimeProvider.System);
     private readonly Dictionary<BrokerId, IActorRef> _voters = [];
     private readonly LogLines _log = new();
     private long _unique;
@@ -153,6 +153,18 @@ public class ControllerJournalTests : TestKit
         Allocate(controller);
         Stop(controller);
         Allocate(Start(2));
+    }
+
+    [Fact]
+    public void A_voter_whose_state_is_unreadable_gets_the_journal_from_the_others()
+    {
+        var controller = Start(1);
+        Allocate(controller);
+        StopVoter(Voters[2]);
+        _files.MakeUnreadable("3/quorum-state", 0..1);
+        StartVoter(Voters[2]);
+        Allocate(controller);
+        AwaitCondition(() => _log.Has("this voter gets it from the others"), Patience, Often);
     }
 
     [Fact]

@@ -56,6 +56,7 @@ public sealed class DataDirectoriesTests
         var batch = builder.Build();
         RecordBatchHeader.TryRead(batch, out var header);
         log.Append(batch, header, new Epoch(0), nowMs: 0);
+        log.Close(clean: true);
         directories.Close(clean: true, brokerEpoch: 1);
         _files.DeleteDirectory(log.Directory);
 

@@ -239,7 +239,7 @@ internal sealed class VoterStore : IDisposable
     private byte[]? Read(string file)
     {
         var path = Path.Combine(_folder, file);
-        return _files.FileExists(path) ? Content(WholeFile.Read(_files, path), file) : null;
+        return _files.FileExists(path) ? Content(WholeFile.ReadUnlessCorrupt(_files, path), file) : null;
     }
 
     /// <summary>Wraps the content in a record batch, whose CRC detects damage.</summary>

@@ -74,7 +74,7 @@ internal sealed record DiskImage(ImmutableSortedDictionary<string, byte[]> Files
     public HashSet<BatchId> IntactBatches() =>
         [.. Files.Keys.Where(IsSegment).GroupBy(path => Path.GetDirectoryName(path)!).SelectMany(log => IntactBatchesIn(log.Key, log))];
 
-    /// <summary>Above the checkpointed high watermark, recovery may take invalid bytes for a torn write and drop all that follows.</summary>
+    /// <summary>Above the checkpointed high watermark, recovery may take invalid bytes for a torn write, and drop the rest.</summary>
     private IEnumerable<BatchId> IntactBatchesIn(string folder, IEnumerable<string> segments)
     {
         var committed = HighWatermarkOf(folder);

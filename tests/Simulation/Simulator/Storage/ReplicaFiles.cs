@@ -34,8 +34,10 @@ internal sealed class ReplicaFiles(FaultyFileSystem disk, string directory, Topi
         var epochs = Epochs();
         var start = Start;
         var next = Offset.Zero;
-        foreach (var path in Paths(SegmentName.Log))
+        foreach (var (path, baseOffset) in Paths(SegmentName.Log).Zip(BaseOffsets()))
         {
+            // Even a compacted segment ends where the next one starts.
+            if (baseOffset > Offset.Max(next, start)) return $"offsets from {next} on are missing before {path}";
             foreach (var (position, header, _, isValid) in SegmentDump.Batches(disk, path))
             {
                 if (!isValid || header.BaseOffset < next) return Invariant($"{path} is corrupt at position {position}");

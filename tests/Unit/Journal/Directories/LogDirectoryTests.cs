@@ -177,8 +177,8 @@ public sealed class LogDirectoryTests
             Assert.True(log.Compact());
             directory.Close(clean: true);
         }
-        Assert.Matches(
-            "^0\n2\norders 0 2\n#crc32c 0 [0-9]+\n$", System.Text.Encoding.ASCII.GetString(_files.ReadAll("/data/cleaner-offset-checkpoint")));
+        var text = System.Text.Encoding.ASCII.GetString(_files.ReadAll("/data/cleaner-offset-checkpoint"));
+        Assert.Matches("^0\n2\norders 0 2\n#crc32c 0 [0-9]+\n$", text);
         using (var directory = Open())
         {
             var log = directory.OpenLog(Orders, Id, config, TestBatch.Time);

@@ -214,6 +214,18 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    public void Maintenance_writes_a_lost_file_of_the_epochs_again()
+    {
+        Filled(12).Dispose();
+        var path = Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName);
+        var intact = _disk.Files.ReadAll(path);
+        _disk.Files.DeleteFile(path);
+        using var log = _disk.Open(Flushed);
+        log.ApplyRetention(TestBatch.Time);
+        Assert.Equal(intact, _disk.Files.ReadAll(path));
+    }
+
+    [Fact]
     public void A_lost_tail_is_found_again_until_it_is_acknowledged()
     {
         Filled(25).Close(clean: true);
