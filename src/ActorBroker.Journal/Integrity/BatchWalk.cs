@@ -33,6 +33,9 @@ internal readonly record struct WalkBounds(Offset BaseOffset, long SizeBytes)
     /// <summary>The walk steps over all invalid bytes that an intact batch follows.</summary>
     public bool AlwaysSkips { get; init; }
 
+    /// <summary>The log is not compacted, so its last batch must not skip offsets.</summary>
+    public bool EndsWithoutGap { get; init; }
+
     /// <summary>No batch has a lower leader epoch.</summary>
     public Epoch FirstEpoch { get; init; } = Epoch.None;
 
@@ -162,7 +165,10 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
 
         suspectEnd = position + header.TotalBytes;
         if (!TryPeek(suspectEnd, out var successor))
-            return (!contradictsEpochs || _contradictsEpochs) && !(skipsOffsets && position == EndPosition && Overshoots(header));
+        {
+            var hasWrongOffset = skipsOffsets && position == EndPosition && (bounds.EndsWithoutGap || Overshoots(header));
+            return !hasWrongOffset && (!contradictsEpochs || _contradictsEpochs);
+        }
         if (skipsOffsets && successor.BaseOffset < header.NextOffset)
         {
             // Either offset may be the wrong one, unless the successor fits the offset that this batch would have without its jump.

@@ -206,6 +206,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         FlushedEnd = FlushedEnd,
         CommittedEnd = checkpoint.HighWatermark,
         AlwaysSkips = KeepsAllBatches,
+        // Closed segments may have gaps from an earlier cleanup policy.
+        EndsWithoutGap = !config.CleanupCompact && (nextBase is null || segment.BaseOffset >= _flushed),
     };
 
     /// <summary>After a clean stop everything was flushed, even if the checkpoint has lost its entry.</summary>

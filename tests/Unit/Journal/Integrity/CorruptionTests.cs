@@ -226,6 +226,16 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    public void A_raised_offset_before_a_torn_write_is_not_taken_for_a_gap()
+    {
+        using (var filled = _disk.Open()) filled.AppendMany(20);
+        _disk.Truncate(_disk.PathOf(0), BatchBytes + 10);
+        _disk.Files.FlipBit(_disk.PathOf(0), (8 * (RecordBatchHeader.LengthAt - 1)) + 1);
+        using var log = _disk.Open(checkpoint: CheckpointedOffsets.None with { HighWatermark = new(20) });
+        Assert.Equal(0, log.LogEndOffset.Value);
+    }
+
+    [Fact]
     public void A_lost_tail_is_found_again_until_it_is_acknowledged()
     {
         Filled(25).Close(clean: true);
