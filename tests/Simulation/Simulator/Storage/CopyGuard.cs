@@ -90,12 +90,11 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
             && after.IntactBatches().Except(_intact[victim]).Any(batch => IsReplacedElsewhere(victim, batch));
     }
 
-    /// <summary>Returns whether some offset of a compacted log would be damaged on all replicas. Compaction may have removed its record,
-    /// but no replica could show that.</summary>
+    /// <summary>Returns whether some offset of a compacted log would be on no replica. Compaction may have removed its record, but no
+    /// replica could show that.</summary>
     public bool OverlapsEverywhere(SimulatedBroker victim, BatchId[] destroyed) => HolesOf(victim, destroyed).Any(hole =>
         brokers.Where(other => other != victim && _partitions[hole.Partition].Replicas.Contains(other.Id))
-            .All(other => _holes.Exists(known =>
-                known.Broker == other && known.Partition == hole.Partition && known.Offsets.Overlaps(hole.Offsets))));
+            .All(other => MayLack(other, hole)));
 
     /// <summary>Records the damage, and makes the remaining copies durable, so that a later power cut can't take them.</summary>
     public void Destroys(SimulatedBroker victim, BatchId[] batches)
@@ -126,6 +125,10 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
         }
         return intact;
     }
+
+    private bool MayLack(SimulatedBroker broker, Hole hole) =>
+        _holes.Exists(known => known.Broker == broker && known.Partition == hole.Partition && known.Offsets.Overlaps(hole.Offsets))
+        || !_intact[broker].Any(batch => batch.Partition == hole.Partition && batch.Last + 1 >= hole.Offsets.To);
 
     private IEnumerable<Hole> HolesOf(SimulatedBroker victim, BatchId[] destroyed)
     {
