@@ -66,6 +66,7 @@ tests:
       - { series: 'actorbroker_faulty_replicas{instance="kafka", broker="b1", broker_id="3", fault="unrepairable"}', values: "2x10" }
       - { series: 'actorbroker_faulty_replicas{instance="kafka", broker="b1", broker_id="3", fault="rolled_back"}', values: "2x10" }
       - { series: 'actorbroker_faulty_replicas{instance="kafka", broker="b1", broker_id="3", fault="diverged"}', values: "2x10" }
+      - { series: 'actorbroker_repaired_segments_total{instance="kafka", broker="b3"}', values: "0 0 1x8" }
       - { series: 'actorbroker_log_comparison_partitions{instance="kafka", broker="b1"}', values: "2x10" }
       - { series: 'actorbroker_data_loss_partitions{instance="kafka", broker="b1"}', values: "2x10" }
       - { series: 'actorbroker_faulty_replicas{instance="kafka", broker="b1", broker_id="2", fault="corrupt"}', values: "0x10" }
@@ -91,6 +92,13 @@ tests:
             exp_annotations:
               summary: >-
                 Broker 3 is repairing 2 corrupt replicas from other brokers. Check its disk.
+      - eval_time: 5m
+        alertname: KafkaSegmentsRepaired
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: kafka, broker: b3 }
+            exp_annotations:
+              summary: >-
+                Broker b3 has repaired corrupt segments in the last hour. Check its disk.
       - eval_time: 5m
         alertname: KafkaRecordsUnrepairable
         exp_alerts:

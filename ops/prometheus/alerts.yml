@@ -89,6 +89,14 @@ groups:
           summary: >-
             Broker {{ $labels.broker_id }} is repairing {{ $value }} corrupt replicas from other brokers. Check its disk.
 
+      # Most repairs end between two scrapes, so the previous alert misses them.
+      - alert: KafkaSegmentsRepaired
+        expr: increase(actorbroker_repaired_segments_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Broker {{ $labels.broker }} has repaired corrupt segments in the last hour. Check its disk.
+
       - alert: KafkaRecordsUnrepairable
         expr: sum by (instance, broker_id) (actorbroker_faulty_replicas{fault="unrepairable"}) > 0
         labels: { severity: critical }

@@ -209,7 +209,7 @@ internal static class LogReading
                 if (TryFind(segment, from, bound, (endPosition, segmentEnd), maxBytes, minOneBatch, out range))
                 {
                     if (range is null || !skipsEmpty || segmentEnd >= upTo || segmentEnd >= logEnd) return null;
-                    if (range.Position + range.LengthBytes < endPosition || HasRecords(range)) return null;
+                    if (range.Position + range.LengthBytes < endPosition || !IsEmptyUpTo(range, segmentEnd)) return null;
                     range.Dispose();
                     range = null;
                     continue;
@@ -232,16 +232,18 @@ internal static class LogReading
     private static LogStorageException Corrupt(PartitionLog log, OffsetRange range) =>
         new(LogStorageFailure.Damaged, log.Directory, $"{log.Partition}: offsets {range} are corrupt or missing.");
 
-    private static bool HasRecords(LogRange range)
+    /// <summary>Returns whether the range has no records and reaches this offset. Otherwise the reader must receive it, and find any damage
+    /// in it or after it.</summary>
+    private static bool IsEmptyUpTo(LogRange range, Offset end)
     {
-        if (range.LengthBytes % RecordBatchHeader.SizeBytes != 0) return true; // A batch without records is only a header.
+        if (range.LengthBytes % RecordBatchHeader.SizeBytes != 0) return false; // A batch without records is only a header.
         try
         {
             var batches = new BatchCursor(
                 range.File, range.Position, range.Position + range.LengthBytes, stackalloc byte[BatchCursor.BufferBytes]);
             while (batches.MoveNext())
-                if (batches.Header.TotalBytes > RecordBatchHeader.SizeBytes) return true;
-            return batches.IsBroken; // The reader must find the damage.
+                if (batches.Header.TotalBytes > RecordBatchHeader.SizeBytes) return false;
+            return !batches.IsBroken && batches.Header.NextOffset == end;
         }
         catch // The caller receives no range, so this method must release the file.
         {
@@ -283,8 +285,11 @@ internal static class LogReading
                 var boundary = segment.LastBoundary(file, first.EndPosition, first.Position + maxBytes, end.Position, out var next);
                 end = (boundary, Offset.Max(next.BaseOffset, first.LastOffset + 1));
             }
-            if (end.Position > first.Position)
-                range = new LogRange(segment, file, first.Position, (int)(end.Position - first.Position), first.BaseOffset, end.Offset);
+            if (end.Position <= first.Position) return true;
+            range = new LogRange(segment, file, first.Position, (int)(end.Position - first.Position), first.BaseOffset, end.Offset)
+            {
+                FollowsGap = first.FollowsGap,
+            };
             return true;
         }
         finally

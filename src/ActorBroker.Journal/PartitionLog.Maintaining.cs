@@ -169,6 +169,7 @@ internal sealed partial class PartitionLog
             {
                 Start = isCorrupt ? null : segment.StartFor(file, offset + -1, segment.SizeBytes),
                 EndOffset = LogEndOffset,
+                DistrustsGaps = !Config.CleanupCompact,
                 NeededEnd = isCorrupt ? null : 0,
             };
             using var batches = new BatchWalk(file, last);

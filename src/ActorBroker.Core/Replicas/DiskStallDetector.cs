@@ -30,8 +30,9 @@ internal sealed class DiskStallDetector(TimeSpan threshold)
     private const int FastChecksToImprove = 6;
     private const int FastChecksToRecover = 20;
 
-    /// <summary>No producer waits for a bulk flush, so only one that takes this many times the threshold is worth a probe.</summary>
-    private const int BulkFlushFactor = 10;
+    /// <summary>Bulk flushes and reads of cold data move megabytes, and no producer waits for them. They may take this many times the
+    /// threshold.</summary>
+    private const int BulkFactor = 10;
 
     /// <summary>A disk counts as fast only well below the threshold, so disks of about the same speed get the same state.</summary>
     private readonly TimeSpan _fastLimit = threshold * 2 / 3;
@@ -78,6 +79,7 @@ internal sealed class DiskStallDetector(TimeSpan threshold)
         // A probe queues behind write-back. While that makes progress, a slow probe shows only that the disk is busy.
         var countsProbe = !sample.HasWrittenBack || isPeerSlow;
         var latency = countsProbe && sample.LongestProbe > sample.LongestCall ? sample.LongestProbe : sample.LongestCall;
+        if (sample.LongestRead / BulkFactor > latency) latency = sample.LongestRead / BulkFactor;
         var isSlow = latency >= threshold;
         var isFast = latency < _fastLimit;
         _checksInState++;
@@ -98,7 +100,7 @@ internal sealed class DiskStallDetector(TimeSpan threshold)
         });
         AwaitPeers(slowPeers, isAnnounced);
         NeedsProbe = State != DiskState.Responsive || isPeerSlow || sample.HasBlockedWrites
-            || sample.LongestBulkFlush / BulkFlushFactor >= threshold;
+            || sample.LongestWork >= threshold || sample.LongestBulkFlush / BulkFactor >= threshold;
         Invariant.Holds(Fault == ReplicaFaultKind.None || NeedsProbe); // Without probes, an idle disk would never recover.
     }
 
@@ -145,6 +147,12 @@ internal readonly record struct DiskSample
 
     /// <summary>The longest step of write-back, or flush of a topic without a flush rule.</summary>
     public TimeSpan LongestBulkFlush { get; init; }
+
+    /// <summary>The longest read of records that were not in the page cache.</summary>
+    public TimeSpan LongestRead { get; init; }
+
+    /// <summary>The longest work of any kind, such as the opening of a log. It may take long on a healthy disk.</summary>
+    public TimeSpan LongestWork { get; init; }
 
     /// <summary>A probe has completed.</summary>
     public bool HasProbed { get; init; }

@@ -3,6 +3,7 @@ using System.Text;
 using ActorBroker.Journal.Files;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using Microsoft.Extensions.Logging;
 
 namespace ActorBroker.Journal.Checkpoints;
 
@@ -20,7 +21,7 @@ internal static class PartitionMetadata
 
     /// <summary>Writes the topic's id if the folder has no id yet, or none with a checksum.</summary>
     /// <exception cref="LogStorageException">The folder has the id of another topic.</exception>
-    public static void Claim(ILogFileSystem files, string directory, TopicId id)
+    public static void Claim(ILogFileSystem files, string directory, TopicId id, ILogger logger)
     {
         var found = Read(files, directory, out var hasChecksum);
         if (id.IsNone || (found == id && hasChecksum)) return;
@@ -28,11 +29,13 @@ internal static class PartitionMetadata
             throw new LogStorageException(LogStorageFailure.Directory, directory,
                 $"{directory} belongs to topic id {found}, not {id}: another topic of that name. "
                 + "Move the folder away if its records are not needed.");
+        var path = Path.Combine(directory, FileName);
+        if (found.IsNone && files.FileExists(path)) Log.CheckpointDamaged(logger, path, "the topic id is taken from the metadata");
         try
         {
             // After an upgrade, flushing thousands of these files would delay the start. A lost file is written again.
             var text = Encoding.UTF8.GetBytes($"version: 0\n{IdKey}{id}\n{ChecksumLineOf(id)}\n");
-            WholeFile.Write(files, Path.Combine(directory, FileName), text, durable: found.IsNone);
+            WholeFile.Write(files, path, text, durable: found.IsNone);
         }
         catch (IOException e) when (found == id && LogStorageException.IsFull(e))
         {

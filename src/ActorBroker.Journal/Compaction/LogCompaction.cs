@@ -147,7 +147,7 @@ internal sealed class LogCompaction : IDisposable
     private IEnumerable<CompactionStep> Verify()
     {
         var transactions = new TransactionIndexCheck();
-        foreach (var segment in _segments.All.TakeWhile(each => each.BaseOffset < _range.To || transactions.IsOpenBefore(_range.To)))
+        foreach (var segment in _segments.All.TakeWhile(IsRelevant))
         {
             using var walk = new SegmentWalk(_log, segment.BaseOffset);
             for (var reported = 0L; walk.MoveNext();)
@@ -161,6 +161,11 @@ internal sealed class LogCompaction : IDisposable
             if (_log.Damage.Ranges is [var corrupt, ..]) throw Damaged(segment, $"offsets {corrupt} are corrupt");
             if (_log.Damage.IsStale) throw Damaged(segment, "its transaction index is wrong, and will be rebuilt");
         }
+
+        // A transaction in the range may end after it, or an index entry may claim that.
+        bool IsRelevant(LogSegment segment) =>
+            segment.BaseOffset < _range.To || transactions.IsOpenBefore(_range.To)
+            || LogReading.AbortedBetween(_segments, segment.BaseOffset, _range.To).Count > 0;
     }
 
     /// <summary>Skips corrupt bytes among the deleted records, which nothing repairs.</summary>

@@ -19,7 +19,7 @@ internal sealed partial class LogDirectory : IDisposable
     private readonly ILogger _logger;
     private readonly IDisposable _lock;
     private readonly DirectoryCheckpoints _checkpoints;
-    private readonly bool _isSameBoot;
+    private readonly BootMark? _boot;
     private readonly NewerCopies _newer;
     private readonly ConcurrentDictionary<TopicPartition, FoundPartition> _unopened = new();
     private readonly ConcurrentDictionary<TopicPartition, PartitionLog> _logs = new();
@@ -35,7 +35,7 @@ internal sealed partial class LogDirectory : IDisposable
         Identity = Claim(owner);
         var mark = CleanShutdownMark.ReadAndDelete(files, path);
         (WasClosedCleanly, ClosedInEpoch) = (mark is not null, mark ?? -1);
-        _isSameBoot = !owner.IsNested && BootMark.Renew(files, path);
+        _boot = owner.IsNested ? null : new(files, path);
         _checkpoints = new(files, path, logger);
         _newer = new(files, path);
         Reserve = new(files, path);
@@ -57,6 +57,7 @@ internal sealed partial class LogDirectory : IDisposable
         // Without its recovery points, the directory can't notice that a log has lost its end, so it vouches for none of them.
         if (!Found.All(found => _checkpoints.Knows(found.Partition))) ClosedInEpoch = -1;
         Reserve.ReleaseIfFull(); // The start of a broker writes to the controller's journal.
+        RenewBootMarkIfRecovered();
     }
 
     public string Path { get; }
@@ -154,10 +155,11 @@ internal sealed partial class LogDirectory : IDisposable
             else _checkpoints.WriteRemoved(partition); // After a crash a new log must not get the offsets of a deleted one.
         });
         var place = new LogPlace(_files, FolderOf(partition), partition, topicId);
-        var checkpoint = _checkpoints.Of(partition, isClean) with { IsSameBoot = _isSameBoot };
+        var checkpoint = _checkpoints.Of(partition, isClean) with { IsSameBoot = _boot is { IsSameBoot: true } };
         var log = PartitionLog.Open(place, config, checkpoint, nowMs, _logger, WriteCheckpoints);
         _logs[partition] = log;
         _unopened.TryRemove(partition, out _);
+        RenewBootMarkIfRecovered();
         return log;
     }
 
@@ -334,6 +336,12 @@ internal sealed partial class LogDirectory : IDisposable
         _logs.TryRemove(partition, out _);
         _unopened.TryRemove(partition, out _);
         _checkpoints.Remove(partition);
+        RenewBootMarkIfRecovered();
+    }
+
+    private void RenewBootMarkIfRecovered()
+    {
+        if (_boot is not null && (WasClosedCleanly || _unopened.IsEmpty)) Guarded("Recording the boot in", _boot.Renew);
     }
 
     /// <summary>If the folder can't be read, opening that partition's log will fail, but the directory can be used.</summary>

@@ -1,17 +1,25 @@
 using System.Globalization;
 using System.Text;
+using ActorBroker.Journal.Checkpoints;
 using ActorBroker.Journal.Files;
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Epochs;
 
 /// <summary>The checksum of a log's leader epochs, in the name of an empty file. Kafka's format for the epochs has no room for one, and a
-/// wrong digit there would make replicas truncate their logs. A name needs no flush of its own.</summary>
+/// wrong digit there would make replicas truncate their logs. A name needs no flush of its own. It also has the first offset of the epochs,
+/// which is the log start, so that a log that loses both their file and its first segment notices the missing records.</summary>
 /// <param name="names">The names of the checksum files that the folder has. After a crash there may be two, and a log of an earlier
 /// release has none.</param>
 internal sealed class EpochChecksum(ILogFileSystem files, string directory, List<string> names)
 {
     public const string Prefix = LeaderEpochCache.FileName + ".crc-";
+
+    private const char StartSeparator = '@';
+
+    /// <summary>The first offset of the epochs that were saved last, or null if no name has one.</summary>
+    public Offset? Start => names.Max(StartOf) is { } start ? new Offset(start) : null;
 
     public bool Confirms(LeaderEpochs epochs) => names.Count == 0 || names.Contains(NameOf(epochs));
 
@@ -25,7 +33,12 @@ internal sealed class EpochChecksum(ILogFileSystem files, string directory, List
             names.Add(name);
         }
         write();
-        foreach (var old in names.FindAll(each => each != name))
+        Delete(except: name);
+    }
+
+    public void Delete(string? except = null)
+    {
+        foreach (var old in names.FindAll(each => each != except))
         {
             files.DeleteFile(Path.Combine(directory, old));
             names.Remove(old);
@@ -35,6 +48,10 @@ internal sealed class EpochChecksum(ILogFileSystem files, string directory, List
     private static string NameOf(LeaderEpochs epochs)
     {
         var text = string.Join(' ', epochs.Entries.Select(entry => $"{entry.Epoch} {entry.StartOffset}"));
-        return Prefix + Crc32C.Compute(Encoding.ASCII.GetBytes(text)).ToString("x8", CultureInfo.InvariantCulture);
+        var name = Prefix + Crc32C.Compute(Encoding.ASCII.GetBytes(text)).ToString("x8", CultureInfo.InvariantCulture);
+        return epochs.Entries is [var first, ..] ? $"{name}{StartSeparator}{first.StartOffset}" : name;
     }
+
+    private static long? StartOf(string name) =>
+        name.Split(StartSeparator) is [_, var text] && CheckpointText.TryNumber(text, out var start) ? start : null;
 }

@@ -36,6 +36,9 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     /// <summary>True if the file is known to have all epochs.</summary>
     public bool IsSaved => ReferenceEquals(_epochs, _saved);
 
+    /// <summary>Where the saved epochs begin, even if their file is damaged or missing, or null if that is unknown.</summary>
+    public Offset? SavedStart => _saved?.Entries is [var first, ..] ? first.StartOffset : _checksum?.Start;
+
     private string Folder => System.IO.Path.GetDirectoryName(Path)!;
 
     /// <summary>Returns whether the file is known to have no epoch that starts before the offset.</summary>
@@ -74,6 +77,7 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     public void Discard()
     {
         files.DeleteFile(Path);
+        _checksum?.Delete();
         _saved = null;
     }
 

@@ -33,8 +33,9 @@ internal readonly record struct WalkBounds(Offset BaseOffset, long SizeBytes)
     /// <summary>The walk steps over all invalid bytes that an intact batch follows.</summary>
     public bool AlwaysSkips { get; init; }
 
-    /// <summary>The log is not compacted, so its last batch must not skip offsets.</summary>
-    public bool EndsWithoutGap { get; init; }
+    /// <summary>The log is not compacted, so a batch may skip offsets only if the next batch or the end of the segment confirms them. Such
+    /// gaps are from an earlier cleanup policy.</summary>
+    public bool DistrustsGaps { get; init; }
 
     /// <summary>No batch has a lower leader epoch.</summary>
     public Epoch FirstEpoch { get; init; } = Epoch.None;
@@ -87,10 +88,7 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     public bool MoveNext()
     {
         var position = EndPosition;
-        var maySkip = position < bounds.SizeBytes
-            && (bounds.AlwaysSkips || NextOffset < Offset.Max(bounds.FlushedEnd, bounds.CommittedEnd));
-        var isFound = IsIntact(position, out var header, out var suspectEnd)
-            || (maySkip && Resynchronize(ref position, suspectEnd, out header));
+        var isFound = IsIntact(position, out var header, out var suspectEnd) || TrySkip(ref position, suspectEnd, out header);
         Position = isFound ? position : bounds.SizeBytes;
         SkippedBytes = Position - EndPosition;
         if (!isFound)
@@ -126,6 +124,21 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
 
     public void Dispose() => _chunk.Dispose();
 
+    private bool TrySkip(ref long position, long suspectEnd, out RecordBatchHeader header)
+    {
+        header = default;
+        if (position >= bounds.SizeBytes) return false;
+        if (NextOffset < Offset.Max(bounds.FlushedEnd, bounds.CommittedEnd)) return Resynchronize(ref position, suspectEnd, out header);
+        return bounds.AlwaysSkips && Resynchronize(ref position, suspectEnd, out header) && !IsWithinTornBatch(position);
+    }
+
+    /// <summary>The records of an incomplete last batch may contain batches. If instead only its length is corrupt, its CRC matches the
+    /// bytes up to the next batch.</summary>
+    private bool IsWithinTornBatch(long position) =>
+        RecordBatchHeader.TryRead(_chunk.At(EndPosition, RecordBatchHeader.SizeBytes), out var last)
+        && last.Magic == RecordBatchHeader.CurrentMagic && last.BaseOffset == NextOffset && last.LeaderEpoch >= _epoch
+        && EndPosition + last.TotalBytes > bounds.SizeBytes && CrcOf(EndPosition, position) != last.Crc;
+
     /// <summary>Finds the next intact batch: where the corrupt batch says that it ends, or else at any byte.</summary>
     /// <param name="suspectEnd">The end of batches that have valid CRCs and can't be trusted, or 0.</param>
     private bool Resynchronize(ref long position, long suspectEnd, out RecordBatchHeader header)
@@ -158,7 +171,7 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
         suspectEnd = 0;
         if (!TryPeek(position, out header) || header.BaseOffset < NextOffset || header.LeaderEpoch < _epoch) return false;
         if (header.NextOffset > bounds.EndOffset || header.LastOffset - bounds.BaseOffset > int.MaxValue) return false;
-        if (!HasValidCrc(position, header)) return false;
+        if (CrcOf(position, position + header.TotalBytes) != header.Crc) return false;
         var skipsOffsets = header.BaseOffset > NextOffset;
         var contradictsEpochs = ContradictsEpochs(header);
         if (!skipsOffsets && !contradictsEpochs && header.LeaderEpoch == _epoch) return true;
@@ -166,7 +179,8 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
         suspectEnd = position + header.TotalBytes;
         if (!TryPeek(suspectEnd, out var successor))
         {
-            var hasWrongOffset = skipsOffsets && position == EndPosition && (bounds.EndsWithoutGap || Overshoots(header));
+            var isUnconfirmed = bounds.DistrustsGaps && !EndsSegment(header, suspectEnd);
+            var hasWrongOffset = skipsOffsets && position == EndPosition && (isUnconfirmed || Overshoots(header));
             return !hasWrongOffset && (!contradictsEpochs || _contradictsEpochs);
         }
         if (skipsOffsets && successor.BaseOffset < header.NextOffset)
@@ -179,6 +193,11 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
         if (contradictsEpochs) return _contradictsEpochs || (successor.LeaderEpoch >= header.LeaderEpoch && ContradictsEpochs(successor));
         return successor.LeaderEpoch >= header.LeaderEpoch || header.LeaderEpoch == _epoch || !KnownEpochOf(header).IsNone;
     }
+
+    /// <summary>Returns true if the batch ends where the segment is known to end.</summary>
+    private bool EndsSegment(in RecordBatchHeader header, long endPosition) =>
+        endPosition == bounds.SizeBytes && bounds.EndOffset is { } end && end <= bounds.FlushedEnd
+        && (header.NextOffset == end || !bounds.IsClosed);
 
     /// <summary>Returns true if nothing shows that the log ever reached the end of this batch. A flush ends between two batches, so no
     /// batch can lie across its end.</summary>
@@ -199,17 +218,18 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     }
 
     /// <summary>Reads the batch in chunks, because a corrupt length may claim gigabytes.</summary>
-    private bool HasValidCrc(long position, in RecordBatchHeader header)
+    /// <returns>Null if the file ends before <paramref name="end"/>.</returns>
+    private uint? CrcOf(long position, long end)
     {
         var crc = 0u;
-        for (long at = position + RecordBatchHeader.CrcCoversFrom, end = position + header.TotalBytes; at < end;)
+        for (var at = position + RecordBatchHeader.CrcCoversFrom; at < end;)
         {
             var part = _chunk.At(at, 1);
-            if (part.IsEmpty) return false;
+            if (part.IsEmpty) return null;
             if (part.Length > end - at) part = part[..(int)(end - at)];
             crc = Crc32C.Append(crc, part);
             at += part.Length;
         }
-        return crc == header.Crc;
+        return crc;
     }
 }

@@ -14,17 +14,7 @@ internal static class EmptyBatches
     public static void ReplaceDamage(PartitionLog log, long nowMs)
     {
         log.AcknowledgeLostTail();
-        for (var isInstalled = true; isInstalled && log.Damage.Ranges is [var corrupt, ..];)
-        {
-            log.PrepareRepair(corrupt, nowMs);
-            using var repair = new SegmentRepair(log, corrupt.From, nowMs);
-            while (!repair.IsDone)
-            {
-                if (repair.Needed is not { } needed) repair.Continue();
-                else if (!repair.Fill(Of(needed, log.Epochs), needed.To)) repair.Leave(needed.To);
-            }
-            isInstalled = log.Install(repair, nowMs) && repair.Remaining.Count == 0;
-        }
+        LocalRepair.Run(log, needed => Of(needed, log.Epochs), nowMs);
     }
 
     /// <summary>Returns one batch for each leader epoch within the range.</summary>

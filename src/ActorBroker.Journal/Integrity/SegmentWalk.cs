@@ -31,8 +31,14 @@ internal sealed class SegmentWalk : IDisposable
         try
         {
             var start = Segment.StartFor(file, from, bounds.SizeBytes);
-            Batches = new(
-                file, bounds with { EndOffset = Offsets.To, Epochs = log.Epochs, Start = start, NeededEnd = start.Position + neededBytes });
+            Batches = new(file, bounds with
+            {
+                EndOffset = Offsets.To,
+                Epochs = log.Epochs,
+                DistrustsGaps = !log.Config.CleanupCompact,
+                Start = start,
+                NeededEnd = start.Position + neededBytes,
+            });
         }
         catch
         {

@@ -30,7 +30,7 @@ internal sealed class TransactionIndexCheck
     {
         var batch = walk.Batches.Header;
         // Corrupt bytes, and the empty batch that replaces them, may have been a marker.
-        if (walk.Batches.SkippedBytes > 0 || batch is { RecordCount: 0, HasProducerId: false }) Reset();
+        if (walk.Batches.SkippedBytes > 0 || batch is { RecordCount: 0, HasProducerId: false }) _open.Clear();
         if (!batch.Attributes.IsTransactional) return true;
         if (!batch.Attributes.IsControl)
         {

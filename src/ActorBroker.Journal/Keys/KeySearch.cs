@@ -1,3 +1,4 @@
+using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 
@@ -16,7 +17,7 @@ internal sealed class KeySearch(SegmentList segments, UInt128 key, Offset start,
         for (firstSegment = segments.Count - 1; ; firstSegment--)
         {
             var segment = segments.All[firstSegment];
-            var goesOn = segment.Keys.Search(key, segment == segments.Active, runs =>
+            var goesOn = Search(segment, runs =>
             {
                 for (var run = runs.Count - 1; run >= 0; run--)
                 {
@@ -33,7 +34,7 @@ internal sealed class KeySearch(SegmentList segments, UInt128 key, Offset start,
 
     /// <summary>The first entries of a segment from an offset on, without those before a sequence number.</summary>
     public List<KeyEntry> First(LogSegment segment, Offset from, long sequence, int count) =>
-        segment.Keys.Search(key, segment == segments.Active, runs =>
+        Search(segment, runs =>
         {
             var found = new List<KeyEntry>();
             for (var run = 0; run < runs.Count && found.Count < count; run++)
@@ -46,12 +47,33 @@ internal sealed class KeySearch(SegmentList segments, UInt128 key, Offset start,
         });
 
     /// <summary>The last entry of a segment before an offset.</summary>
-    public KeyEntry? Last(LogSegment segment, Offset before) => segment.Keys.Search(key, segment == segments.Active, runs =>
+    public KeyEntry? Last(LogSegment segment, Offset before) => Search(segment, runs =>
     {
         for (var run = runs.Count - 1; run >= 0; run--)
             if (Within(segment, runs.At(run), start, before) is { Count: > 0 } entries) return entries.At(entries.Count - 1);
         return default(KeyEntry?);
     });
+
+    /// <summary>Fails if records next to the segment are missing, because they may have the key.</summary>
+    private T Search<T>(LogSegment segment, Func<(int Count, Func<int, KeyEntries> At), T> search)
+    {
+        var found = segment.Keys.Search(key, segment == segments.Active, search);
+        var index = segments.IndexOf(segment.BaseOffset);
+        if (index == 0) ThrowIfMissing(segment, start, segment.BaseOffset);
+        if (segment == segments.Active) return found;
+        var reached = segment.SizeBytes > 0 ? segment.Keys.Reached + 1 : segment.BaseOffset;
+        var next = segments.All[index + 1].BaseOffset;
+        // Even a compacted segment ends where the next one starts, unless the gap is too large for an index.
+        if (next - segment.BaseOffset <= int.MaxValue) ThrowIfMissing(segment, Offset.Max(reached, start), next);
+        return found;
+    }
+
+    private static void ThrowIfMissing(LogSegment segment, Offset from, Offset to)
+    {
+        if (from < to)
+            throw new LogStorageException(
+                LogStorageFailure.Damaged, segment.Path, $"Offsets {from} to {to + -1}, next to {segment.Path}, are missing.");
+    }
 
     private static KeyEntries Within(LogSegment segment, KeyEntries entries, Offset from, Offset to)
     {

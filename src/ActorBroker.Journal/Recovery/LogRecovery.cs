@@ -41,7 +41,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
     public RecoveredLog Run()
     {
         _files.CreateDirectory(place.Directory);
-        PartitionMetadata.Claim(_files, place.Directory, place.TopicId);
+        PartitionMetadata.Claim(_files, place.Directory, place.TopicId, logger);
         var folder = new LogFolder(_files, place.Directory, logger);
         foreach (var offset in folder.SegmentOffsets) _segments.Add(Load(folder, offset));
         var mark = FlushedMark.Open(_files, Path.Combine(place.Directory, FlushedMark.FileName));
@@ -130,21 +130,22 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
     private void ReadEpochs(LogSegment segment, LogSegment? next)
     {
         var beforeLast = _epochs;
-        foreach (var batch in IntactBatchesOf(segment))
+        foreach (var batch in IntactBatchesOf(segment, _epochs.Latest))
         {
             beforeLast = _epochs;
             _epochs = _epochs.Assign(batch.LeaderEpoch, batch.BaseOffset);
         }
         if (next is null || _epochs == beforeLast) return;
-        if (IntactBatchesOf(next).Take(1).Any(successor => successor.LeaderEpoch < _epochs.Latest)) _epochs = beforeLast;
+        if (IntactBatchesOf(next, beforeLast.Latest).Take(1).Any(successor => successor.LeaderEpoch < _epochs.Latest))
+            _epochs = beforeLast;
     }
 
-    private static IEnumerable<RecordBatchHeader> IntactBatchesOf(LogSegment segment)
+    private static IEnumerable<RecordBatchHeader> IntactBatchesOf(LogSegment segment, Epoch firstEpoch)
     {
         var file = segment.Acquire();
         try
         {
-            using var batches = new BatchWalk(file, new(segment.BaseOffset, segment.SizeBytes));
+            using var batches = new BatchWalk(file, new(segment.BaseOffset, segment.SizeBytes) { FirstEpoch = firstEpoch });
             while (batches.MoveNext()) yield return batches.Header;
         }
         finally
@@ -206,8 +207,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         FlushedEnd = FlushedEnd,
         CommittedEnd = checkpoint.HighWatermark,
         AlwaysSkips = KeepsAllBatches,
-        // Closed segments may have gaps from an earlier cleanup policy.
-        EndsWithoutGap = !config.CleanupCompact && (nextBase is null || segment.BaseOffset >= _flushed),
+        DistrustsGaps = !config.CleanupCompact,
     };
 
     /// <summary>After a clean stop everything was flushed, even if the checkpoint has lost its entry.</summary>
@@ -267,7 +267,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
 
     /// <summary>Where the saved leader epochs begin, or null. The log saves them before it deletes anything at its start, so they are a
     /// second record of the log start.</summary>
-    private Offset? SavedStart => _savedEpochs.Epochs.Entries is [var first, ..] ? first.StartOffset : null;
+    private Offset? SavedStart => _savedEpochs.SavedStart;
 
     /// <summary>A log start deletes records on all replicas, so no single file or its absence may raise it.</summary>
     private Offset FindLogStart()

@@ -144,12 +144,16 @@ internal sealed partial class LogSegment
         brokenAt = null;
         Span<byte> buffer = stackalloc byte[BatchCursor.BufferBytes];
         var batches = Before(file, offset, end, buffer);
+        Offset? expected = batches.NextPosition == 0 ? BaseOffset : null;
+        var followsGap = false;
         while (batches.MoveNext())
-            if (batches.Header.LastOffset >= offset)
-            {
-                place = BatchPlace.Of(batches);
-                return true;
-            }
+        {
+            followsGap |= expected is { } next && batches.Header.BaseOffset != next;
+            expected = batches.Header.NextOffset;
+            if (batches.Header.LastOffset < offset) continue;
+            place = BatchPlace.Of(batches) with { FollowsGap = followsGap };
+            return true;
+        }
         if (batches.IsBroken) brokenAt = batches.NextPosition;
         place = default;
         return false;
@@ -287,6 +291,9 @@ internal sealed partial class LogSegment
 internal readonly record struct BatchPlace(long Position, int SizeBytes, Offset BaseOffset, Offset LastOffset)
 {
     public long EndPosition => Position + SizeBytes;
+
+    /// <summary>True if the offsets were not consecutive on the way from the index entry to this batch.</summary>
+    public bool FollowsGap { get; init; }
 
     /// <summary>The batch that a cursor is at.</summary>
     public static BatchPlace Of(in BatchCursor batches) => new(

@@ -79,6 +79,10 @@ internal static partial class Log
         "The controller's journal in {Folder} can't be read, and was renamed to {NewName}; this voter gets it from the others")]
     public static partial void DamagedJournal(ILogger log, Exception cause, string folder, string newName);
 
+    [LoggerMessage(4114, LogLevel.Error,
+        "{Path} of the controller's journal was corrupt, and was written again from memory. Check the health of the disk")]
+    public static partial void JournalRepaired(ILogger log, string path);
+
     [LoggerMessage(4106, LogLevel.Information, "Voter with {Entries} entries of the controller's journal, up to offset {End}")]
     public static partial void VoterOpened(ILogger log, int entries, Offset end);
 

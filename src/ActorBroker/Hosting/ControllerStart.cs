@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Controller;
 using ActorBroker.Controller.Quorum;
+using ActorBroker.Core.Configs;
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Controller.Quorum;
 using ActorBroker.Membership;
@@ -15,6 +16,9 @@ namespace ActorBroker.Hosting;
 /// <summary>Starts the broker's voter and its <see cref="ControllerNode"/>. A broker that is alone is the only voter.</summary>
 internal static class ControllerStart
 {
+    /// <summary>The voter answers no request while it scrubs its journal, so it must not do that all the time.</summary>
+    private const long MinJournalScrubMs = 5000;
+
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>The delay depends on the broker, so that two controllers that compete for the journal do not restart at the same
@@ -105,6 +109,8 @@ internal static class ControllerStart
             {
                 Known = cluster.IsClustered ? parts.Voters : null,
                 OpenFailed = IsOnlyVoter(parts) ? parts.StartFailed.Set : null,
+                ScrubInterval = TimeSpan.FromMilliseconds(
+                    Math.Clamp(BrokerConfigs.LogScrubIntervalMs.Of(parts.Options.Settings), MinJournalScrubMs, int.MaxValue)),
             }),
             QuorumVoterActor.Name);
     }

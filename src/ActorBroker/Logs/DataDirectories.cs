@@ -318,6 +318,7 @@ internal sealed partial class DataDirectories : IDataDirectories
             lock (_gate) _withDeleted.Add(directory);
             Log.RemoveFailed(_logger, e, directory.Path);
         }
+        if (directory.Reserve.IsFull) CheckRoom(directory); // Whoever sees the free space expects writes to succeed.
     }
 
     /// <summary>Closes all directories. A log that still has an owner is closed as it is. After one directory has failed, the others do not

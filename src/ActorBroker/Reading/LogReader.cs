@@ -118,6 +118,9 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
         && (batch.Header.BaseOffset >= Position || Position == Answer.From)
         && RecordBatchValidator.CheckStored(batch.Bytes, out _).IsNone;
 
+    /// <summary>A gap may be a corrupt offset. The read then ends, because the replica verifies a read that begins at a gap.</summary>
+    private bool IsUnverifiedGap(in RecordBatchHeader batch) => batch.BaseOffset > Position && Position > Answer.From && !Answer.IsLoaded;
+
     private bool IsAborted(in RecordBatchHeader batch)
     {
         if (!batch.Attributes.IsTransactional) return false;
@@ -163,7 +166,9 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
                     continue;
                 }
                 if (_isAfterDamage) reader.Lose(Offset.Max(Current.Header.BaseOffset, reader.Position));
-                (_isAfterDamage, reader.Position) = (false, Current.Header.NextOffset);
+                else if (reader.IsUnverifiedGap(Current.Header)) break;
+                _isAfterDamage = false;
+                reader.Position = Current.Header.NextOffset;
                 if (!reader.IsAborted(Current.Header)) return true;
             }
             // If this read has returned batches, the next read begins with the damaged batch and may find a valid batch after it.

@@ -26,7 +26,7 @@ internal sealed class LogRepair(RepairEnvironment environment, RepairRequest req
     /// <summary>The sources that have failed. They are not asked again in this attempt, because each failure may take long.</summary>
     private readonly HashSet<ILogSource> _failed = [];
 
-    /// <returns>False if the log has changed during a step, so that the attempt says nothing about what is left.</returns>
+    /// <returns>False if the attempt says nothing about what is left: the log has changed during a step, or a source has failed.</returns>
     /// <exception cref="IOException">The disk has failed or is full.</exception>
     public async Task<bool> RunAsync()
     {
@@ -41,7 +41,7 @@ internal sealed class LogRepair(RepairEnvironment environment, RepairRequest req
             if (await RewriteAsync(corrupt).ConfigureAwait(false) is not { } end) return false;
             next = end;
         }
-        return true;
+        return _failed.Count == 0;
     }
 
     /// <returns>The end of the new segment, or null if it was not installed.</returns>

@@ -27,7 +27,7 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
                 case ErrorCode.OffsetOutOfRange when head.LogStartOffset > from:
                     from = head.LogStartOffset;
                     break;
-                case ErrorCode.None or ErrorCode.OffsetOutOfRange or ErrorCode.OffsetNotAvailable:
+                case ErrorCode.None or ErrorCode.OffsetOutOfRange or ErrorCode.OffsetNotAvailable or ErrorCode.KafkaStorageError:
                     return null;
                 default:
                     throw new IOException($"Broker {replica} returned {head.ErrorCode} for offset {from}.");

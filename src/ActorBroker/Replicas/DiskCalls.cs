@@ -37,6 +37,19 @@ internal sealed class DiskCalls(TimeProvider time, int maxConcurrent)
         Volatile.Write(ref _startedAt[call], 0);
     }
 
+    public void Measure(Action work)
+    {
+        var call = Begin();
+        try
+        {
+            work();
+        }
+        finally
+        {
+            End(call);
+        }
+    }
+
     /// <summary>Returns the longest call since the last sample, whether or not it has returned, and whether any call has.</summary>
     public (TimeSpan Longest, bool HasCompleted) Sample()
     {

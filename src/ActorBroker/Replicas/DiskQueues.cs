@@ -38,6 +38,8 @@ internal sealed class DiskQueue
     private readonly Queue<Action> _writes = new();
     private readonly Action _run;
     private readonly DiskCalls _bulkCalls;
+    private readonly DiskCalls _workCalls;
+    private readonly DiskCalls _readCalls;
     private int _threads;
     private bool _hasTakenWrite;
 
@@ -50,6 +52,8 @@ internal sealed class DiskQueue
         (_dispatcher, _maxThreads, _run) = (dispatcher, maxThreads, Run);
         Calls = new DiskCalls(time, MaxMeasuredCalls);
         _bulkCalls = new DiskCalls(time, maxConcurrent: 1);
+        _workCalls = new DiskCalls(time, maxThreads);
+        _readCalls = new DiskCalls(time, maxThreads);
         Flushes = new FlushGroup(dispatcher, FlushDurations, Calls, time);
         BulkFlushes = new FlushGroup(dispatcher, FlushDurations, _bulkCalls, time);
         Probe = new DiskProbe(dispatcher, time);
@@ -96,6 +100,9 @@ internal sealed class DiskQueue
         _dispatcher.Schedule(_run);
     }
 
+    /// <summary>Schedules a read of at most a few megabytes. If it hangs, the disk counts as stalled.</summary>
+    public void Read(Action read) => Schedule(() => _readCalls.Measure(read));
+
     /// <summary>Returns what the disk has done since the last call.</summary>
     public DiskSample Sample()
     {
@@ -112,6 +119,8 @@ internal sealed class DiskQueue
             LongestCall = Calls.Sample().Longest,
             LongestProbe = probe.Longest,
             LongestBulkFlush = bulk.Longest,
+            LongestRead = _readCalls.Sample().Longest,
+            LongestWork = _workCalls.Sample().Longest,
             HasProbed = probe.HasCompleted,
             HasWrittenBack = bulk.HasCompleted,
             HasBlockedWrites = hasBlockedWrites,
@@ -140,7 +149,7 @@ internal sealed class DiskQueue
     {
         try
         {
-            while (TryTake(out var work)) work();
+            while (TryTake(out var work)) _workCalls.Measure(work);
         }
         catch
         {

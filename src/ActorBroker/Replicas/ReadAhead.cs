@@ -42,7 +42,8 @@ internal sealed class ReadAhead(ReplicaDisk disk)
     public void Schedule(Offset from, Action read)
     {
         if (_load is { Done.Task.IsCompleted: false } load && load.From == from)
-            _ = load.Done.Task.ContinueWith(_ => read(), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+            _ = load.Done.Task.ContinueWith(
+                _ => disk.Read(read), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         else disk.Read(read);
     }
 

@@ -155,7 +155,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     });
 
     /// <summary>Runs work that only reads. It needs no loan.</summary>
-    public void Read(Action work) => _queue.Schedule(work);
+    public void Read(Action work) => _queue.Read(work);
 
     public void Complete(WorkDone done)
     {

@@ -60,6 +60,30 @@ public sealed class DamagedJournalTests() : TestKit(
         }
     }
 
+    [Theory]
+    [InlineData("quorum-state")]
+    [InlineData("quorum-snapshot")]
+    [InlineData(".log")]
+    public void A_running_voter_repairs_its_files_from_memory(string suffix)
+    {
+        var template = Journal(hasSnapshot: true, hasCrashed: false);
+        var path = FilesIn(template, Folder).Single(file => file.EndsWith(suffix, StringComparison.Ordinal));
+        var bytes = WholeFile.Read(template, path);
+        for (var at = 0; at < bytes.Length; at++)
+        {
+            var files = Journal(hasSnapshot: true, hasCrashed: false);
+            using (var store = VoterStore.Open(files, Folder, static () => 1000, new LogLines()))
+            {
+                var voter = new QuorumVoter(Id, store.Load()!, QuorumLimits.Default);
+                using (var file = files.Open(path, LogFileMode.OpenExisting)) file.Write([(byte)(bytes[at] ^ 1)], at);
+                store.Scrub(voter);
+                Assert.Empty(store.Scrub(voter));
+            }
+            var vote = Vote(files, $"{path} had a flipped bit at {at}");
+            Assert.True(vote.Voter.Disk == OldDisk && vote.Tail == new LogTail(LeaderEpoch, new(Entries)), $"Byte {at}: {vote}");
+        }
+    }
+
     [Fact]
     public void A_vote_file_that_is_older_than_the_log_counts_as_damage()
     {

@@ -130,6 +130,17 @@ public sealed class DiskWaitTests : ReplicaTest
     }
 
     [Fact]
+    public async Task A_read_that_has_not_returned_shows_in_the_samples_of_its_disk()
+    {
+        var queue = new DiskQueue(System.Dispatchers.Lookup(ReplicaDispatchers.Log), maxThreads: 1, TimeProvider.System);
+        var mayEnd = new ManualResetEventSlim();
+        queue.Read(() => mayEnd.Wait(Patience));
+        await UntilAsync(() => queue.Sample() is { LongestRead.Ticks: > 0, LongestWork.Ticks: > 0 });
+        mayEnd.Set();
+        await UntilAsync(() => queue.Sample() is { LongestRead.Ticks: 0, LongestWork.Ticks: 0 });
+    }
+
+    [Fact]
     public async Task Writes_take_turns_with_the_other_work_of_a_disk()
     {
         var queue = new DiskQueue(System.Dispatchers.Lookup(ReplicaDispatchers.Log), maxThreads: 1, TimeProvider.System);

@@ -9,7 +9,10 @@ internal static class ColdData
 {
     private const string Topic = "bulk";
     private const int ReadBatches = 3000;
-    private const int ScrubbedBatches = 600;
+    private const int ScrubbedBatches = 64;
+
+    private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Round = TimeSpan.FromSeconds(15);
 
     /// <summary>Compares a consumer with a plain sequential read of the same files.</summary>
     public static async Task ReadAsync(TextWriter output, int pairs)
@@ -34,24 +37,43 @@ internal static class ColdData
         }
     }
 
-    /// <summary>Compares the latency of a quiet topic while the scrubber is idle, and while it runs all the time at its default
-    /// rate.</summary>
-    public static async Task ScrubAsync(TextWriter output, int pairs)
+    /// <summary>Compares the latency of a quiet topic while the scrubber is idle, and while it runs at its default rate.</summary>
+    /// <remarks>The machine's noise changes within seconds, and is larger than the effect. So one broker alternates between scrubbing and
+    /// resting about every two seconds, and each record counts for the state in which it was sent.</remarks>
+    public static async Task ScrubAsync(TextWriter output, int rounds)
     {
-        for (var pair = 0; pair < pairs; pair++)
+        using var broker = ServerProcess.Broker("log.scrub.interval.ms=3000");
+        await Neighbours.WriteAsync(broker.Port, Topic, partitions: 1, ScrubbedBatches);
+        var windowsOfRound = (int)(Round / Window);
+        List<long> ends = [];
+        List<bool> isBusy = [];
+        var samples = await QuietTopic.SampleAsync(broker.Port, "quiet", () => Latency.OnThread(WatchScrubber));
+        var groups = samples.Select(sample => (Window: WindowOf(sample.SentAt), sample.Micros))
+            .ToLookup(sample => (sample.Window / windowsOfRound, isBusy[sample.Window]), sample => sample.Micros);
+        for (var round = 1; round <= rounds; round++) // The first round warms up.
         {
-            await MeasureAsync("scrubber idle");
-            await MeasureAsync("scrubber busy", "log.scrub.interval.ms=1000");
+            var idle = new Percentiles([.. groups[(round, false)]]);
+            var busy = new Percentiles([.. groups[(round, true)]]);
+            output.WriteLine(string.Create(
+                CultureInfo.InvariantCulture, $"idle: {idle}; scrubbing: {busy}; ratio of p99 {busy.At(0.99) / idle.At(0.99):0.00}"));
         }
 
-        async Task MeasureAsync(string name, params string[] settings)
+        int WindowOf(long timestamp)
         {
-            using var broker = ServerProcess.Broker(settings);
-            await Neighbours.WriteAsync(broker.Port, Topic, partitions: 1, ScrubbedBatches);
-            Neighbours.Evict(Path.Combine(broker.Folder, $"{Topic}-0"));
-            await QuietTopic.BesideAsync(broker.Port, "warm-up", () => Task.Delay(TimeSpan.FromSeconds(4)));
-            var latency = await QuietTopic.BesideAsync(broker.Port, "quiet", () => Task.Delay(TimeSpan.FromSeconds(8)));
-            output.WriteLine($"{name}: {latency}");
+            var found = ends.BinarySearch(timestamp);
+            return Math.Min(found < 0 ? ~found : found, ends.Count - 1);
+        }
+
+        void WatchScrubber()
+        {
+            for (var before = broker.DiskReadBytes; ends.Count < (rounds + 1) * windowsOfRound;)
+            {
+                Thread.Sleep(Window);
+                var read = broker.DiskReadBytes;
+                ends.Add(Stopwatch.GetTimestamp());
+                isBusy.Add(read > before);
+                before = read;
+            }
         }
     }
 

@@ -14,6 +14,11 @@ internal static class QuietTopic
 
     /// <summary>Creates the topic, and measures the time from producer to consumer for as long as the neighbour runs.</summary>
     public static async Task<Percentiles> BesideAsync(
+        int port, string topic, Func<Task> neighbour, params CreateTopicsRequest.Config[] configs) =>
+        new([.. (await SampleAsync(port, topic, neighbour, configs)).Select(sample => sample.Micros)]);
+
+    /// <summary>Like <see cref="BesideAsync"/>, but returns each record's latency with the timestamp of its send.</summary>
+    public static async Task<(long SentAt, double Micros)[]> SampleAsync(
         int port, string topic, Func<Task> neighbour, params CreateTopicsRequest.Config[] configs)
     {
         using var producer = new FrameSocket(port);
@@ -52,7 +57,7 @@ internal static class QuietTopic
             }
         });
         await Task.WhenAll(running, consuming, answers);
-        return new([.. Enumerable.Range(1, last).Select(i => Stopwatch.GetElapsedTime(sent[i], arrived[i]).TotalMicroseconds)]);
+        return [.. Enumerable.Range(1, last).Select(i => (sent[i], Stopwatch.GetElapsedTime(sent[i], arrived[i]).TotalMicroseconds))];
     }
 
     /// <summary>Returns the offset after the records of a Fetch response, or <paramref name="from"/> if it has none.</summary>

@@ -38,6 +38,10 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
+    /// <summary>The bytes that the process has read from a disk so far. It needs Linux.</summary>
+    public long DiskReadBytes =>
+        long.Parse(File.ReadLines($"/proc/{_process.Id}/io").First(line => line.StartsWith("read_bytes", StringComparison.Ordinal))[11..]);
+
     public double ResidentMegabytes
     {
         get

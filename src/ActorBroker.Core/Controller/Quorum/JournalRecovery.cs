@@ -102,8 +102,10 @@ internal sealed class JournalRecovery
             return next with { Leader = BrokerId.None, LastLeader = last, Isr = [], Elr = [.. p.Isr.Union(p.Elr)] };
         var (isr, elr) = (Remaining(p.Isr), Remaining(p.Elr));
         ImmutableArray<BrokerId> best = Remaining([.. last.IsNone ? [] : new[] { last }, .. isr, .. elr, .. p.Replicas]);
+        var isBehind = isr.IsEmpty && elr.IsEmpty && Image.Allows(MetadataVersion.V5);
         return next with
         {
+            Health = isBehind ? next.Health.WithLoss(new(DataLossCause.UncleanElection, Offset.None, Offset.None)) : next.Health,
             Isr = isr,
             Elr = elr,
             Leader = isr.IsEmpty ? BrokerId.None : best.First(isr.Contains),

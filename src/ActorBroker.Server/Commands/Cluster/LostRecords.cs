@@ -23,8 +23,13 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
         var pending = partition.Faults.Where(fault => !fault.IsAccepted).ToLookup(fault => (ReplicaFaultKind)fault.Kind);
         return partition.Losses.Select(loss => Recorded(name, loss))
             .Concat(pending[ReplicaFaultKind.Unrepairable].GroupBy(
-                fault => (fault.From, fault.To), (_, same) => Unrepairable(name, [.. same], partition.Down)))
+                fault => (fault.From, fault.To),
+                (_, same) => Unrepairable(name, [.. same], partition.Down, same.Any(IsLastOfFullReport))))
             .Concat(pending[ReplicaFaultKind.Diverged].Select(fault => Diverged(name, fault)));
+
+        bool IsLastOfFullReport(DescribeHealthResponse.Fault fault) =>
+            partition.Faults.Count(other => other.Replica == fault.Replica && !other.From.IsNone && other.From <= fault.From)
+            >= PartitionHealth.MaxRanges;
     }
 
     /// <summary>Names a range by its first and last offset, both inclusive.</summary>
@@ -47,7 +52,8 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
             $"Data loss: {partition} {verb} {OffsetsText(loss.From, loss.To)} {why}.", "clears this report");
     }
 
-    private static LostRecords Unrepairable(TopicPartition partition, DescribeHealthResponse.Fault[] faults, BrokerId[] down)
+    private static LostRecords Unrepairable(
+        TopicPartition partition, DescribeHealthResponse.Fault[] faults, BrokerId[] down, bool mayHaveMore)
     {
         var (_, _, from, to, _) = faults[0];
         BrokerId[] corrupt = [.. faults.Select(fault => fault.Replica)];
@@ -55,6 +61,7 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
         var outlook = absent.Length == 0
             ? "No replica has an intact copy."
             : $"No running replica has an intact copy, but {BrokersText(absent)} (down) might: bring that back first.";
+        if (mayHaveMore) outlook += " Later offsets may be corrupt too: they are listed once these are repaired or accepted.";
         return new(
             partition, "unrepairable", from, to,
             $"Unrepairable corruption in {partition}: {OffsetsText(from, to)} on {BrokersText(corrupt)}. {outlook}",

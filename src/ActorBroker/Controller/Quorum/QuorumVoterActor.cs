@@ -21,13 +21,16 @@ internal sealed record VoterParts(
 
     /// <summary>Receives the voters of the log. It is null if the broker has no cluster.</summary>
     public KnownVoters? Known { get; init; }
+
+    /// <summary>The time between two verifications of the journal's files, or null for none.</summary>
+    public TimeSpan? ScrubInterval { get; init; }
 }
 
 /// <summary><c>/user/controller-voter</c>: runs <see cref="QuorumVoter"/> on a <see cref="VoterStore"/>. Each broker has this actor,
 /// because the controller may add any broker to the voters. It creates no file before its first request. Everything that it acknowledges is
 /// durable. When a disk operation fails, for example because the disk is full, the voter ignores all requests for a while
 /// (<see cref="DiskBackoff"/>), then reads the journal again and continues. The leader retries its requests.</summary>
-internal sealed class QuorumVoterActor : ReceiveActor
+internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
 {
     public const string Name = "controller-voter";
 
@@ -43,6 +46,8 @@ internal sealed class QuorumVoterActor : ReceiveActor
     /// <summary>The flushed end of the log before the last failure, or null if it is unknown.</summary>
     private Offset? _durableEnd;
 
+    private sealed record Scrub;
+
     public static Props Props(VoterParts parts) =>
         Akka.Actor.Props.Create(() => new QuorumVoterActor(parts)).WithDispatcher(Dispatcher);
 
@@ -50,11 +55,15 @@ internal sealed class QuorumVoterActor : ReceiveActor
     {
         (_parts, _started) = (parts, parts.Time.GetTimestamp());
         Receive<QuorumRequest>(Handle);
+        Receive<Scrub>(_ => ScrubJournal());
     }
+
+    public ITimerScheduler Timers { get; set; } = null!; // Akka sets it after the constructor.
 
     protected override void PreStart()
     {
         if (_parts.Known is not null) Handle(null);
+        if (_parts.ScrubInterval is { } interval) Timers.StartPeriodicTimer(new Scrub(), new Scrub(), interval);
     }
 
     protected override void PostStop() => _open?.Store.Dispose();
@@ -84,6 +93,19 @@ internal sealed class QuorumVoterActor : ReceiveActor
             _parts.Known?.SetOwnLog(voter.Voters, voter.Tail);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
+        {
+            Pause(e);
+        }
+    }
+
+    private void ScrubJournal()
+    {
+        if (_open is not var (store, voter)) return;
+        try
+        {
+            foreach (var file in store.Scrub(voter)) Log.JournalRepaired(_parts.Log, Path.Combine(_parts.Folder, file));
+        }
+        catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
             Pause(e);
         }

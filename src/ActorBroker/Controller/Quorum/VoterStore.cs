@@ -15,7 +15,7 @@ namespace ActorBroker.Controller.Quorum;
 /// The files of a voter: its state and the newest snapshot, each replaced as a whole; the entries, a log in Kafka's format with one
 /// batch for each entry; and the flushed end of that log. One caller at a time; all calls may block.
 /// </summary>
-internal sealed class VoterStore : IDisposable
+internal sealed partial class VoterStore : IDisposable
 {
     private const string StateFile = "quorum-state";
     private const string SnapshotFile = "quorum-snapshot";

@@ -71,6 +71,8 @@ public sealed class JournalRecoveryTests
             });
         }
         Assert.Equal([0, 0, 1], [LeaderOf("led-elsewhere"), LeaderOf("behind"), LeaderOf("gone")]);
+        Assert.Single(state.Image.Topic("behind")!.Partitions[0].Health.Losses);
+        Assert.Empty(state.Image.Topic("led-elsewhere")!.Partitions[0].Health.Losses);
         Assert.All(state.Image.Topics.Values, topic => Assert.True(topic.Partitions[0].LeaderEpoch > new Epoch(10_000)));
 
         void Do(ControllerCommand command) =>

@@ -70,6 +70,25 @@ public sealed class DiskStallDetectorTests
     }
 
     [Fact]
+    public void Long_work_such_as_opening_a_log_is_a_stall_only_if_the_probe_hangs_too()
+    {
+        var work = TimeSpan.FromSeconds(2);
+        Check(100, FastProbe with { LongestWork = work });
+        Assert.Equal(DiskState.Responsive, _disk.State);
+        Assert.True(_disk.NeedsProbe);
+        TimeUntil(ReplicaFaultKind.Stalled, elapsed => new() { LongestWork = work, LongestProbe = elapsed });
+    }
+
+    [Fact]
+    public void A_hanging_read_is_a_stall_although_writes_are_fast_and_a_slow_read_is_not()
+    {
+        Check(100, FastProbe with { LongestRead = TimeSpan.FromSeconds(10) });
+        Assert.Equal(DiskState.Responsive, _disk.State);
+        var time = TimeUntil(ReplicaFaultKind.Stalled, elapsed => FastProbe with { LongestRead = elapsed });
+        Assert.InRange(time.TotalSeconds, 15, 20);
+    }
+
+    [Fact]
     public void A_disk_is_probed_when_a_peer_is_slow_and_reports_before_the_peer_escalates()
     {
         _disk.Check(default, slowPeers: 1, isAnnounced: false);

@@ -277,6 +277,22 @@ public sealed class CompactionTests
     }
 
     [Fact]
+    public void A_reader_does_not_skip_a_missing_segment_together_with_batches_without_records()
+    {
+        var options = new RecordBatchOptions { ProducerId = 7, ProducerEpoch = 1, BaseSequence = 0 };
+        using (var filled = Filled(Small, Batch(options, ("a", "1")), Batch(("b", "1")), Batch(("a", "2")), Batch(("c", "1"))))
+        {
+            Assert.True(filled.Compact());
+            filled.Close(clean: true);
+        }
+        _disk.Files.DeleteFile(_disk.PathOf(1));
+        using var log = _disk.OpenClean(Small);
+        using var empty = log.Read(0, skipsEmpty: true);
+        Assert.Equal(0, empty.FirstOffset.Value);
+        Assert.Throws<LogStorageException>(() => log.Read(1, skipsEmpty: true));
+    }
+
+    [Fact]
     public void A_reader_skips_a_segment_with_several_batches_without_records()
     {
         var sent = Enumerable.Range(0, 3)

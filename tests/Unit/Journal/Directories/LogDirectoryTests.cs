@@ -477,6 +477,25 @@ public sealed class LogDirectoryTests
         Assert.Equal(15, again.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time).LogEndOffset.Value);
     }
 
+    [Fact]
+    public void A_crash_after_a_power_cut_counts_as_a_power_cut_until_all_logs_were_recovered()
+    {
+        using (var first = Open())
+        {
+            first.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+            first.OpenLog(Dashed, Id, LogConfig.Default, TestBatch.Time);
+        }
+        Assert.True(new BootMark(_files, Data).IsSameBoot);
+        _files.Sync();
+        _files.CutPower();
+
+        using var second = Open();
+        second.OpenLog(Orders, Id, LogConfig.Default, TestBatch.Time);
+        Assert.False(new BootMark(_files, Data).IsSameBoot);
+        second.OpenLog(Dashed, Id, LogConfig.Default, TestBatch.Time);
+        Assert.True(new BootMark(_files, Data).IsSameBoot);
+    }
+
     private LogDirectory Open(DirectoryOwner? owner = null) =>
         LogDirectory.Open(_files, Data, owner ?? Owner, NullLogger.Instance);
 

@@ -78,6 +78,25 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
+    public void Compaction_does_not_believe_a_later_entry_that_covers_a_committed_transaction()
+    {
+        using (var filled = Filled(_disk, later: 30))
+        {
+            filled.Append(Record(2));
+            filled.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+            filled.Close(clean: true);
+        }
+        using var log = _disk.OpenClean(Config with { CleanupCompact = true });
+        log.HighWatermark = log.LogEndOffset;
+        const int FirstOffsetOfFirstEntry = 17;
+        var index = _disk.PathOf(log.Segments.Active.BaseOffset.Value, SegmentName.TransactionIndex);
+        _disk.Files.FlipBit(index, (8 * FirstOffsetOfFirstEntry) + 5); // Offset 34 becomes 2.
+
+        Assert.Throws<LogStorageException>(() => log.Compact());
+        Assert.True(log.Damage.CanRebuild);
+    }
+
+    [Fact]
     public void Compaction_does_not_run_with_a_lost_index()
     {
         using var log = WithoutIndex(Config with { CleanupCompact = true });

@@ -1,7 +1,6 @@
 using System.Text;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Checkpoints;
-using ActorBroker.Journal.Directories;
 using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Files;
 using ActorBroker.Journal.Integrity;
@@ -165,14 +164,19 @@ public sealed class CorruptionTests
     }
 
     [Fact]
-    public void The_boot_mark_tells_a_crash_from_a_power_cut()
+    public void A_raised_offset_before_corrupt_bytes_is_not_taken_for_a_gap_by_the_scrubber_or_a_repair()
     {
-        _disk.Files.CreateDirectory("/data");
-        Assert.False(BootMark.Renew(_disk.Files, "/data"));
-        Assert.True(BootMark.Renew(_disk.Files, "/data"));
-        _disk.Files.Sync();
-        _disk.Files.CutPower();
-        Assert.False(BootMark.Renew(_disk.Files, "/data"));
+        using var intact = Filled(25, new TestDisk());
+        using var log = Filled(25);
+        _disk.Files.FlipBit(_disk.PathOf(0), (8 * (RecordBatchHeader.LengthAt - 1)) + 1);
+        var bytes = _disk.Files.ReadAll(_disk.PathOf(0));
+        bytes.AsSpan(BatchBytes, 5 * BatchBytes).Clear();
+        _disk.Files.WriteAll(_disk.PathOf(0), bytes);
+
+        log.Scrub();
+        Assert.Equal([(0, 6)], log.Corrupt());
+        log.RepairFrom(intact);
+        Assert.Equal(intact.ReadAll(), log.ReadAll());
     }
 
     [Fact]
@@ -268,6 +272,75 @@ public sealed class CorruptionTests
         using var log = _disk.Open(Flushed);
         Assert.Equal(10, log.LogStartOffset.Value);
         Assert.Equal([(10, 20)], log.Corrupt());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(10)]
+    public void A_missing_first_segment_is_damage_although_the_file_of_the_epochs_is_lost_too(long start)
+    {
+        using (var filled = Filled(35))
+        {
+            filled.HighWatermark = new(35);
+            filled.AdvanceLogStart(new(start), TestBatch.Time);
+        }
+        _disk.Files.DeleteFile(_disk.PathOf(start));
+        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        using var log = _disk.Open(Flushed);
+        Assert.Equal([(start, start + 10)], log.Corrupt());
+    }
+
+    [Fact]
+    public void Without_the_file_of_the_epochs_a_lowered_epoch_at_the_start_of_a_segment_does_not_erase_the_earlier_epochs()
+    {
+        Filled(35).Dispose();
+        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.Files.FlipBit(_disk.PathOf(20), (8 * (RecordBatchHeader.MagicAt - 1)) + 2); // Epoch 5 becomes 1.
+
+        using var log = _disk.Open(Flushed, CheckpointedOffsets.None with { RecoveryPoint = new(35) });
+
+        Assert.Equal(4, log.Epochs.At(new(19)).Value);
+        log.Scrub();
+        Assert.Equal([(20, 21)], log.Corrupt());
+    }
+
+    [Fact]
+    public void Batches_within_the_value_of_a_torn_record_do_not_become_part_of_the_log()
+    {
+        using (var other = new TestDisk().Open())
+        using (var filled = _disk.Open())
+        using (var outer = new RecordBatchBuilder())
+        {
+            other.AppendMany(30);
+            outer.Append(TestBatch.Time, default, other.ReadAll()[20..].SelectMany(batch => batch).ToArray());
+            filled.AppendMany(5);
+            filled.Append(outer.Build());
+        }
+        _disk.Truncate(_disk.PathOf(0), 12 * BatchBytes);
+        using var log = _disk.Open(new() { IsReplicated = true }, CheckpointedOffsets.None with { IsSameBoot = true });
+        Assert.Equal(5, log.LogEndOffset.Value);
+    }
+
+    [Fact]
+    public void A_corrupt_length_after_the_last_flush_is_not_taken_for_a_torn_record()
+    {
+        using (var filled = _disk.Open()) filled.AppendMany(20);
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((5 * BatchBytes) + RecordBatchHeader.LengthAt + 1));
+        using var log = _disk.Open(new() { IsReplicated = true }, CheckpointedOffsets.None with { IsSameBoot = true });
+        Assert.Equal([(5, 6)], log.Corrupt());
+        Assert.Equal(20, log.LogEndOffset.Value);
+    }
+
+    [Theory]
+    [InlineData(11, 11)] // The offset becomes 10, so the read would skip the batch.
+    [InlineData(14, 15)] // The offset becomes 15, so the read would return the wrong batch.
+    public void A_read_that_meets_a_changed_offset_is_not_trusted(int changed, long from)
+    {
+        using var log = Filled(25);
+        log.Verify(new(10), 10 * BatchBytes);
+        _disk.Files.FlipBit(_disk.PathOf(10), 8 * (((changed - 10) * BatchBytes) + RecordBatchHeader.LengthAt - 1));
+        using var range = log.Read(from);
+        Assert.False(range.IsTrusted());
     }
 
     [Fact]
@@ -410,9 +483,9 @@ public sealed class CorruptionTests
         for (var i = 0; i < batches; i++) log.Append(TestBatch.Of(1), log.Epochs.Latest.Value);
     }
 
-    private PartitionLog Filled(int batches)
+    private PartitionLog Filled(int batches, TestDisk? disk = null)
     {
-        var log = _disk.Open(Flushed);
+        var log = (disk ?? _disk).Open(Flushed);
         for (var i = 0; i < batches; i++) log.Append(TestBatch.Of(1), epoch: i / 4);
         log.Flush();
         return log;

@@ -165,6 +165,22 @@ public sealed class KeyIndexTests
         Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_missing_segment_fails_the_search_instead_of_hiding_a_record(long missing)
+    {
+        var config = new LogConfig { HasKeyIndex = true, SegmentBytes = 100 };
+        using (var filled = _disk.Open(config))
+        {
+            for (var i = 1; i <= 3; i++) filled.Append(Batch(("a", i, 0)));
+            filled.Close(clean: true);
+        }
+        _disk.Files.DeleteFile(_disk.PathOf(missing));
+        using var log = _disk.OpenClean(config);
+        Assert.Equal(LogStorageFailure.Damaged, Assert.Throws<LogStorageException>(() => Read(log, "a", 1)).Failure);
+    }
+
     [Fact]
     public void A_deleted_segment_takes_its_index_with_it()
     {
