@@ -181,7 +181,7 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
         {
             var isUnconfirmed = bounds.DistrustsGaps && !EndsSegment(header, suspectEnd);
             var hasWrongOffset = skipsOffsets && position == EndPosition && (isUnconfirmed || Overshoots(header));
-            return !hasWrongOffset && (!contradictsEpochs || _contradictsEpochs);
+            return !hasWrongOffset && !BeginsUnknownEpoch(header) && (!contradictsEpochs || _contradictsEpochs);
         }
         if (skipsOffsets && successor.BaseOffset < header.NextOffset)
         {
@@ -203,6 +203,12 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     /// batch can lie across its end.</summary>
     private bool Overshoots(in RecordBatchHeader header) =>
         header.NextOffset > (NextOffset < bounds.FlushedEnd ? bounds.FlushedEnd : bounds.CommittedEnd);
+
+    /// <summary>Nothing confirms the epoch of such a last batch, and too high an epoch would win a log comparison. The batch was not
+    /// flushed, so it counts as torn.</summary>
+    private bool BeginsUnknownEpoch(in RecordBatchHeader header) =>
+        header.NextOffset > bounds.FlushedEnd && KnownEpochOf(header).IsNone
+        && header.LeaderEpoch > _epoch && header.LeaderEpoch > Epoch.Zero;
 
     private Epoch KnownEpochOf(in RecordBatchHeader header) => bounds.Epochs.At(header.LastOffset);
 

@@ -9,7 +9,7 @@ namespace ActorBroker.Journal.Integrity;
 /// <param name="offsets">The offsets to verify.</param>
 internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposable
 {
-    /// <summary>A step keeps a processor from the producers. With steps of a megabyte, their p99 doubled on two cores.</summary>
+    /// <summary>A step keeps a processor from the producers, so it is short.</summary>
     private const int StepBytes = 128 << 10;
 
     /// <summary>A step counts as at least this many bytes, because it costs a seek.</summary>
@@ -21,9 +21,14 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
     private (object, int, Offset) _version;
     private SegmentWalk? _walk;
     private IndexCheck? _indexes;
+    private bool _usesCache;
 
     /// <summary>Reads only the last batches of each closed segment, which finds short and missing files.</summary>
     public bool ChecksOnlyEnds { get; init; }
+
+    /// <summary>Reads the active segment through the page cache if it has grown since the scrub was created. A read that bypasses the cache
+    /// first writes its range back, and the file system blocks appends meanwhile.</summary>
+    public bool YieldsToAppends { get; init; }
 
     public PartitionLog Log => log;
 
@@ -40,6 +45,8 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
     public bool IsDone =>
         _isDisposed || log.IsClosed
         || Position >= Offset.Min(offsets.To, ChecksOnlyEnds ? log.Segments.Active.BaseOffset : log.LogEndOffset);
+
+    private bool HasAppends => YieldsToAppends && log.LogEndOffset > offsets.To;
 
     /// <summary>Changes when compaction, retention or a truncation may have removed batches that the scrub has passed.</summary>
     private (object, int, Offset) VersionOfLog => (log.Segments, log.Truncations, log.LogStartOffset);
@@ -64,7 +71,7 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
 
     private long ContinueLocked()
     {
-        if (_walk is { IsCurrent: false }) EndSegment();
+        if (_walk is { IsCurrent: false } || (_walk is { IsClosed: false } && HasAppends && !_usesCache)) EndSegment();
         if (VersionOfLog != _version || log.Damage.IsStale || !log.Damage.Ranges.IsEmpty) _transactions.Reset();
         _version = VersionOfLog;
         Position = Offset.Max(Position, Offset.Max(log.LogStartOffset, log.FirstSegmentOffset));
@@ -86,7 +93,8 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
         var from = ChecksOnlyEnds && segments.IndexOf(Position) + 1 is var next && next < segments.Count
             ? segments.All[next].BaseOffset + -1
             : Position;
-        _walk = new SegmentWalk(log, from, ChecksOnlyEnds ? SeekBytes : null, bypassesCache: true);
+        _usesCache = HasAppends && from >= segments.Active.BaseOffset;
+        _walk = new SegmentWalk(log, from, ChecksOnlyEnds ? SeekBytes : null, bypassesCache: !_usesCache);
         _indexes = ChecksOnlyEnds ? null : new IndexCheck(_walk.Segment, _walk.Batches.NextOffset);
         return _walk;
     }

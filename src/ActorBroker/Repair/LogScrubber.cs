@@ -180,7 +180,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
 
     private void Enqueue(PartitionLog log, bool isUrgent)
     {
-        var scrub = new LogScrub(log, AllOf(log));
+        var scrub = new LogScrub(log, AllOf(log)) { YieldsToAppends = !isUrgent };
         if (isUrgent) _scrubs.AddFirst(scrub);
         else _scrubs.AddLast(scrub);
     }

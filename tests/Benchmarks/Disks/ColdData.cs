@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
+using ActorBroker.Protocol.Kafka;
+using ActorBroker.Tests.Benchmarks.Harness;
 using ActorBroker.Tests.Benchmarks.Sockets;
 
 namespace ActorBroker.Tests.Benchmarks.Disks;
@@ -10,6 +12,9 @@ internal static class ColdData
     private const string Topic = "bulk";
     private const int ReadBatches = 3000;
     private const int ScrubbedBatches = 64;
+
+    /// <summary>In one window the scrubber reads 1.6 MB, and the consumer of the quiet topic much less than this.</summary>
+    private const int MinScrubbedBytes = 800_000;
 
     private static readonly TimeSpan Window = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(15);
@@ -43,7 +48,8 @@ internal static class ColdData
     public static async Task ScrubAsync(TextWriter output, int rounds)
     {
         using var broker = ServerProcess.Broker("log.scrub.interval.ms=3000");
-        await Neighbours.WriteAsync(broker.Port, Topic, partitions: 1, ScrubbedBatches);
+        await Neighbours.WriteAsync(
+            broker.Port, Topic, partitions: 1, ScrubbedBatches, new CreateTopicsRequest.Config("segment.bytes", "8000000"));
         var windowsOfRound = (int)(Round / Window);
         List<long> ends = [];
         List<bool> isBusy = [];
@@ -66,12 +72,12 @@ internal static class ColdData
 
         void WatchScrubber()
         {
-            for (var before = broker.DiskReadBytes; ends.Count < (rounds + 1) * windowsOfRound;)
+            for (var before = broker.ReadBytes; ends.Count < (rounds + 1) * windowsOfRound;)
             {
                 Thread.Sleep(Window);
-                var read = broker.DiskReadBytes;
+                var read = broker.ReadBytes;
                 ends.Add(Stopwatch.GetTimestamp());
-                isBusy.Add(read > before);
+                isBusy.Add(read - before > MinScrubbedBytes);
                 before = read;
             }
         }

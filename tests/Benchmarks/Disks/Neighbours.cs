@@ -40,9 +40,10 @@ internal static partial class Neighbours
         }
     }
 
-    public static async Task WriteAsync(int port, string topic, int partitions, int batches = Batches)
+    public static async Task WriteAsync(
+        int port, string topic, int partitions, int batches = Batches, params CreateTopicsRequest.Config[] configs)
     {
-        using (var socket = new FrameSocket(port)) KafkaFrames.CreateTopic(socket, topic, partitions);
+        using (var socket = new FrameSocket(port)) KafkaFrames.CreateTopic(socket, topic, partitions, configs);
         await PipelinedLoad.RunAsync(
             port, [.. Enumerable.Range(0, partitions).Select(partition => KafkaFrames.Produce(topic, partition, BatchBytes))],
             batches / partitions, window: 5, ProduceAgainstSocketToFile.Check);

@@ -38,9 +38,9 @@ internal sealed class ServerProcess : IDisposable
         }
     }
 
-    /// <summary>The bytes that the process has read from a disk so far. It needs Linux.</summary>
-    public long DiskReadBytes =>
-        long.Parse(File.ReadLines($"/proc/{_process.Id}/io").First(line => line.StartsWith("read_bytes", StringComparison.Ordinal))[11..]);
+    /// <summary>The bytes that the process has read from files so far, from the page cache or from a disk. It needs Linux.</summary>
+    public long ReadBytes =>
+        long.Parse(File.ReadLines($"/proc/{_process.Id}/io").First(line => line.StartsWith("rchar", StringComparison.Ordinal))[6..]);
 
     public double ResidentMegabytes
     {

@@ -42,7 +42,9 @@ internal sealed class ReplicaFiles(FaultyFileSystem disk, string directory, Topi
             {
                 if (!isValid || header.BaseOffset < next) return Invariant($"{path} is corrupt at position {position}");
                 next = header.NextOffset;
-                if (header.BaseOffset >= start && epochs.LastOrDefault(each => each.Start <= header.BaseOffset).Epoch != header.LeaderEpoch)
+                // A copy of a compacted log knows no epoch before its first batch, so an empty batch that a repair puts there has none.
+                var epoch = epochs.LastOrDefault(each => each.Start <= header.BaseOffset, (Epoch: Epoch.None, Start: start)).Epoch;
+                if (header.BaseOffset >= start && epoch != header.LeaderEpoch)
                     return $"offset {header.BaseOffset} in {path} has epoch {header.LeaderEpoch}, which contradicts the epoch file";
             }
             if (SegmentDump.VerifyIndexes(disk, path).FirstOrDefault() is { } mismatch)

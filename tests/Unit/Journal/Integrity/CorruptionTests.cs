@@ -305,6 +305,16 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    public void Without_the_file_of_the_epochs_a_raised_epoch_in_the_last_batch_is_a_torn_tail()
+    {
+        using (var filled = _disk.Open()) filled.AppendMany(5);
+        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.Files.FlipBit(_disk.PathOf(0), (8 * ((4 * BatchBytes) + RecordBatchHeader.MagicAt - 1)) + 2);
+        using var log = _disk.Open();
+        Assert.Equal(Epoch.Zero, log.Epochs.Latest);
+    }
+
+    [Fact]
     public void Batches_within_the_value_of_a_torn_record_do_not_become_part_of_the_log()
     {
         using (var other = new TestDisk().Open())
