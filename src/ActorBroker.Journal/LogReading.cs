@@ -76,7 +76,7 @@ internal static class LogReading
             {
                 if (!range.IsEmpty) aborted = AbortedIn(log, segments, range);
                 // The reader waits until the indexes can tell which transactions were aborted.
-                if ((isStale || log.Damage.IsStale) && HasTransactions(range))
+                if ((isStale || log.Damage.IsStale || MayLackSegment(log, segments, from)) && HasTransactions(range))
                 {
                     range.Dispose();
                     range = LogRange.Empty(from);
@@ -94,6 +94,15 @@ internal static class LogReading
         }
     }
 
+    /// <summary>A missing segment takes its index of aborted transactions with it, and their records may be in earlier segments.</summary>
+    private static bool MayLackSegment(PartitionLog log, SegmentList segments, Offset after)
+    {
+        foreach (var corrupt in log.Damage.Ranges)
+            if (corrupt.From > after && segments.All[segments.IndexOf(corrupt.To)].BaseOffset > corrupt.From)
+                return true;
+        return false;
+    }
+
     private static bool HasTransactions(LogRange range)
     {
         var end = range.Position + range.LengthBytes;
@@ -109,7 +118,7 @@ internal static class LogReading
         var first = segments.IndexOf(range.FirstOffset);
         var next = segments.All[first].Offsets.After(range.Position + range.LengthBytes);
         var end = next?.LastOffset + 1 ?? (first + 1 < segments.Count ? segments.All[first + 1].BaseOffset : log.LogEndOffset);
-        return AbortedBetween(segments, range.FirstOffset, end);
+        return AbortedBetween(segments, range.FirstOffset, Offset.Max(end, range.EndOffset)); // The index entry may be corrupt.
     }
 
     /// <summary>The aborted transactions with records from one offset up to another, ordered by their first offsets.</summary>
@@ -161,7 +170,12 @@ internal static class LogReading
     public static FoundRecord? OffsetForTimestamp(this PartitionLog log, long timestampMs) => OnSegments(log, segments =>
     {
         foreach (var segment in segments.All)
-            if (segment.HighestTimestampMs >= timestampMs && Search(log, segment, timestampMs) is { } found) return found;
+        {
+            if (segment.HighestTimestampMs < timestampMs || Search(log, segment, timestampMs) is not { } found) continue;
+            // The record that the caller wants may be among the corrupt ones.
+            var previous = found.Offset + -1;
+            return log.Damage.Contains(previous) ? throw Corrupt(log, log.Damage.FirstFrom(previous) ?? default) : found;
+        }
         return default(FoundRecord?);
     });
 
@@ -288,7 +302,7 @@ internal static class LogReading
             if (end.Position <= first.Position) return true;
             range = new LogRange(segment, file, first.Position, (int)(end.Position - first.Position), first.BaseOffset, end.Offset)
             {
-                FollowsGap = first.FollowsGap,
+                HasDoubtfulOffsets = first.HasDoubtfulOffsets,
             };
             return true;
         }

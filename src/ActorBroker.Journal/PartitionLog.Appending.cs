@@ -60,20 +60,24 @@ internal sealed partial class PartitionLog
     }
 
     /// <summary>Stages batches of the leader unchanged: they keep its offsets, epochs and timestamps.</summary>
+    /// <remarks>If the last of several batches follows a gap, nothing confirms its offset, so it is left for the next fetch. The leader
+    /// checks the batch with which a response begins.</remarks>
     /// <returns>False if the bytes are not whole, valid batches that continue this log. Nothing is staged then.</returns>
     public bool TryStageFromLeader(ReadOnlyMemory<byte> batches, long nowMs)
     {
         var (next, epoch, bytes) = (_staged.EndOffset, Epochs.Latest, 0);
+        var confirmedBytes = 0;
         foreach (var batch in new RecordBatches(batches.Span))
         {
             if (batch.Header.BaseOffset < next || batch.Header.LeaderEpoch < epoch) return false;
             if (batch.Header.LastOffsetDelta < 0) return false;
             if (batch.Header.Crc != RecordBatchHeader.ComputeCrc(batch.Bytes)) return false;
+            confirmedBytes = bytes > 0 && batch.Header.BaseOffset > next ? bytes : bytes + batch.Bytes.Length;
             (next, epoch) = (batch.Header.NextOffset, batch.Header.LeaderEpoch);
             bytes += batch.Bytes.Length;
         }
         if (bytes != batches.Length) return false;
-        foreach (var batch in new RecordBatches(batches.Span))
+        foreach (var batch in new RecordBatches(batches.Span[..confirmedBytes]))
             AddStaged(batches.Slice(batch.Position, batch.Bytes.Length), batch.Header, nowMs);
         return true;
     }

@@ -100,7 +100,7 @@ internal sealed class DiskStallDetector(TimeSpan threshold)
         });
         AwaitPeers(slowPeers, isAnnounced);
         NeedsProbe = State != DiskState.Responsive || isPeerSlow || sample.HasBlockedWrites
-            || sample.LongestWork >= threshold || sample.LongestBulkFlush / BulkFactor >= threshold;
+            || sample.LongestLoan >= threshold || sample.LongestBulkFlush / BulkFactor >= threshold;
         Invariant.Holds(Fault == ReplicaFaultKind.None || NeedsProbe); // Without probes, an idle disk would never recover.
     }
 
@@ -151,8 +151,8 @@ internal readonly record struct DiskSample
     /// <summary>The longest read of records that were not in the page cache.</summary>
     public TimeSpan LongestRead { get; init; }
 
-    /// <summary>The longest work of any kind, such as the opening of a log. It may take long on a healthy disk.</summary>
-    public TimeSpan LongestWork { get; init; }
+    /// <summary>The longest work that has borrowed a log, such as its recovery. It may take long on a healthy disk.</summary>
+    public TimeSpan LongestLoan { get; init; }
 
     /// <summary>A probe has completed.</summary>
     public bool HasProbed { get; init; }

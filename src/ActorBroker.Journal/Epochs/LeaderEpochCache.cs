@@ -39,6 +39,9 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     /// <summary>Where the saved epochs begin, even if their file is damaged or missing, or null if that is unknown.</summary>
     public Offset? SavedStart => _saved?.Entries is [var first, ..] ? first.StartOffset : _checksum?.Start;
 
+    /// <summary>Where the epochs of a file with a wrong checksum begin. An earlier release may have written that file.</summary>
+    public Offset? UnconfirmedStart { get; private set; }
+
     private string Folder => System.IO.Path.GetDirectoryName(Path)!;
 
     /// <summary>Returns whether the file is known to have no epoch that starts before the offset.</summary>
@@ -52,7 +55,11 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
     {
         var entries = CheckpointText.Read<EpochStart>(files, Path, TryParse);
         _checksum = new(files, Folder, [.. checksums]);
-        if (entries is { Count: > 0 } && !_checksum.Confirms(LeaderEpochs.Of(entries))) entries = null;
+        if (entries is { Count: > 0 } && !_checksum.Confirms(LeaderEpochs.Of(entries)))
+        {
+            UnconfirmedStart = entries[0].StartOffset;
+            entries = null;
+        }
         _epochs = LeaderEpochs.Of(entries ?? []);
         (_saved, _isUnflushed) = (entries is null ? null : _epochs, !isFlushed);
         return entries is not null;

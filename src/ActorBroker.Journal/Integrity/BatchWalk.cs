@@ -37,6 +37,10 @@ internal readonly record struct WalkBounds(Offset BaseOffset, long SizeBytes)
     /// gaps are from an earlier cleanup policy.</summary>
     public bool DistrustsGaps { get; init; }
 
+    /// <summary>An unflushed last batch counts as torn if it begins an epoch that <see cref="Epochs"/> do not have. Too high an epoch would
+    /// win a comparison with the other replicas.</summary>
+    public bool DistrustsLastEpoch { get; init; }
+
     /// <summary>No batch has a lower leader epoch.</summary>
     public Epoch FirstEpoch { get; init; } = Epoch.None;
 
@@ -204,10 +208,8 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     private bool Overshoots(in RecordBatchHeader header) =>
         header.NextOffset > (NextOffset < bounds.FlushedEnd ? bounds.FlushedEnd : bounds.CommittedEnd);
 
-    /// <summary>Nothing confirms the epoch of such a last batch, and too high an epoch would win a log comparison. The batch was not
-    /// flushed, so it counts as torn.</summary>
     private bool BeginsUnknownEpoch(in RecordBatchHeader header) =>
-        header.NextOffset > bounds.FlushedEnd && KnownEpochOf(header).IsNone
+        bounds.DistrustsLastEpoch && header.NextOffset > bounds.FlushedEnd && KnownEpochOf(header).IsNone
         && header.LeaderEpoch > _epoch && header.LeaderEpoch > Epoch.Zero;
 
     private Epoch KnownEpochOf(in RecordBatchHeader header) => bounds.Epochs.At(header.LastOffset);

@@ -32,6 +32,8 @@ internal sealed class IndexCheck(LogSegment segment, Offset from)
             IsWrong |= time != new TimestampOffset(batch.MaxTimestampMs, batch.LastOffset) && !IsLate(time, batch);
             _nextTime = null;
         }
+        // An entry whose offset is too high would otherwise wait for a batch that may never come.
+        IsWrong |= _nextOffset?.Position <= position || _nextTime?.TimestampMs <= batch.MaxTimestampMs;
     }
 
     /// <summary>Checks that a closed segment has no entries after its last batch.</summary>

@@ -8,10 +8,10 @@ namespace ActorBroker.Journal.Integrity;
 /// may have changed since it wrote them: those that come from the disk, and those of an earlier process.</summary>
 internal static class ReadVerification
 {
-    /// <summary>Returns whether the range is in the page cache, and this process has written or verified it. A client can't tell a corrupt
-    /// offset from a gap that compaction has left, so a range after a gap is never trusted.</summary>
+    /// <summary>Returns whether the range is in the page cache, this process has written or verified it, and its offsets are
+    /// plausible.</summary>
     public static bool IsTrusted(this LogRange range) => range.IsEmpty
-        || (!range.FollowsGap && range.Segment!.IsTrusted(range.Position, range.Position + range.LengthBytes) && range.IsInMemory);
+        || (!range.HasDoubtfulOffsets && range.Segment!.IsTrusted(range.Position, range.Position + range.LengthBytes) && range.IsInMemory);
 
     /// <summary>Verifies the batches from an offset on, which also loads them into the page cache. Corruption is added to the log's
     /// <see cref="LogDamage"/>, so the next read ends before it.</summary>

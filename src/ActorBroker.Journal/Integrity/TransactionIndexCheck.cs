@@ -54,7 +54,9 @@ internal sealed class TransactionIndexCheck
         }
     }
 
-    private static bool Describes(in AbortedTransaction entry, in RecordBatchHeader marker, Offset previousMarker, Offset first) =>
+    /// <remarks>A search for aborted transactions ends at an entry whose last stable offset is too high.</remarks>
+    private bool Describes(in AbortedTransaction entry, in RecordBatchHeader marker, Offset previousMarker, Offset first) =>
         entry.ProducerId == marker.ProducerId && entry.LastOffset == marker.LastOffset
-        && entry.FirstOffset > previousMarker && entry.FirstOffset <= first;
+        && entry.FirstOffset > previousMarker && entry.FirstOffset <= first
+        && entry.LastStableOffset <= marker.NextOffset && !IsOpenBefore(entry.LastStableOffset);
 }

@@ -145,11 +145,19 @@ internal sealed class SegmentKeys(LogSegment segment, ILogFileSystem files, stri
         using var reader = new BatchReader((int)Math.Min(ChunkBytes, size - _end.Position));
         foreach (var batch in new RecordBatches(segment.ReadChecked(reader, _end.Position)))
         {
+            if (_end.Position > 0 && batch.Header.BaseOffset <= _end.LastOffset) throw OutOfOrder(batch.Header);
             if (_table.Count >= MaxTableEntries || _end.Position - RunsEnd >= MaxTableLogBytes) WriteRun();
             if (!batch.Header.Attributes.IsControl) Index(batch);
             _end = RunEnd.After(_end.Position, batch.Header);
         }
         return true;
+    }
+
+    /// <summary>No CRC covers the offsets. Those of the previous batch may be the wrong ones, so its entries are dropped.</summary>
+    private LogStorageException OutOfOrder(in RecordBatchHeader batch)
+    {
+        Truncate(_end.LastBatchAt);
+        return new(LogStorageFailure.Damaged, segment.Path, $"{segment.Path} has offset {batch.BaseOffset} out of order.");
     }
 
     private void Index(in RecordBatchSlice batch)

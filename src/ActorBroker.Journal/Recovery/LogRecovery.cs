@@ -69,14 +69,16 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         ProducerReplay.Run(snapshots, new SegmentList([.. _segments]), _logEnd, producers, _damage, _unindexedFrom);
         _damage.KeepOnly(new(_logStart, _logEnd));
         foreach (var range in _damage.Ranges) Log.Corrupt(logger, place.Directory, range);
+        // An older copy of the folder is less compacted than the directory's checkpoints say.
+        var mayBeOlder = _flushed > _logEnd || checkpoint.CleanedUpTo > _logEnd;
         return new RecoveredLog(
             _segments, _dropped, _logStart, _logEnd,
             RecoveryPoint: checkpoint.IsClean ? _logEnd : Offset.Min(checkpoint.RecoveryPoint, _logEnd),
             HighWatermark: Offset.Max(_logStart, Offset.Min(checkpoint.HighWatermark, _logEnd)),
             _savedEpochs, producers, snapshots, nowMs)
         {
-            CleanedUpTo = Offset.Min(checkpoint.CleanedUpTo, _logEnd),
-            RemovedBelow = checkpoint.RemovedBelow,
+            CleanedUpTo = mayBeOlder ? Offset.Zero : checkpoint.CleanedUpTo,
+            RemovedBelow = mayBeOlder ? Offset.Min(checkpoint.RemovedBelow, _logEnd) : checkpoint.RemovedBelow,
             Damage = _damage,
             Mark = mark,
             HasQuarantine = folder.HasQuarantine,
@@ -208,6 +210,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         CommittedEnd = checkpoint.HighWatermark,
         AlwaysSkips = KeepsAllBatches,
         DistrustsGaps = !config.CleanupCompact,
+        DistrustsLastEpoch = config.IsReplicated,
     };
 
     /// <summary>After a clean stop everything was flushed, even if the checkpoint has lost its entry.</summary>
@@ -267,7 +270,13 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
 
     /// <summary>Where the saved leader epochs begin, or null. The log saves them before it deletes anything at its start, so they are a
     /// second record of the log start.</summary>
-    private Offset? SavedStart => _savedEpochs.SavedStart;
+    private Offset? SavedStart =>
+        _savedEpochs.UnconfirmedStart is { } start && start > _savedEpochs.SavedStart && IsConfirmedElsewhere(start)
+            ? start
+            : _savedEpochs.SavedStart;
+
+    private bool IsConfirmedElsewhere(Offset start) =>
+        start == checkpoint.LogStartOffset || start == _segments.FirstOrDefault()?.BaseOffset;
 
     /// <summary>A log start deletes records on all replicas, so no single file or its absence may raise it.</summary>
     private Offset FindLogStart()

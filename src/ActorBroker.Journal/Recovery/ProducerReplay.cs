@@ -7,9 +7,12 @@ using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal.Recovery;
 
-/// <summary>Rebuilds the producer states of a log from the newest snapshot and the headers of the batches after it.</summary>
+/// <summary>Rebuilds the producer states of a log from the newest snapshot and the batches after it.</summary>
 internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? unindexedFrom)
 {
+    /// <summary>Only the headers of a larger segment are read, because a truncation must not delay a failover by seconds.</summary>
+    private const int MaxVerifiedBytes = 16 << 20;
+
     /// <summary>The batches below this offset are in the states.</summary>
     private Offset _next = from;
 
@@ -34,7 +37,8 @@ internal sealed class ProducerReplay(ProducerStates into, Offset from, Offset? u
         var file = segment.Acquire();
         try
         {
-            if (damage.Overlaps(new(_next, end)) || !TryReadHeaders(segment, file, end)) ReadIntact(segment, file, end, damage);
+            var verifies = segment.SizeBytes <= MaxVerifiedBytes || damage.Overlaps(new(_next, end));
+            if (verifies || !TryReadHeaders(segment, file, end)) ReadIntact(segment, file, end, damage);
             if (unindexedFrom is not null) segment.Aborted?.File.WriteOut();
         }
         finally

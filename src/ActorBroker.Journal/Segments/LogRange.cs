@@ -59,8 +59,8 @@ internal sealed class LogRange : IDisposable
     /// </summary>
     public Offset SegmentOffset { get; }
 
-    /// <summary>True if the offsets jump at the first batch or shortly before it. The cause is compaction, or a corrupt offset.</summary>
-    public bool FollowsGap { get; init; }
+    /// <summary>True if the offsets of the first batch, or of one shortly before it, may be corrupt.</summary>
+    public bool HasDoubtfulOffsets { get; init; }
 
     /// <summary>Samples of the bytes are in the page cache, so reading probably does not wait for the disk.</summary>
     public bool IsInMemory => IsEmpty || Handle is not { } handle || UnixCalls.IsInMemory(handle, Position, LengthBytes);

@@ -145,14 +145,19 @@ internal sealed partial class LogSegment
         Span<byte> buffer = stackalloc byte[BatchCursor.BufferBytes];
         var batches = Before(file, offset, end, buffer);
         Offset? expected = batches.NextPosition == 0 ? BaseOffset : null;
-        var followsGap = false;
+        var hasOverlap = false;
         while (batches.MoveNext())
         {
-            followsGap |= expected is { } next && batches.Header.BaseOffset != next;
-            expected = batches.Header.NextOffset;
-            if (batches.Header.LastOffset < offset) continue;
-            place = BatchPlace.Of(batches) with { FollowsGap = followsGap };
-            return true;
+            var header = batches.Header;
+            hasOverlap |= header.BaseOffset < expected;
+            if (header.LastOffset >= offset)
+            {
+                // A gap of compaction ends before the next batch, while a raised offset reaches into it.
+                var isDoubtful = header.BaseOffset > expected && !(batches.TryPeek(out var next) && next.BaseOffset >= header.NextOffset);
+                place = BatchPlace.Of(batches) with { HasDoubtfulOffsets = hasOverlap || isDoubtful };
+                return true;
+            }
+            expected = header.NextOffset;
         }
         if (batches.IsBroken) brokenAt = batches.NextPosition;
         place = default;
@@ -292,8 +297,8 @@ internal readonly record struct BatchPlace(long Position, int SizeBytes, Offset 
 {
     public long EndPosition => Position + SizeBytes;
 
-    /// <summary>True if the offsets were not consecutive on the way from the index entry to this batch.</summary>
-    public bool FollowsGap { get; init; }
+    /// <summary>True if the offsets between the index entry and this batch may be corrupt.</summary>
+    public bool HasDoubtfulOffsets { get; init; }
 
     /// <summary>The batch that a cursor is at.</summary>
     public static BatchPlace Of(in BatchCursor batches) => new(

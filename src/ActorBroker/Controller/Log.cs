@@ -83,6 +83,9 @@ internal static partial class Log
         "{Path} of the controller's journal was corrupt, and was written again from memory. Check the health of the disk")]
     public static partial void JournalRepaired(ILogger log, string path);
 
+    [LoggerMessage(4115, LogLevel.Error, "Can't verify or repair the controller's journal in {Folder}. The broker tries again")]
+    public static partial void JournalScrubFailed(ILogger log, Exception cause, string folder);
+
     [LoggerMessage(4106, LogLevel.Information, "Voter with {Entries} entries of the controller's journal, up to offset {End}")]
     public static partial void VoterOpened(ILogger log, int entries, Offset end);
 

@@ -118,8 +118,12 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
         && (batch.Header.BaseOffset >= Position || Position == Answer.From)
         && RecordBatchValidator.CheckStored(batch.Bytes, out _).IsNone;
 
-    /// <summary>A gap may be a corrupt offset. The read then ends, because the replica verifies a read that begins at a gap.</summary>
-    private bool IsUnverifiedGap(in RecordBatchHeader batch) => batch.BaseOffset > Position && Position > Answer.From && !Answer.IsLoaded;
+    /// <summary>A gap is a corrupt offset if the batch after it reaches into the next one. In doubt the read ends, because the replica
+    /// checks the batch with which a read begins.</summary>
+    /// <param name="rest">The bytes after the batch that were read so far.</param>
+    private bool FollowsDoubtfulGap(in RecordBatchHeader batch, ReadOnlySpan<byte> rest) =>
+        batch.BaseOffset > Position && Position > Answer.From
+        && !(RecordBatchHeader.TryRead(rest, out var next) && next.BaseOffset >= batch.NextOffset);
 
     private bool IsAborted(in RecordBatchHeader batch)
     {
@@ -166,7 +170,7 @@ internal sealed class LogReader(Leadership partition, IActorRef owner, ILogger l
                     continue;
                 }
                 if (_isAfterDamage) reader.Lose(Offset.Max(Current.Header.BaseOffset, reader.Position));
-                else if (reader.IsUnverifiedGap(Current.Header)) break;
+                else if (reader.FollowsDoubtfulGap(Current.Header, _buffer.AsSpan(_parsed, _filled - _parsed))) break;
                 _isAfterDamage = false;
                 reader.Position = Current.Header.NextOffset;
                 if (!reader.IsAborted(Current.Header)) return true;

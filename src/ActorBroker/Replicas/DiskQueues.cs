@@ -38,7 +38,6 @@ internal sealed class DiskQueue
     private readonly Queue<Action> _writes = new();
     private readonly Action _run;
     private readonly DiskCalls _bulkCalls;
-    private readonly DiskCalls _workCalls;
     private readonly DiskCalls _readCalls;
     private int _threads;
     private bool _hasTakenWrite;
@@ -52,7 +51,7 @@ internal sealed class DiskQueue
         (_dispatcher, _maxThreads, _run) = (dispatcher, maxThreads, Run);
         Calls = new DiskCalls(time, MaxMeasuredCalls);
         _bulkCalls = new DiskCalls(time, maxConcurrent: 1);
-        _workCalls = new DiskCalls(time, maxThreads);
+        Loans = new DiskCalls(time, maxThreads);
         _readCalls = new DiskCalls(time, maxThreads);
         Flushes = new FlushGroup(dispatcher, FlushDurations, Calls, time);
         BulkFlushes = new FlushGroup(dispatcher, FlushDurations, _bulkCalls, time);
@@ -61,6 +60,9 @@ internal sealed class DiskQueue
 
     /// <summary>The writes and flushes that producers wait for.</summary>
     public DiskCalls Calls { get; }
+
+    /// <summary>The work that has borrowed a log, whose appends wait meanwhile.</summary>
+    public DiskCalls Loans { get; }
 
     public DiskProbe Probe { get; }
 
@@ -101,7 +103,7 @@ internal sealed class DiskQueue
     }
 
     /// <summary>Schedules a read of at most a few megabytes. If it hangs, the disk counts as stalled.</summary>
-    public void Read(Action read) => Schedule(() => _readCalls.Measure(read));
+    public void Load(Action read) => Schedule(() => _readCalls.Measure(read));
 
     /// <summary>Returns what the disk has done since the last call.</summary>
     public DiskSample Sample()
@@ -120,7 +122,7 @@ internal sealed class DiskQueue
             LongestProbe = probe.Longest,
             LongestBulkFlush = bulk.Longest,
             LongestRead = _readCalls.Sample().Longest,
-            LongestWork = _workCalls.Sample().Longest,
+            LongestLoan = Loans.Sample().Longest,
             HasProbed = probe.HasCompleted,
             HasWrittenBack = bulk.HasCompleted,
             HasBlockedWrites = hasBlockedWrites,
@@ -149,7 +151,7 @@ internal sealed class DiskQueue
     {
         try
         {
-            while (TryTake(out var work)) _workCalls.Measure(work);
+            while (TryTake(out var work)) work();
         }
         catch
         {

@@ -43,12 +43,12 @@ internal sealed class ReadAhead(ReplicaDisk disk)
     {
         if (_load is { Done.Task.IsCompleted: false } load && load.From == from)
             _ = load.Done.Task.ContinueWith(
-                _ => disk.Read(read), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-        else disk.Read(read);
+                _ => disk.Load(read), default, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        else disk.Load(read);
     }
 
     /// <summary>This is a method of its own, because its closure would be allocated for each fetch.</summary>
-    private void Start(Load load, PartitionLog log, Offset upTo, int maxBytes) => disk.Read(() =>
+    private void Start(Load load, PartitionLog log, Offset upTo, int maxBytes) => disk.Load(() =>
     {
         var wasCold = false;
         try

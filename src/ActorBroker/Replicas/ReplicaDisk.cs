@@ -121,14 +121,15 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     {
         IsBusy = true;
         Volatile.Write(ref _ownership, Lent);
-        _queue.Schedule(Work, isWrite);
+        var queue = _queue;
+        queue.Schedule(Work, isWrite);
 
         void Work()
         {
             Exception? failure = null;
             try
             {
-                work();
+                queue.Loans.Measure(work);
             }
             catch (Exception e) // Complete handles the failure, on the actor's thread.
             {
@@ -155,7 +156,10 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
     });
 
     /// <summary>Runs work that only reads. It needs no loan.</summary>
-    public void Read(Action work) => _queue.Read(work);
+    public void Read(Action work) => _queue.Schedule(work);
+
+    /// <inheritdoc cref="DiskQueue.Load"/>
+    public void Load(Action read) => _queue.Load(read);
 
     public void Complete(WorkDone done)
     {

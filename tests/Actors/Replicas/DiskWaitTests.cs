@@ -134,10 +134,10 @@ public sealed class DiskWaitTests : ReplicaTest
     {
         var queue = new DiskQueue(System.Dispatchers.Lookup(ReplicaDispatchers.Log), maxThreads: 1, TimeProvider.System);
         var mayEnd = new ManualResetEventSlim();
-        queue.Read(() => mayEnd.Wait(Patience));
-        await UntilAsync(() => queue.Sample() is { LongestRead.Ticks: > 0, LongestWork.Ticks: > 0 });
+        queue.Load(() => mayEnd.Wait(Patience));
+        await UntilAsync(() => queue.Sample().LongestRead > TimeSpan.Zero);
         mayEnd.Set();
-        await UntilAsync(() => queue.Sample() is { LongestRead.Ticks: 0, LongestWork.Ticks: 0 });
+        await UntilAsync(() => queue.Sample().LongestRead == TimeSpan.Zero);
     }
 
     [Fact]

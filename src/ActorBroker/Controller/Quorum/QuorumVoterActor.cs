@@ -37,6 +37,8 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
     /// <summary>The voter has its own dispatcher, because its thread may wait for a disk.</summary>
     public const string Dispatcher = "voter-dispatcher";
 
+    private static readonly TimeSpan ScrubRetryDelay = TimeSpan.FromMinutes(1);
+
     private readonly VoterParts _parts;
     private readonly DiskBackoff _backoff = new();
     private readonly long _started;
@@ -107,7 +109,9 @@ internal sealed class QuorumVoterActor : ReceiveActor, IWithTimers
         }
         catch (Exception e) when (LogStorageException.IsStorageError(e))
         {
-            Pause(e);
+            // The journal stays open, because memory may have its only intact copy. A failed disk also fails the next request.
+            Log.JournalScrubFailed(_parts.Log, e, _parts.Folder);
+            Timers.StartSingleTimer(nameof(ScrubRetryDelay), new Scrub(), ScrubRetryDelay);
         }
     }
 

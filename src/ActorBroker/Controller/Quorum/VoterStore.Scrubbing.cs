@@ -27,6 +27,8 @@ internal sealed partial class VoterStore
         var entries = voter.Entries;
         var first = voter.Tail.End + -entries.Length;
         LocalRepair.Run(_log, needed => needed.From < first ? [] : Placed(entries[(int)(needed.From - first)], needed.From), _nowMs());
+        if (_log.Damage.Ranges is [var rest, ..])
+            throw new LogStorageException(LogStorageFailure.Damaged, _log.Directory, $"Offsets {rest} of the journal stay corrupt.");
         corrupt.Add(Entries.ToString());
         return corrupt;
 

@@ -97,6 +97,44 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
+    public void An_entry_whose_last_stable_offset_would_hide_later_entries_is_found()
+    {
+        Filled(_disk, later: 0).Close(clean: true);
+        const int LastStableOffsetOfFirstEntry = 33;
+        _disk.Files.FlipBit(_disk.PathOf(0, SegmentName.TransactionIndex), (8 * LastStableOffsetOfFirstEntry) + 6);
+        using var log = _disk.OpenClean(Config);
+        log.HighWatermark = log.LogEndOffset;
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+    }
+
+    [Fact]
+    public void A_transaction_is_not_served_while_the_segment_with_its_marker_is_missing()
+    {
+        using (var filled = _disk.Open(Config with { SegmentBytes = 100 }))
+        {
+            filled.Append(Record(0));
+            filled.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+            filled.AppendMany(2);
+            filled.Close(clean: true);
+        }
+        _disk.Files.DeleteFile(_disk.PathOf(1));
+        using var log = _disk.OpenClean(Config);
+        log.Scrub();
+        Assert.Null(AbortedAtStart(log));
+    }
+
+    [Fact]
+    public void A_truncation_does_not_take_the_producer_of_a_corrupt_batch()
+    {
+        using var log = Filled(_disk, later: 2);
+        const int LastByteOfProducerId = 50;
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * LastByteOfProducerId);
+        log.TruncateTo(new(5), TestBatch.Time);
+        Assert.Equal([(0, 1)], log.Corrupt());
+        Assert.True(log.Damage.IsStale);
+    }
+
+    [Fact]
     public void Compaction_does_not_run_with_a_lost_index()
     {
         using var log = WithoutIndex(Config with { CleanupCompact = true });

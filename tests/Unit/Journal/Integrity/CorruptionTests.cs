@@ -310,7 +310,7 @@ public sealed class CorruptionTests
         using (var filled = _disk.Open()) filled.AppendMany(5);
         _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
         _disk.Files.FlipBit(_disk.PathOf(0), (8 * ((4 * BatchBytes) + RecordBatchHeader.MagicAt - 1)) + 2);
-        using var log = _disk.Open();
+        using var log = _disk.Open(new() { IsReplicated = true });
         Assert.Equal(Epoch.Zero, log.Epochs.Latest);
     }
 
@@ -351,6 +351,18 @@ public sealed class CorruptionTests
         _disk.Files.FlipBit(_disk.PathOf(10), 8 * (((changed - 10) * BatchBytes) + RecordBatchHeader.LengthAt - 1));
         using var range = log.Read(from);
         Assert.False(range.IsTrusted());
+    }
+
+    [Fact]
+    public void Segments_that_an_earlier_release_has_deleted_by_retention_are_not_missing()
+    {
+        Filled(35).Close(clean: true);
+        foreach (var suffix in (string[])[SegmentName.Log, SegmentName.OffsetIndex, SegmentName.TimeIndex])
+            _disk.Files.DeleteFile(_disk.PathOf(0, suffix));
+        _disk.Files.WriteAll(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName), "0\n2\n2 10\n3 12\n"u8.ToArray());
+        using var log = _disk.OpenClean(Flushed);
+        Assert.Empty(log.Corrupt());
+        Assert.Equal(10, log.LogStartOffset.Value);
     }
 
     [Fact]
@@ -403,6 +415,56 @@ public sealed class CorruptionTests
         Assert.True(log.Scrub().HasFoundWrongIndex);
         log.ApplyRetention(TestBatch.Time);
         Assert.False(log.Scrub().HasFoundWrongIndex);
+    }
+
+    [Theory]
+    [InlineData(SegmentName.OffsetIndex, 2)]
+    [InlineData(SegmentName.TimeIndex, 10)]
+    public void The_scrubber_finds_an_index_entry_of_the_active_segment_that_is_beyond_the_log_end(string suffix, int position)
+    {
+        using (var filled = _disk.Open(Flushed))
+        {
+            for (var i = 0; i < 9; i++) filled.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
+            filled.Close(clean: true);
+        }
+        _disk.Files.FlipBit(_disk.PathOf(0, suffix), 8 * position);
+        using var log = _disk.OpenClean(Flushed);
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+    }
+
+    [Fact]
+    public void A_search_by_timestamp_does_not_step_over_missing_records()
+    {
+        using (var filled = _disk.Open(Flushed))
+        {
+            for (var i = 0; i < 25; i++) filled.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
+            filled.Close(clean: true);
+        }
+        _disk.Files.DeleteFile(_disk.PathOf(10));
+        using var log = _disk.OpenClean(Flushed);
+        log.Scrub();
+        Assert.Throws<LogStorageException>(() => log.OffsetForTimestamp(TestBatch.Time + 15));
+        Assert.Equal(22, log.OffsetForTimestamp(TestBatch.Time + 22)?.Offset.Value);
+    }
+
+    [Fact]
+    public void A_follower_does_not_copy_a_last_batch_whose_offset_may_be_raised()
+    {
+        using var leader = Filled(4);
+        _disk.Files.FlipBit(_disk.PathOf(0), (8 * ((3 * BatchBytes) + RecordBatchHeader.LengthAt - 1)) + 3);
+        using var follower = new TestDisk().Open();
+        Assert.True(follower.TryStageFromLeader(_disk.Files.ReadAll(_disk.PathOf(0)), TestBatch.Time));
+        Assert.Equal(3, follower.NextOffset.Value);
+    }
+
+    [Fact]
+    public void A_folder_that_is_older_than_its_checkpoints_is_compacted_from_its_start()
+    {
+        Filled(12).Close(clean: true);
+        var newer = new CheckpointedOffsets(IsClean: true, new(30), Offset.Zero, new(30)) { CleanedUpTo = new(20), RemovedBelow = new(20) };
+        using var log = _disk.Open(Flushed, newer);
+        Assert.Equal(Offset.Zero, log.CleanedUpTo);
+        Assert.Equal(log.LogEndOffset, log.RemovedBelow);
     }
 
     [Fact]
