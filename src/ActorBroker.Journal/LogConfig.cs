@@ -1,3 +1,4 @@
+using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 
 namespace ActorBroker.Journal;
@@ -77,6 +78,9 @@ internal sealed record LogConfig
 
     /// <summary>The partition has other replicas, from which corrupt offsets can be repaired.</summary>
     public bool IsReplicated { get; init; }
+
+    /// <summary>The partition's leader epoch when the log is opened, or null. Recovery uses it to recognize a corrupt epoch.</summary>
+    public Epoch? HighestEpoch { get; init; }
 
     /// <summary>A producer id expires after this idle time (the broker's <c>producer.id.expiration.ms</c>).</summary>
     public long ProducerIdExpirationMs { get; init; } = 24 * 3600 * 1000L;

@@ -98,7 +98,7 @@ internal static class LogReading
     private static bool MayLackSegment(PartitionLog log, SegmentList segments, Offset after)
     {
         foreach (var corrupt in log.Damage.Ranges)
-            if (corrupt.From > after && segments.All[segments.IndexOf(corrupt.To)].BaseOffset > corrupt.From)
+            if (corrupt.From > after && segments.All[segments.IndexOf(corrupt.To + -1)].EndsEarly)
                 return true;
         return false;
     }

@@ -15,7 +15,28 @@ internal abstract partial record ControllerCommand
     {
         /// <param name="Error">The error of the whole command. After an error, the answer has no partitions.</param>
         [Message("alter-partition")]
-        public sealed record Answer(ErrorCode Error, ImmutableArray<IsrResult> Partitions) : ControllerAnswer;
+        public sealed record Answer(ErrorCode Error, ImmutableArray<IsrResult> Partitions) : ControllerAnswer
+        {
+            /// <summary>The health of the results' partitions, by their positions in <see cref="Partitions"/>.</summary>
+            [Tag(0)]
+            public ImmutableArray<IndexedHealth> Health
+            {
+                get =>
+                [
+                    .. Partitions.Select((result, at) => new IndexedHealth(at, result.Now?.Health ?? PartitionHealth.Healthy))
+                        .Where(each => !each.Health.IsHealthy),
+                ];
+                init
+                {
+                    if (value.IsDefaultOrEmpty) return;
+                    var results = Partitions.ToBuilder();
+                    foreach (var (at, health) in value)
+                        if (results.ElementAtOrDefault(at) is { Now: { } now } result)
+                            results[at] = result with { Now = now with { Health = health } };
+                    Partitions = results.DrainToImmutable();
+                }
+            }
+        }
     }
 
     /// <summary>A broker reports replicas whose storage has failed, or works again. (Kafka's brokers report the directory in a heartbeat,

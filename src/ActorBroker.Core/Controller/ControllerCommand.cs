@@ -90,7 +90,13 @@ internal sealed record MorePartitions(string Topic, int Count, ImmutableArray<Im
 
 /// <param name="Name">The name, or null if the command named the topic by an unknown id.</param>
 /// <param name="Topic">The topic after the command, or before its deletion. It is null after an error.</param>
-internal sealed record TopicResult(string? Name, TopicId Id, Verdict Verdict, TopicImage? Topic = null);
+internal sealed record TopicResult(string? Name, TopicId Id, Verdict Verdict, TopicImage? Topic = null)
+{
+    /// <summary>The topic without the health of its partitions, which no answer carries to another broker.</summary>
+    public TopicImage? Topic { get; init; } = Topic is null || Topic.Partitions.All(p => p.Health.IsHealthy)
+        ? Topic
+        : Topic with { Partitions = [.. Topic.Partitions.Select(p => p with { Health = PartitionHealth.Healthy })] };
+}
 
 internal readonly record struct ConfigEdit(string Key, ConfigOperation Operation, string? Value);
 

@@ -152,7 +152,7 @@ internal sealed class LogCompaction : IDisposable
             using var walk = new SegmentWalk(_log, segment.BaseOffset);
             for (var reported = 0L; walk.MoveNext();)
             {
-                if (!transactions.Matches(walk, _log.HighWatermark) && walk.IsCurrent) _log.Damage.MarkStale(segment.BaseOffset);
+                if (!transactions.Matches(walk, _log.HighWatermark) && walk.IsCurrent) _log.Damage.MarkStale(transactions.WrongSegment);
                 if (walk.Batches.EndPosition - reported < ChunkBytes) continue;
                 yield return new(walk.Batches.EndPosition - reported, null);
                 reported = walk.Batches.EndPosition;

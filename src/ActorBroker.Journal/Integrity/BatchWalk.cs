@@ -37,9 +37,9 @@ internal readonly record struct WalkBounds(Offset BaseOffset, long SizeBytes)
     /// gaps are from an earlier cleanup policy.</summary>
     public bool DistrustsGaps { get; init; }
 
-    /// <summary>An unflushed last batch counts as torn if it begins an epoch that <see cref="Epochs"/> do not have. Too high an epoch would
-    /// win a comparison with the other replicas.</summary>
-    public bool DistrustsLastEpoch { get; init; }
+    /// <summary>An unflushed last batch with a higher leader epoch is corrupt, even if <see cref="Epochs"/> are lost. Null means that any
+    /// epoch is possible.</summary>
+    public Epoch? HighestEpoch { get; init; }
 
     /// <summary>No batch has a lower leader epoch.</summary>
     public Epoch FirstEpoch { get; init; } = Epoch.None;
@@ -185,7 +185,7 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
         {
             var isUnconfirmed = bounds.DistrustsGaps && !EndsSegment(header, suspectEnd);
             var hasWrongOffset = skipsOffsets && position == EndPosition && (isUnconfirmed || Overshoots(header));
-            return !hasWrongOffset && !BeginsUnknownEpoch(header) && (!contradictsEpochs || _contradictsEpochs);
+            return !hasWrongOffset && !HasImpossibleEpoch(header) && (!contradictsEpochs || _contradictsEpochs);
         }
         if (skipsOffsets && successor.BaseOffset < header.NextOffset)
         {
@@ -208,9 +208,8 @@ internal sealed class BatchWalk(ILogFile file, WalkBounds bounds) : IDisposable
     private bool Overshoots(in RecordBatchHeader header) =>
         header.NextOffset > (NextOffset < bounds.FlushedEnd ? bounds.FlushedEnd : bounds.CommittedEnd);
 
-    private bool BeginsUnknownEpoch(in RecordBatchHeader header) =>
-        bounds.DistrustsLastEpoch && header.NextOffset > bounds.FlushedEnd && KnownEpochOf(header).IsNone
-        && header.LeaderEpoch > _epoch && header.LeaderEpoch > Epoch.Zero;
+    private bool HasImpossibleEpoch(in RecordBatchHeader header) =>
+        header.LeaderEpoch > bounds.HighestEpoch && header.NextOffset > bounds.FlushedEnd && KnownEpochOf(header).IsNone;
 
     private Epoch KnownEpochOf(in RecordBatchHeader header) => bounds.Epochs.At(header.LastOffset);
 

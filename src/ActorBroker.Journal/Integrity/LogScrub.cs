@@ -131,7 +131,7 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
         if (ChecksOnlyEnds || _transactions.Matches(walk, log.HighWatermark)) return;
         if (VersionOfLog != _version || !log.Damage.Ranges.IsEmpty) return;
         HasFoundWrongIndex = true;
-        log.Damage.MarkStale(walk.Segment.BaseOffset);
+        log.Damage.MarkStale(_transactions.WrongSegment);
     }
 
     private void ReportIndexes(SegmentWalk walk)

@@ -64,6 +64,7 @@ internal sealed class SegmentWalk : IDisposable
     {
         var isFound = Batches.MoveNext();
         if (isFound && Batches.SkippedBytes > 0) Segment.ResumeAt(Batches.Header.BaseOffset, Batches.Position);
+        if (!Batches.Gap.IsEmpty && Batches.SkippedBytes == 0) Segment.EndsEarly = true;
         if (!Batches.Gap.IsEmpty) Report(Batches.Gap);
         return isFound;
     }

@@ -15,17 +15,24 @@ internal sealed class TransactionIndexCheck
     /// <summary>For each producer, the offset of its last marker.</summary>
     private readonly Dictionary<long, Offset> _ended = [];
 
+    /// <summary>The highest last stable offset of the entries so far, and the base offset of the segment that has it.</summary>
+    private (Offset Offset, Offset Segment) _stable;
+
+    /// <summary>The base offset of the segment whose index is wrong, after <see cref="Matches"/> has returned false.</summary>
+    public Offset WrongSegment { get; private set; }
+
     /// <summary>Forgets the transactions, because the walk may skip their markers.</summary>
     public void Reset()
     {
         _open.Clear();
         _ended.Clear();
+        _stable = default;
     }
 
     /// <summary>Returns whether a transaction that began before the offset has not ended yet.</summary>
     public bool IsOpenBefore(Offset offset) => _open.Values.Any(first => first < offset);
 
-    /// <returns>False if the walk's current batch is an abort marker that its segment's index does not describe.</returns>
+    /// <returns>False if the walk's current batch is an abort marker whose entry is wrong, or would not be found.</returns>
     public bool Matches(SegmentWalk walk, Offset committed)
     {
         var batch = walk.Batches.Header;
@@ -42,11 +49,16 @@ internal sealed class TransactionIndexCheck
         // An entry is added after its marker was written, but before the marker is committed.
         if (!_open.Remove(batch.ProducerId, out var first) || batch.NextOffset > committed) return true;
         if (ControlRecord.Of(walk.Batches.Bytes) is not { Type: ControlRecordType.Abort }) return true;
-        if (walk.Segment.Aborted is not { } index) return false;
+        // A search for aborted transactions ends at an entry that says that all earlier transactions had ended.
+        var isHidden = _stable.Offset > first;
+        WrongSegment = isHidden ? _stable.Segment : walk.Segment.BaseOffset;
+        if (isHidden || walk.Segment.Aborted is not { } index) return false;
         try
         {
             var at = index.FirstFrom(batch.LastOffset);
-            return at < index.Count && Describes(index[at], batch, previous, first);
+            if (at == index.Count || !Describes(index[at], batch, previous, first)) return false;
+            if (index[at].LastStableOffset > _stable.Offset) _stable = (index[at].LastStableOffset, walk.Segment.BaseOffset);
+            return true;
         }
         catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
         {
@@ -54,9 +66,7 @@ internal sealed class TransactionIndexCheck
         }
     }
 
-    /// <remarks>A search for aborted transactions ends at an entry whose last stable offset is too high.</remarks>
-    private bool Describes(in AbortedTransaction entry, in RecordBatchHeader marker, Offset previousMarker, Offset first) =>
+    private static bool Describes(in AbortedTransaction entry, in RecordBatchHeader marker, Offset previousMarker, Offset first) =>
         entry.ProducerId == marker.ProducerId && entry.LastOffset == marker.LastOffset
-        && entry.FirstOffset > previousMarker && entry.FirstOffset <= first
-        && entry.LastStableOffset <= marker.NextOffset && !IsOpenBefore(entry.LastStableOffset);
+        && entry.FirstOffset > previousMarker && entry.FirstOffset <= first && entry.LastStableOffset <= marker.NextOffset;
 }

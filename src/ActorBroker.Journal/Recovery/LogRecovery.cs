@@ -210,7 +210,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         CommittedEnd = checkpoint.HighWatermark,
         AlwaysSkips = KeepsAllBatches,
         DistrustsGaps = !config.CleanupCompact,
-        DistrustsLastEpoch = config.IsReplicated,
+        HighestEpoch = config.HighestEpoch,
     };
 
     /// <summary>After a clean stop everything was flushed, even if the checkpoint has lost its entry.</summary>

@@ -149,6 +149,9 @@ internal sealed partial class LogSegment : ISegmentFacts, IDisposable
         AddToIndexes(batch, position, indexIntervalBytes, new(_highestTimestampMs, _highestTimestampOffset));
     }
 
+    /// <summary>True if a walk has found that the next segment does not begin where this one ends, as when a file is missing.</summary>
+    public bool EndsEarly { get; set; }
+
     /// <summary>Counts corrupt bytes at the end, which stay in the file until they are repaired.</summary>
     public void Skip(long bytes)
     {

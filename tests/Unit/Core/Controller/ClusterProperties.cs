@@ -60,7 +60,7 @@ public class ClusterProperties
         Prop.ForAll(AnyCommands.All.ToArbitrary(), commands =>
         {
             var cluster = Clusters.Of(3);
-            foreach (var command in commands.Select(c => AnyCommands.Now(c, cluster.Image)))
+            foreach (var command in commands.Select((c, index) => AnyCommands.Now(WithIncarnation(c, index), cluster.Image)))
             {
                 var before = cluster.State;
                 var count = cluster.Events.Count;
@@ -74,6 +74,10 @@ public class ClusterProperties
                     Assert.Equal(Active(cluster.Image), Active(state.Image));
                 }
             }
+
+            // A broker's retry has the incarnation of its first attempt, so a registration that was stored is not repeated.
+            static ControllerCommand WithIncarnation(ControllerCommand command, int index) =>
+                command is ControllerCommand.RegisterBroker register ? register with { Incarnation = (uint)index + 1 } : command;
 
             static IEnumerable<(BrokerId, long)> Active(MetadataImage image) =>
                 image.Brokers.Values.Where(b => b.IsActive).Select(b => (b.Id, b.Epoch));

@@ -24,6 +24,23 @@ public class CommandCodecTests
         }
     }).Check(Runs.Of(100));
 
+    /// <summary>The leader takes the partition from the answer, and must go on leaving a stalled follower out of the ISR.</summary>
+    [Fact]
+    public void The_answer_to_an_ISR_change_keeps_the_health_of_its_partitions()
+    {
+        var cluster = Clusters.Of(3);
+        cluster.CreateOn("t", 0, 1, 2);
+        var topic = cluster.Image.Topic("t")!;
+        var stalled = PartitionHealth.Healthy with { Faults = [new(new(2), ReplicaFaultKind.Stalled, Offset.None, Offset.None)] };
+        ControllerAnswer answer = new ControllerCommand.AlterPartition.Answer(
+            ErrorCode.None,
+            [
+                new(topic.Id, 1, ErrorCode.UnknownTopicOrPartition, null),
+                new(topic.Id, 0, ErrorCode.None, topic.Partitions[0] with { Health = stalled }),
+            ]);
+        Assert.Equal(Shape.Of(answer), Shape.Of(Again(answer)));
+    }
+
     [Fact]
     public void Commands_with_every_field_are_equal_after_a_round_trip()
     {

@@ -304,14 +304,16 @@ public sealed class CorruptionTests
         Assert.Equal([(20, 21)], log.Corrupt());
     }
 
-    [Fact]
-    public void Without_the_file_of_the_epochs_a_raised_epoch_in_the_last_batch_is_a_torn_tail()
+    [Theory]
+    [InlineData(3, 4)]
+    [InlineData(4, 5)]
+    public void Without_the_file_of_the_epochs_the_last_batch_is_dropped_only_if_its_epoch_is_impossible(int leaderEpoch, long end)
     {
         using (var filled = _disk.Open()) filled.AppendMany(5);
         _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
-        _disk.Files.FlipBit(_disk.PathOf(0), (8 * ((4 * BatchBytes) + RecordBatchHeader.MagicAt - 1)) + 2);
-        using var log = _disk.Open(new() { IsReplicated = true });
-        Assert.Equal(Epoch.Zero, log.Epochs.Latest);
+        _disk.Files.FlipBit(_disk.PathOf(0), (8 * ((4 * BatchBytes) + RecordBatchHeader.MagicAt - 1)) + 2); // Epoch 0 becomes 4.
+        using var log = _disk.Open(new() { HighestEpoch = new(leaderEpoch) });
+        Assert.Equal(end, log.LogEndOffset.Value);
     }
 
     [Fact]
