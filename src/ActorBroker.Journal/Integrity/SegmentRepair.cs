@@ -100,6 +100,7 @@ internal sealed class SegmentRepair : IDisposable
         if (batch.NextOffset <= needed.From) return false;
         var isWithin = batch.NextOffset <= needed.To && (batch.BaseOffset >= needed.From || needed.From == log.LogStartOffset);
         if (!isWithin && batch.RecordCount > 0 && batch.BaseOffset < needed.To) return false;
+        if (batch.BaseOffset >= needed.To && batch.NextOffset <= committed) return true; // It only shows that nothing is left before it.
         // Two logs have the same records wherever they have the same leader epoch. This log's epochs may miss one that began within
         // the corrupt offsets, so a committed batch may have a later epoch.
         var own = log.Epochs.At(batch.LastOffset);
@@ -241,6 +242,8 @@ internal sealed class SegmentRepair : IDisposable
     private void AddEmpty(OffsetRange range)
     {
         LacksBatches = true;
+        // A follower whose log ends within the range would refuse a batch that covers all of it.
+        if (_log.Config.CleanupCompact) range = range with { From = range.To + -1 };
         foreach (var batch in new RecordBatches(EmptyBatches.Of(range, _log.Epochs))) Add(batch.Bytes, batch.Header);
     }
 

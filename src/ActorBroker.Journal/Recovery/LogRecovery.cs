@@ -58,6 +58,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         foreach (var offset in folder.ReindexingOffsets) _damage.MarkStale(offset);
         _logStart = FindLogStart();
         _damage.KeepOnly(new(_logStart, _logEnd));
+        ReadEpochsOfStart();
         _savedEpochs.Epochs = _epochs.TruncatedTo(_logEnd).TruncatedBefore(_logStart);
 
         var snapshots = new ProducerSnapshots(_files, place.Directory, folder.SnapshotOffsets);
@@ -142,6 +143,18 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
             _epochs = beforeLast;
     }
 
+    /// <summary>Without its checkpoint, the log starts again with its first segment, and the saved epochs may begin later.</summary>
+    private void ReadEpochsOfStart()
+    {
+        if (_epochs.Entries is not [var first, ..] || first.StartOffset <= Offset.Max(_logStart, _segments[0].BaseOffset)) return;
+        foreach (var batch in IntactBatchesOf(_segments[0], Epoch.None).TakeWhile(batch => batch.BaseOffset < first.StartOffset))
+        {
+            if (batch.LeaderEpoch > first.Epoch) continue;
+            _epochs = _epochs.Including(new(batch.LeaderEpoch, batch.BaseOffset));
+            _needsFlush = true;
+        }
+    }
+
     private static IEnumerable<RecordBatchHeader> IntactBatchesOf(LogSegment segment, Epoch firstEpoch)
     {
         var file = segment.Acquire();
@@ -182,6 +195,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
             {
                 var batch = batches.Header;
                 segment.Added(StagedBatch.Of(batch), config.IndexIntervalBytes, segment.LastWriteMs);
+                if (batch.BaseOffset > _logEnd) KeepCompactedEpochs(batch);
                 _epochs = _epochs.Assign(batch.LeaderEpoch, batch.BaseOffset);
                 _logEnd = batch.NextOffset;
                 if (batch.Attributes.IsControl) _unindexedFrom ??= firstScanned;
@@ -198,6 +212,14 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         {
             segment.Release();
         }
+    }
+
+    /// <summary>Keeps the epochs that began in the gap before a batch. Followers diverge at their true starts.</summary>
+    private void KeepCompactedEpochs(in RecordBatchHeader batch)
+    {
+        foreach (var (epoch, start) in _savedEpochs.Epochs.Entries)
+            if (start >= _logEnd && start < batch.BaseOffset && epoch > _epochs.Latest && epoch <= batch.LeaderEpoch)
+                _epochs = _epochs.Assign(epoch, start);
     }
 
     private WalkBounds BoundsOf(LogSegment segment, long sizeBytes, Offset? nextBase) => new(segment.BaseOffset, sizeBytes)

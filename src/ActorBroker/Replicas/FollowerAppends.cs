@@ -136,8 +136,9 @@ internal sealed class FollowerAppends(
             AdvanceLogStart(fetched.LogStart);
             return;
         }
-        // The log start may be within a batch after DeleteRecords. An empty log then starts with the whole batch.
-        if (PartitionLog.LogEndOffset == PartitionLog.LogStartOffset && RecordBatchHeader.TryRead(fetched.Records.Span, out var first)
+        // The log start may be within a batch after DeleteRecords. A log without undeleted records then starts with the whole batch.
+        var isEmpty = PartitionLog.LogEndOffset <= Offset.Max(PartitionLog.LogStartOffset, fetched.LogStart);
+        if (isEmpty && RecordBatchHeader.TryRead(fetched.Records.Span, out var first)
             && first.BaseOffset < fetched.FetchOffset && first.NextOffset > fetched.FetchOffset)
             StartAt(first.BaseOffset, fetched);
         else Write(fetched);

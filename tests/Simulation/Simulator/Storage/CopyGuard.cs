@@ -108,7 +108,7 @@ internal sealed class CopyGuard(IReadOnlyList<SimulatedBroker> brokers)
     /// reports them as lost.</summary>
     private bool IsBelowAnotherEnd(SimulatedBroker victim, BatchId batch) => brokers.Any(other =>
         other != victim && IsReplica(other, batch)
-        && _intact[other].Any(each => each.Partition == batch.Partition && each.Last >= batch.Last));
+        && _intact[other].Any(each => each.Partition == batch.Partition && each.Last >= batch.Last && each.Epoch >= batch.Epoch));
 
     /// <summary>The intact batches that survive a power cut. Above the checkpointed high watermark, recovery may take a corrupt batch for
     /// a torn write, and drop all that follow.</summary>

@@ -50,6 +50,23 @@ public sealed class LogComparisonTests
     }
 
     [Fact]
+    public void An_election_that_would_lose_records_waits_for_a_running_replica_that_has_not_reported()
+    {
+        CrashAll();
+        for (var id = 0; id < 2; id++)
+        {
+            _cluster.ReportFault(id, "t", ReplicaFaultKind.UnflushedLost, from: 80, to: 90);
+            _cluster.ReportPosition(id, "t", end: 80, highWatermark: 80, (0, 0));
+        }
+        _cluster.Do(new ControllerCommand.EndLogComparisons());
+        Assert.True(Partition.Leader.IsNone);
+
+        _cluster.ReportPosition(2, "t", end: 90, highWatermark: 85, (0, 0));
+        Assert.Equal(2, Partition.Leader.Value);
+        Assert.Empty(Partition.Health.Losses);
+    }
+
+    [Fact]
     public void If_all_replicas_that_were_in_sync_have_lost_their_disks_the_election_waits_for_the_others()
     {
         CrashAll(returning: [0, 1]);

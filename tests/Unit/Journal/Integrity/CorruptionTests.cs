@@ -7,6 +7,7 @@ using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Tests.Unit.Journal.Compaction;
 using ActorBroker.Tests.Unit.Journal.Support;
 
 namespace ActorBroker.Tests.Unit.Journal.Integrity;
@@ -365,6 +366,34 @@ public sealed class CorruptionTests
         using var log = _disk.OpenClean(Flushed);
         Assert.Empty(log.Corrupt());
         Assert.Equal(10, log.LogStartOffset.Value);
+    }
+
+    [Fact]
+    public void Records_that_return_because_the_log_start_checkpoint_is_lost_get_their_epochs_again()
+    {
+        using (var filled = Filled(25))
+        {
+            filled.HighWatermark = new(25);
+            filled.AdvanceLogStart(new(9), TestBatch.Time);
+            filled.Close(clean: true);
+        }
+        using var log = _disk.OpenClean(Flushed);
+        Assert.Equal(0, log.LogStartOffset.Value);
+        for (var offset = 0; offset < 25; offset++) Assert.Equal(offset / 4, log.Epochs.At(new(offset)).Value);
+    }
+
+    [Fact]
+    public void A_crash_keeps_the_epochs_whose_first_records_compaction_has_removed()
+    {
+        var config = Flushed with { CleanupCompact = true };
+        using (var filled = Filled(20))
+        {
+            filled.Config = config;
+            filled.HighWatermark = filled.LogEndOffset;
+            Assert.True(filled.Compact());
+        }
+        using var log = _disk.Open(config);
+        for (var offset = 0; offset < 20; offset++) Assert.Equal(offset / 4, log.Epochs.At(new(offset)).Value);
     }
 
     [Fact]

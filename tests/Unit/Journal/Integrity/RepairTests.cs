@@ -90,6 +90,8 @@ public sealed class RepairTests
         log.Scrub();
         Assert.Empty(log.Corrupt());
         Assert.Equal(Batches - 8, log.ReadAll().Sum(batch => TestBatch.Header(batch).RecordCount));
+        // A follower may continue at any offset of the gap.
+        Assert.All(log.ReadAll(), batch => Assert.Equal(0, TestBatch.Header(batch).LastOffsetDelta));
     }
 
     [Fact]
