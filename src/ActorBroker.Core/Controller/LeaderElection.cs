@@ -52,10 +52,7 @@ internal sealed class LeaderElection(MetadataImage image, PartitionImage partiti
         if (!comparison.Missing.IsEmpty) return BrokerId.None;
         // The other replicas get a moment to report too: after a power cut, one of them may have kept more of its unflushed records.
         if (!edit.IsOverdue && !partition.Replicas.All(comparison.HasReported)) return BrokerId.None;
-        var best = comparison.Best(static _ => true).Where(CanLead).FirstOrDefault(BrokerId.None);
-        // A running replica that is still recovering its log may have the records that all others have lost.
-        var isAwaited = partition.Replicas.Any(replica => CanLead(replica) && !comparison.HasReported(replica));
-        return isAwaited && comparison.LossWith(best) is not null ? BrokerId.None : best;
+        return comparison.Best(static _ => true).Where(CanLead).FirstOrDefault(BrokerId.None);
     }
 
     private Result Unclean(LogComparison comparison)

@@ -18,10 +18,18 @@ internal sealed class LogComparison(PartitionImage partition)
 {
     private readonly PartitionHealth _health = partition.Health;
 
-    /// <summary>The replicas without whose positions an election would be unclean: those that were last in sync or eligible. If the disks
-    /// of all of them have lost records, any other replica may have the only copy, so all are needed.</summary>
-    public ImmutableArray<BrokerId> Missing =>
-        (partition.LastKnownElr.Any(IsTrusted) ? partition.LastKnownElr : partition.Replicas).RemoveAll(HasReported);
+    /// <summary>The replicas without whose positions an election would be unclean: those that were last in sync or eligible. If all of them
+    /// have lost records, any other replica may have the only copy, so all are needed.</summary>
+    public ImmutableArray<BrokerId> Missing
+    {
+        get
+        {
+            var silent = partition.Replicas.RemoveAll(HasReported);
+            if (silent.IsEmpty || !partition.LastKnownElr.Any(IsTrusted)) return silent;
+            var eligible = partition.LastKnownElr.RemoveAll(HasReported);
+            return eligible.IsEmpty && Best(static _ => true) is [var best, ..] && LossWith(best) is not null ? silent : eligible;
+        }
+    }
 
     /// <summary>Returns the replicas that a partition's election is waiting for. It is empty if no comparison is pending.</summary>
     public static ImmutableArray<BrokerId> AwaitedBy(MetadataImage image, PartitionImage partition) =>

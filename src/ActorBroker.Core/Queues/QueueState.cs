@@ -67,6 +67,13 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
     public TimeSpan? Continue(QueueTime now)
     {
         if (!_isOpen && !TryOpen(now)) return null;
+        // As in RabbitMQ, the messages that the last consumer returns end with the queue, and do not become dead letters.
+        if (Deletion is not null && Consumers == 0 && _waiting.Count == 0)
+        {
+            _sessions.Flush();
+            return null;
+        }
+
         Dispatch(now);
         while (_waiting.TryPeek(out var next))
         {
@@ -208,6 +215,8 @@ internal sealed class QueueState(QueueSettings settings, Backlog backlog, IQueue
         {
             var consumer = _sessions.Next();
             var mayOverflow = consumer is null || first.Returns > 0; // As in RabbitMQ, only a new message can pass the queue.
+            // The messages of a burst count one by one, so an expired message has left the head before the next one arrives.
+            mayOverflow &= first.Returns > 0 || settings.MaxLength == 0 || first.ExpiresAtMs > now.UnixMs;
             if (mayOverflow && settings is { MaxLength: >= 0, RejectsPublish: false } && backlog.Count > settings.MaxLength)
                 backlog.GiveUp(backlog.RemoveFirst(), DeathReason.MaxLength);
             else if (first.ExpiresAtMs <= now.UnixMs && !(first.IsImmediate && consumer is not null && first.Offset > _dispatched))

@@ -101,12 +101,13 @@ internal sealed class SegmentRepair : IDisposable
         var isWithin = batch.NextOffset <= needed.To && (batch.BaseOffset >= needed.From || needed.From == log.LogStartOffset);
         if (!isWithin && batch.RecordCount > 0 && batch.BaseOffset < needed.To) return false;
         if (batch.BaseOffset >= needed.To && batch.NextOffset <= committed) return true; // It only shows that nothing is left before it.
-        // Two logs have the same records wherever they have the same leader epoch. This log's epochs may miss one that began within
-        // the corrupt offsets, so a committed batch may have a later epoch.
+        // Two logs have the same records wherever they have the same leader epoch. But an epoch that seems to begin directly after the
+        // corrupt offsets may have begun within them. Then only a committed batch can be used, and it may have that later epoch.
         var own = log.Epochs.At(batch.LastOffset);
-        return own == batch.LeaderEpoch
-            || (batch.NextOffset <= committed && own < batch.LeaderEpoch
-                && batch.LeaderEpoch <= log.Epochs.At(Offset.Max(needed.To, batch.LastOffset)));
+        var end = Offset.Max(log.Damage.FirstFrom(needed.From)?.To ?? needed.To, Offset.Max(needed.To, batch.LastOffset));
+        var after = log.Epochs.At(end);
+        if (batch.NextOffset <= committed) return own <= batch.LeaderEpoch && batch.LeaderEpoch <= after;
+        return own == batch.LeaderEpoch && (own == after || own != log.Epochs.At(end + -1));
     }
 
     /// <summary>Returns whether the log itself has an intact batch within these offsets, as after a read error that has passed.</summary>

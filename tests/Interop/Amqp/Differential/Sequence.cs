@@ -68,8 +68,14 @@ internal sealed class Sequence(Choices choose, Session known)
         };
     }
 
-    private Step DeclareQueue(Place at, string name) =>
-        Steps.DeclareQueue(at, name, choose.Percent(55) ? _queues[name] : choose.Vary(_queues[name], name), passive: choose.Percent(10));
+    private Step DeclareQueue(Place at, string name)
+    {
+        // A classic queue of RabbitMQ 4.2 crashes if a channel rejects a delivery of a deleted queue that had the same name.
+        var holders = _places.Where(place => place.Channel == at.Channel && known[place].Unsettled.Count > 0).ToList();
+        if (!known.HasQueue(name) && holders.Count > 0) return Settle(holders[0]);
+        var shape = choose.Percent(55) ? _queues[name] : choose.Vary(_queues[name], name);
+        return Steps.DeclareQueue(at, name, shape, passive: choose.Percent(10));
+    }
 
     private Step DeclareExchange(Place at, string name)
     {

@@ -50,9 +50,9 @@ public sealed class LogComparisonTests
     }
 
     [Fact]
-    public void An_election_that_would_lose_records_waits_for_a_running_replica_that_has_not_reported()
+    public void An_election_that_would_lose_records_waits_for_all_replicas()
     {
-        CrashAll();
+        CrashAll(returning: [0, 1]);
         for (var id = 0; id < 2; id++)
         {
             _cluster.ReportFault(id, "t", ReplicaFaultKind.UnflushedLost, from: 80, to: 90);
@@ -60,7 +60,9 @@ public sealed class LogComparisonTests
         }
         _cluster.Do(new ControllerCommand.EndLogComparisons());
         Assert.True(Partition.Leader.IsNone);
+        Assert.Equal("[2]", Clusters.Ids(new LogComparison(Partition).Missing));
 
+        _cluster.Register(2);
         _cluster.ReportPosition(2, "t", end: 90, highWatermark: 85, (0, 0));
         Assert.Equal(2, Partition.Leader.Value);
         Assert.Empty(Partition.Health.Losses);

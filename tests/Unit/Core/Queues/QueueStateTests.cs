@@ -104,6 +104,25 @@ public sealed class QueueStateTests
     }
 
     [Fact]
+    public void A_burst_of_messages_without_time_to_live_expires_instead_of_overflowing()
+    {
+        var queue = new TestQueue(new(MessageTtlMs: 0, MaxLength: 1, DeadLetterExchange: "x"));
+        queue.Publish(3);
+        Assert.Equal([(0, DeathReason.Expired), (1, DeathReason.Expired), (2, DeathReason.Expired)], queue.Dead);
+    }
+
+    [Fact]
+    public void The_messages_of_the_last_consumer_end_with_an_auto_delete_queue_instead_of_expiring()
+    {
+        var queue = new TestQueue(new(AutoDelete: true, MessageTtlMs: 0, DeadLetterExchange: "x"));
+        var consumer = queue.Consume();
+        queue.Publish();
+        queue.Send(new QueueMessage.Request(2, QueueOperation.Detach, consumer.Session));
+        Assert.NotNull(queue.State.Deletion);
+        Assert.Empty(queue.Dead);
+    }
+
+    [Fact]
     public void A_lost_acknowledgement_ends_the_session_and_an_auto_delete_queue_waits_for_its_consumer()
     {
         var queue = new TestQueue(new(AutoDelete: true));

@@ -1,4 +1,5 @@
 using ActorBroker.Journal;
+using ActorBroker.Journal.Epochs;
 using ActorBroker.Journal.Integrity;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -35,7 +36,11 @@ public sealed class RepairTests
 
         var isClean = random.Next(2) == 0;
         var logs = disks.Select((disk, i) => isClean ? disk.OpenClean(configs[i]) : disk.Open(configs[i])).ToArray();
-        foreach (var log in logs) log.Scrub();
+        foreach (var log in logs)
+        {
+            log.HighWatermark = log.LogEndOffset;
+            log.Scrub();
+        }
         var lost = Enumerable.Range(0, Batches).Where(offset => logs.All(log => log.Damage.Contains(new(offset)))).ToArray();
         logs[0].RepairFrom(logs[1]);
         logs[1].RepairFrom(logs[0]);
@@ -74,6 +79,25 @@ public sealed class RepairTests
         log.Scrub();
         log.RepairFrom(stale);
         Assert.Equal([(10, 20)], log.Corrupt());
+    }
+
+    [Fact]
+    public void A_log_that_has_diverged_is_no_source_even_if_the_start_of_the_next_epoch_was_lost_with_the_records()
+    {
+        Filled(_disk, Config).Dispose();
+        _disk.Files.DeleteFile(Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName));
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * ((6 * BatchBytes) + 70)); // This is the first batch of epoch 1.
+        using var log = _disk.Open(Config);
+        using var stale = _otherDisk.Open(Config);
+        stale.AppendMany(Batches); // All in the first epoch.
+        stale.HighWatermark = new(6);
+
+        log.RepairFrom(stale);
+        Assert.Equal([(6, 7)], log.Corrupt());
+
+        using var intact = Filled(new TestDisk(), Config);
+        log.RepairFrom(intact);
+        Assert.Equal(intact.ReadAll(), log.ReadAll());
     }
 
     [Fact]
@@ -133,6 +157,7 @@ public sealed class RepairTests
         var log = disk.Open(config);
         for (var i = 0; i < Batches; i++) log.Append(TestBatch.Of(1), epoch: i / 6);
         log.Flush();
+        log.HighWatermark = log.LogEndOffset;
         return log;
     }
 
