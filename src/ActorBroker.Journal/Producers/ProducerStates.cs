@@ -57,7 +57,7 @@ internal sealed class ProducerStates
 
     /// <summary>Adds a batch that is in the log, even if <see cref="Check"/> would refuse it.</summary>
     /// <param name="batch">The header with the offsets of the log.</param>
-    /// <param name="seenMs">The time of the producer's last activity by the broker's clock, for <see cref="Expire"/>.</param>
+    /// <param name="seenMs">The time of the producer's last activity, for <see cref="Expire"/>.</param>
     /// <param name="marker">The record of a control batch.</param>
     /// <returns>The transaction that the batch aborts, or null.</returns>
     public AbortedTransaction? Update(in RecordBatchHeader batch, long seenMs, ControlRecord? marker = null)

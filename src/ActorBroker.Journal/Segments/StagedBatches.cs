@@ -51,7 +51,9 @@ internal sealed class StagedBatches(Offset logEnd)
         _bytes.Add(bytes);
         EndOffset = placed.NextOffset;
         var marker = placed.Attributes.IsControl ? ControlRecord.Of(bytes.Span) : null;
-        if (producers.Update(placed, nowMs, marker) is { } aborted) _aborted.Enqueue(aborted);
+        // A broker whose clock is behind would otherwise expire the producer as soon as its clock is corrected.
+        var seenMs = Math.Max(nowMs, placed.MaxTimestampMs);
+        if (producers.Update(placed, seenMs, marker) is { } aborted) _aborted.Enqueue(aborted);
     }
 
     /// <summary>The next aborted transaction whose marker is written: its segment needs an entry for it.</summary>

@@ -15,8 +15,12 @@ internal sealed class ChannelView
 
     public List<long> Unsettled { get; } = [];
 
+    /// <summary>True if the channel holds messages of gets. RabbitMQ counts them against a global prefetch limit that is set meanwhile,
+    /// even after they are settled.</summary>
+    public bool HoldsGotten => Unsettled.Exists(_gotten.Contains);
+
     /// <summary>True if the channel holds messages of gets and of a consumer, which RabbitMQ recovers out of order.</summary>
-    public bool HoldsBothKinds => Unsettled.Exists(_gotten.Contains) && !Unsettled.TrueForAll(_gotten.Contains);
+    public bool HoldsBothKinds => HoldsGotten && !Unsettled.TrueForAll(_gotten.Contains);
 
     public void Sent(Step step)
     {

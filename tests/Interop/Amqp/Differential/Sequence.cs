@@ -54,7 +54,7 @@ internal sealed class Sequence(Choices choose, Session known)
             < 42 => Steps.Publish(at, choose.Exchange(), choose.Key(), mandatory, choose.Content(mandatory)),
             < 56 => Steps.Get(at, queue, noAck: choose.Percent(20)),
             < 65 => known[at].HasConsumer == choose.Percent(95) ? Steps.Cancel(at) : Consume(at, queue),
-            < 71 => Steps.Qos(at, (short)choose.Below(4), global: choose.Percent(25)),
+            < 71 => Steps.Qos(at, (short)choose.Below(4), global: choose.Percent(25) && !known[at].HoldsGotten),
             < 77 => Bind(at),
             < 81 => Steps.Unbind(at, choose.OneOf(_bindings)),
             < 85 => DeclareQueue(at, queue),

@@ -322,4 +322,14 @@ public sealed class ProducerStatesTests
 
     private void Add(short epoch, int sequence, int records = 1, long offset = 0, long seenMs = 0) =>
         _producers.Update(Header(epoch, sequence, records) with { BaseOffset = new(offset) }, seenMs);
+
+    [Fact]
+    public void A_clock_that_was_behind_during_an_append_expires_no_producer_when_it_is_corrected()
+    {
+        using var log = new TestDisk().Open(new() { RetentionMs = -1 });
+        var monthAgo = TestBatch.Time - (long)TimeSpan.FromDays(30).TotalMilliseconds;
+        log.Append(TestBatch.Idempotent(producerId: 7, epoch: 0, sequence: 0), nowMs: monthAgo);
+        log.ApplyRetention(TestBatch.Time);
+        Assert.True(log.Producers.Contains(7));
+    }
 }
