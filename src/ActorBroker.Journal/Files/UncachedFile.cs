@@ -8,7 +8,7 @@ namespace ActorBroker.Journal.Files;
 internal sealed unsafe class UncachedFile(string path, SafeFileHandle handle) : ILogFile
 {
     private const int BlockBytes = 4 << 10;
-    private const int BufferBytes = (64 << 10) + BlockBytes;
+    private const int BufferBytes = (256 << 10) + BlockBytes;
 
     private void* _buffer = NativeMemory.AlignedAlloc(BufferBytes, BlockBytes);
 

@@ -10,10 +10,6 @@ namespace ActorBroker.Journal.Integrity;
 internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = null) : IDisposable
 {
     private const int ChunkBytes = 256 << 10;
-
-    /// <summary>The scrubber checks each chunk without a pause, and keeps a processor from the producers meanwhile.</summary>
-    private const int UncachedChunkBytes = 64 << 10;
-
     private const int BlockBytes = 4 << 10;
 
     /// <summary>Beyond this, the disk has failed as a whole. Each failed read may take seconds.</summary>
@@ -36,8 +32,7 @@ internal sealed class ChunkReader(ILogFile file, long end, long? neededEnd = nul
             Dispose();
             _bytes = ArrayPool<byte>.Shared.Rent(atLeast);
         }
-        var most = file is UncachedFile ? UncachedChunkBytes : ChunkBytes;
-        var wanted = Math.Max(Math.Clamp((neededEnd ?? end) - position + BlockBytes, BlockBytes, most), atLeast);
+        var wanted = Math.Max(Math.Clamp((neededEnd ?? end) - position + BlockBytes, BlockBytes, ChunkBytes), atLeast);
         _start = position;
         _count = 0;
         _count = Read(_bytes.AsSpan(0, (int)Math.Clamp(end - position, 0, wanted)), position);
