@@ -74,7 +74,7 @@ internal static class ColdData
         {
             for (var before = broker.ReadBytes; ends.Count < (rounds + 1) * windowsOfRound;)
             {
-                Thread.Sleep(Window);
+                Thread.Sleep(Window); // This is the sampling interval, not a wait for a condition.
                 var read = broker.ReadBytes;
                 ends.Add(Stopwatch.GetTimestamp());
                 isBusy.Add(read - before > MinScrubbedBytes);
