@@ -1,5 +1,6 @@
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Simulation.Simulator.Brokers;
+using ActorBroker.Tests.Simulation.Simulator.Clients;
 using ActorBroker.Tests.Simulation.Simulator.Faults;
 using ActorBroker.Tests.Simulation.Simulator.Network;
 using ActorBroker.Tests.Simulation.Simulator.World;
@@ -17,6 +18,10 @@ internal sealed partial class ClusterRun
 
     /// <summary>The broker that neither starts nor continues, because its fault lasts.</summary>
     private SimulatedBroker? _broken;
+
+    /// <summary>The partitions whose only replica was on a replaced disk. They have no records, but the controller can't know that and
+    /// rightly reports a loss.</summary>
+    private readonly HashSet<(TopicId Topic, int Index)> _wipedOnlyReplicas = [];
 
     private void Inflict(Fault fault)
     {
@@ -181,6 +186,9 @@ internal sealed partial class ClusterRun
         World.Trace?.Invoke($"### {broker.Host} loses {string.Join(',', folders)}");
         broker.Crash();
         foreach (var folder in folders) broker.Disk.Replace(folder);
+        if (NewestMetadata().Topic(Administrator.Reused) is { } unused)
+            _wipedOnlyReplicas.UnionWith(unused.Partitions.Where(p => p.Replicas.Except(p.Adding).SequenceEqual([broker.Id]))
+                .Select(p => (unused.Id, p.Index)));
         LosesRecords(broker);
     }
 

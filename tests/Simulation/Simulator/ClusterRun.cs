@@ -233,10 +233,11 @@ internal sealed partial class ClusterRun : IDisposable
     private string? Violation() => _recorder.Violations.FirstOrDefault() ?? _leaders.Violation ?? ReportedLoss()
         ?? Brokers.Where(b => b.EndedByItself > 0).Select(b => $"the process of {b.Host} has ended by itself").FirstOrDefault();
 
-    /// <summary>The faults always leave a copy of each committed record, so the controller must never record data loss.</summary>
+    /// <summary>The faults always leave a copy of each committed record, so the controller must record no data loss.</summary>
     private string? ReportedLoss() => (
         from topic in NewestMetadata().Topics.Values
         from partition in topic.Partitions
+        where !_wipedOnlyReplicas.Contains((topic.Id, partition.Index))
         from loss in partition.Health.Losses
         select $"the controller reports data loss in {topic.Name}-{partition.Index}: {loss}").FirstOrDefault();
 
