@@ -111,6 +111,7 @@ internal sealed partial class PartitionLog
                 Roll(LogEndOffset, Producers.ToSnapshot(), nowMs);
             }
             RebuildDamagedIndexes();
+            VerifyEpochsIfRequested();
             UnlessDiskIsFull(SaveEpochs); // Recovery may have rebuilt them, and an idle log has no append that saves them.
             RebuildStaleProducers();
             _mark.CloseIfIdle();

@@ -10,6 +10,12 @@ namespace ActorBroker.Journal;
 /// <summary>The owner's part in a repair. <see cref="SegmentRepair"/> writes the new segment beside the log.</summary>
 internal sealed partial class PartitionLog
 {
+    private volatile bool _isEpochCheckRequested;
+
+    /// <summary>Makes the next maintenance verify the file of the leader epochs, which only the log's owner may read. Any thread may call
+    /// it.</summary>
+    internal void RequestEpochCheck() => _isEpochCheckRequested = true;
+
     /// <summary>Notes corrupt offsets. Any thread may call it.</summary>
     /// <inheritdoc cref="LogDamage.Add"/>
     internal void MarkCorrupt(OffsetRange range, string file, Func<bool> isCurrent)
@@ -80,6 +86,15 @@ internal sealed partial class PartitionLog
         Damage.KeepOnly(new(LogStartOffset, LogEndOffset));
         Guarded("Rebuilding the producers of", RebuildStaleProducers);
         return true;
+    }
+
+    private void VerifyEpochsIfRequested()
+    {
+        if (!_isEpochCheckRequested) return;
+        _isEpochCheckRequested = false;
+        if (_epochs.Verify()) return;
+        _isAsClosed = false;
+        Log.CheckpointDamaged(_logger, _epochs.Path, "it is written again");
     }
 
     /// <summary>Rebuilds the transaction indexes and producer states, once no batch is missing any more.</summary>

@@ -79,6 +79,15 @@ internal sealed class LeaderEpochCache(ILogFileSystem files, string directory)
         _saved = epochs;
     }
 
+    /// <summary>Compares the file with what was saved.</summary>
+    /// <returns>False if the file has been damaged since. The next <see cref="Save"/> replaces it.</returns>
+    public bool Verify()
+    {
+        if (_saved is null || CheckpointText.Read<EpochStart>(files, Path, TryParse)?.SequenceEqual(_saved.Entries) == true) return true;
+        _saved = null;
+        return false;
+    }
+
     /// <summary>Deletes the file, which needs no free space. Until the next <see cref="Save"/>, recovery reads the epochs from the
     /// batches.</summary>
     public void Discard()

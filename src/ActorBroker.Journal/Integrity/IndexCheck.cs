@@ -37,7 +37,8 @@ internal sealed class IndexCheck(LogSegment segment, Offset from)
     }
 
     /// <summary>Checks that a closed segment has no entries after its last batch.</summary>
-    public void End() => IsWrong |= _nextOffset is not null || _nextTime is not null || _offsetEntry < segment.Offsets.Count;
+    public void End() =>
+        IsWrong |= _nextOffset is not null || _nextTime is not null || _offsetEntry < segment.Offsets.Count || _timeEntry < _timeEntries;
 
     /// <summary>A time entry names the batch with the highest timestamp so far, which may be long before the batch that added it.</summary>
     private bool IsLate(TimestampOffset time, in RecordBatchHeader batch) => time.Offset < batch.BaseOffset && _timeEntry > _timeEntries;

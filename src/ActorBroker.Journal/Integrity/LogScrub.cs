@@ -1,4 +1,5 @@
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 
 namespace ActorBroker.Journal.Integrity;
@@ -51,6 +52,10 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
     /// <summary>Changes when compaction, retention or a truncation may have removed batches that the scrub has passed.</summary>
     private (object, int, Offset) VersionOfLog => (log.Segments, log.Truncations, log.LogStartOffset);
 
+    /// <summary>Returns the offsets of all of a log's files, including deleted records before its start. The end is fixed, because a
+    /// producer may write faster than the scrubber reads.</summary>
+    public static OffsetRange AllOf(PartitionLog log) => new(Offset.Min(log.FirstSegmentOffset, log.LogStartOffset), log.LogEndOffset);
+
     /// <summary>Verifies about 128 KB, or one batch that is larger.</summary>
     /// <returns>The bytes that were read.</returns>
     /// <exception cref="IOException">The disk has failed.</exception>
@@ -90,13 +95,23 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
     private SegmentWalk BeginSegment()
     {
         var segments = log.Segments;
-        var from = ChecksOnlyEnds && segments.IndexOf(Position) + 1 is var next && next < segments.Count
-            ? segments.All[next].BaseOffset + -1
-            : Position;
+        var from = StartIn(segments);
         _usesCache = HasAppends && from >= segments.Active.BaseOffset;
         _walk = new SegmentWalk(log, from, ChecksOnlyEnds ? SeekBytes : null, bypassesCache: !_usesCache);
         _indexes = ChecksOnlyEnds ? null : new IndexCheck(_walk.Segment, _walk.Batches.NextOffset);
+        if (ChecksOnlyEnds) return _walk;
+        log.RequestEpochCheck();
+        if (!TransactionIndexCheck.IsReadable(_walk.Segment)) ReportTransactionIndex(_walk.Segment.BaseOffset);
         return _walk;
+    }
+
+    /// <summary>Returns the offset at which the walk of the next segment begins.</summary>
+    private Offset StartIn(SegmentList segments)
+    {
+        var index = segments.IndexOf(Position);
+        if (ChecksOnlyEnds) return index + 1 < segments.Count ? segments.All[index + 1].BaseOffset + -1 : Position;
+        // Searches still pass the index entries of deleted records.
+        return Position == log.LogStartOffset ? Offset.Max(offsets.From, segments.All[index].BaseOffset) : Position;
     }
 
     private long Step(SegmentWalk walk)
@@ -128,10 +143,14 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
         if (header.NextOffset <= Position) return;
         Position = header.NextOffset;
         if (header.NextOffset <= offsets.To) Digest += HashOf(header.BaseOffset, header.LeaderEpoch, header.Crc);
-        if (ChecksOnlyEnds || _transactions.Matches(walk, log.HighWatermark)) return;
+        if (!ChecksOnlyEnds && !_transactions.Matches(walk, log.HighWatermark)) ReportTransactionIndex(_transactions.WrongSegment);
+    }
+
+    private void ReportTransactionIndex(Offset segment)
+    {
         if (VersionOfLog != _version || !log.Damage.Ranges.IsEmpty) return;
         HasFoundWrongIndex = true;
-        log.Damage.MarkStale(_transactions.WrongSegment);
+        log.Damage.MarkStale(segment);
     }
 
     private void ReportIndexes(SegmentWalk walk)

@@ -21,6 +21,21 @@ internal sealed class TransactionIndexCheck
     /// <summary>The base offset of the segment whose index is wrong, after <see cref="Matches"/> has returned false.</summary>
     public Offset WrongSegment { get; private set; }
 
+    /// <summary>Reads all entries of a segment's index. <see cref="Matches"/> reads only those of transactions that still have records,
+    /// but consumers and compaction read the others too.</summary>
+    public static bool IsReadable(LogSegment segment)
+    {
+        try
+        {
+            foreach (var entry in segment.Aborted?.Entries() ?? []) _ = entry;
+            return true;
+        }
+        catch (LogStorageException e) when (e.Failure == LogStorageFailure.Damaged)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Forgets the transactions, because the walk may skip their markers.</summary>
     public void Reset()
     {

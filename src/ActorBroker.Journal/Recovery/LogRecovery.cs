@@ -35,7 +35,7 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
     /// <summary>The records below this offset were flushed.</summary>
     private Offset _flushed;
 
-    /// <summary>The first scanned segment, if a scanned batch ends a transaction.</summary>
+    /// <summary>The first scanned segment, if the scanned segments end a transaction.</summary>
     private Offset? _unindexedFrom;
 
     public RecoveredLog Run()
@@ -187,6 +187,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         var file = segment.Acquire();
         try
         {
+            // The markers of these entries may be corrupt now, and then no scanned batch shows that the index is incomplete.
+            if (segment.Aborted is { Count: > 0 }) _unindexedFrom ??= firstScanned;
             segment.Reset();
             using var batches = new BatchWalk(file, BoundsOf(segment, file.LengthBytes, nextBase));
             _logEnd = segment.BaseOffset;

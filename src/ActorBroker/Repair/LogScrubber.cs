@@ -152,7 +152,7 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
         {
             if (_directory.LogOf(partition) is not { } log) continue;
             _unchecked.Remove(partition);
-            if (log.SegmentCount > 1) _scrubs.AddFirst(new LogScrub(log, AllOf(log)) { ChecksOnlyEnds = true });
+            if (log.SegmentCount > 1) _scrubs.AddFirst(new LogScrub(log, LogScrub.AllOf(log)) { ChecksOnlyEnds = true });
         }
         _environment.Counts.SetDue(_directory.Path, found.Due.Count);
         Continue();
@@ -180,11 +180,8 @@ internal sealed class LogScrubber : ReceiveActor, IWithTimers
 
     private void Enqueue(PartitionLog log, bool isUrgent)
     {
-        var scrub = new LogScrub(log, AllOf(log)) { YieldsToAppends = !isUrgent };
+        var scrub = new LogScrub(log, LogScrub.AllOf(log)) { YieldsToAppends = !isUrgent };
         if (isUrgent) _scrubs.AddFirst(scrub);
         else _scrubs.AddLast(scrub);
     }
-
-    /// <summary>The end is fixed, because a producer may write faster than the scrubber reads.</summary>
-    private static OffsetRange AllOf(PartitionLog log) => new(log.LogStartOffset, log.LogEndOffset);
 }

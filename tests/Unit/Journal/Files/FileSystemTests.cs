@@ -33,6 +33,24 @@ public sealed class FileSystemTests : IDisposable
         files.FlushDirectory(_folder);
     }
 
+    [Theory]
+    [InlineData(0, 600_001)]
+    [InlineData(1, 10)]
+    [InlineData(4095, 2)]
+    [InlineData(4097, 300_000)]
+    [InlineData(599_990, 100)]
+    [InlineData(700_000, 100)]
+    public void A_read_past_the_page_cache_needs_no_alignment(int position, int length)
+    {
+        var bytes = new byte[600_001];
+        new Random(1).NextBytes(bytes);
+        File.WriteAllBytes(In("a"), bytes);
+        using var file = PhysicalFileSystem.Instance.Open(In("a"), LogFileMode.ReadUncached);
+        var buffer = new byte[length];
+        var count = file.Read(buffer, position);
+        Assert.Equal(bytes.Skip(position).Take(length), buffer[..count]);
+    }
+
     [Fact]
     public async Task A_folder_can_be_listed_while_its_files_are_removed()
     {

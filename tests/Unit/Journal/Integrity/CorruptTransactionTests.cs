@@ -32,6 +32,33 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
+    public void An_unreadable_index_is_found_even_if_its_transactions_have_no_records_left()
+    {
+        using (var filled = Filled(_disk, later: 20)) filled.Close(clean: true);
+        _disk.Files.MakeUnreadable(_disk.PathOf(0, SegmentName.TransactionIndex), 0..1);
+        using var log = _disk.OpenClean(Config);
+        log.AdvanceLogStart(new(1), TestBatch.Time);
+        log.HighWatermark = log.LogEndOffset;
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+    }
+
+    [Fact]
+    public void A_transaction_is_not_served_after_a_crash_if_no_marker_of_the_scanned_segments_is_intact()
+    {
+        var config = Config with { SegmentBytes = 100 };
+        using (var filled = _disk.Open(config))
+        {
+            filled.Append(Record(0));
+            filled.Append(new ControlRecord(ControlRecordType.Abort, 3).ToBatch(TestBatch.Time, Producer, producerEpoch: 0));
+            filled.AppendMany(2);
+            filled.Flush();
+        }
+        _disk.Files.FlipBit(_disk.PathOf(1), 8 * 65);
+        using var log = _disk.Open(config);
+        Assert.Null(AbortedAtStart(log));
+    }
+
+    [Fact]
     public void A_corrupt_marker_is_found_when_the_producers_are_read_from_the_log()
     {
         Filled(_disk, later: 0).Close(clean: true);

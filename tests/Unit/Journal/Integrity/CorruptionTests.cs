@@ -464,6 +464,50 @@ public sealed class CorruptionTests
     }
 
     [Fact]
+    public void The_scrubber_finds_a_time_entry_after_the_last_batch_of_a_closed_segment()
+    {
+        using (var filled = _disk.Open(Flushed with { IndexIntervalBytes = 1 }))
+        {
+            for (var i = 0; i < 15; i++) filled.Append(TestBatch.Of(1, timestampMs: TestBatch.Time + i));
+            filled.Close(clean: true);
+        }
+        var path = _disk.PathOf(0, SegmentName.TimeIndex);
+        var entries = _disk.Files.ReadAll(path);
+        var surplus = entries[^12..];
+        surplus[^1]++;
+        _disk.Files.WriteAll(path, [.. entries, .. surplus]);
+        using var log = _disk.OpenClean(Flushed);
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+    }
+
+    [Fact]
+    public void The_scrubber_checks_the_index_entries_of_deleted_records_because_searches_still_pass_them()
+    {
+        using var log = Filled(25);
+        log.AdvanceLogStart(new(9), TestBatch.Time);
+        Assert.False(log.Scrub().HasFoundWrongIndex);
+        _disk.Files.FlipBit(_disk.PathOf(0, SegmentName.OffsetIndex), 8 * 7);
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_epoch_file_that_is_damaged_while_the_log_is_open_is_rewritten_after_a_scrub(bool isUnreadable)
+    {
+        using var log = Filled(25);
+        var path = Path.Combine(TestDisk.Folder, LeaderEpochCache.FileName);
+        var intact = _disk.Files.ReadAll(path);
+        if (isUnreadable) _disk.Files.MakeUnreadable(path, 0..1);
+        else _disk.Files.FlipBit(path, 8 * (intact.Length - 2));
+
+        log.Scrub();
+        log.ApplyRetention(TestBatch.Time);
+        Assert.Null(_disk.Files.UnreadableRangeOf(path));
+        Assert.Equal(intact, _disk.Files.ReadAll(path));
+    }
+
+    [Fact]
     public void A_search_by_timestamp_does_not_step_over_missing_records()
     {
         using (var filled = _disk.Open(Flushed))
@@ -549,11 +593,20 @@ public sealed class CorruptionTests
         Assert.Equal(35, log.LogStartOffset.Value);
     }
 
-    [Fact]
-    public void Discarded_records_stay_in_the_quarantine_until_their_time_has_passed()
+    [Theory]
+    [InlineData("log.quarantine.retention.ms")]
+    [InlineData("retention.ms")]
+    [InlineData("max.compaction.lag.ms")]
+    public void Discarded_records_stay_in_the_quarantine_until_the_shortest_deadline(string deadline)
     {
         using var log = Filled(25);
-        log.Config = Flushed with { QuarantineMs = 1000, RetentionMs = -1, FileDeleteDelayMs = 0 };
+        var config = Flushed with { RetentionMs = -1, FileDeleteDelayMs = 0 };
+        log.Config = deadline switch
+        {
+            "retention.ms" => config with { RetentionMs = 1000 },
+            "max.compaction.lag.ms" => config with { CleanupCompact = true, MaxCompactionLagMs = 1000 },
+            _ => config with { QuarantineMs = 1000 },
+        };
         var discarded = log.ReadAll()[13..].SelectMany(batch => batch).ToArray();
         log.TruncateTo(new(13), TestBatch.Time, quarantines: true);
         log.ApplyRetention(TestBatch.Time + 1000);

@@ -11,7 +11,7 @@ internal static class TestRepairs
 {
     public static LogScrub Scrub(this PartitionLog log)
     {
-        using var scrub = new LogScrub(log, new(log.LogStartOffset, log.LogEndOffset));
+        using var scrub = new LogScrub(log, LogScrub.AllOf(log));
         while (!scrub.IsDone) scrub.Continue();
         return scrub;
     }

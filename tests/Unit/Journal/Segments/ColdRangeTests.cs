@@ -1,6 +1,8 @@
+using System.IO.MemoryMappedFiles;
 using System.Runtime.InteropServices;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
+using ActorBroker.Journal.Integrity;
 using ActorBroker.Journal.Segments;
 using ActorBroker.Protocol;
 using ActorBroker.Tests.Unit.Journal.Support;
@@ -72,6 +74,20 @@ public sealed partial class ColdRangeTests : IDisposable
         using (DiskWaits.Refuse()) range.Load();
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_scrub_uses_the_page_cache_only_while_producers_append_to_the_segment(bool appends)
+    {
+        using var range = Read();
+        using var scrub = new LogScrub(_log, new(Offset.Zero, _log.LogEndOffset)) { YieldsToAppends = true };
+        if (appends) _log.Append(TestBatch.Of(1));
+        _log.Flush();
+        if (!OperatingSystem.IsLinux() || Advise(range.Handle!, 0, 0, DontNeed) != 0 || HasCachedPage(range)) return;
+        while (!scrub.IsDone) scrub.Continue();
+        Assert.Equal(appends, HasCachedPage(range));
+    }
+
     [Fact]
     public void A_thread_that_must_not_wait_reads_what_the_page_cache_has()
     {
@@ -91,6 +107,20 @@ public sealed partial class ColdRangeTests : IDisposable
     /// <returns>False if the system or the file system keeps the pages.</returns>
     private static bool TryEvict(LogRange range) =>
         OperatingSystem.IsLinux() && Advise(range.Handle!, 0, 0, DontNeed) == 0 && !range.IsInMemory;
+
+    /// <summary>Unlike <see cref="LogRange.IsInMemory"/>, this check does not make the kernel load pages.</summary>
+    private static bool HasCachedPage(LogRange range)
+    {
+        using var map = MemoryMappedFile.CreateFromFile(
+            range.Handle!, mapName: null, capacity: 0, MemoryMappedFileAccess.Read, HandleInheritability.None, leaveOpen: true);
+        using var view = map.CreateViewAccessor(0, range.LengthBytes, MemoryMappedFileAccess.Read);
+        var pages = new byte[(range.LengthBytes / Environment.SystemPageSize) + 1];
+        Assert.Equal(0, ResidentPages(view.SafeMemoryMappedViewHandle, range.LengthBytes, pages));
+        return pages.Any(page => (page & 1) != 0);
+    }
+
+    [LibraryImport("libc", EntryPoint = "mincore")]
+    private static partial int ResidentPages(SafeMemoryMappedViewHandle view, nint length, [Out] byte[] pages);
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int Advise(SafeFileHandle file, long offset, long length, int advice);
