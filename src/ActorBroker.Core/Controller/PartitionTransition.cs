@@ -47,6 +47,10 @@ internal readonly ref struct PartitionTransition(MetadataImage image, TopicImage
         var candidate = before with { Replicas = replicas, Isr = isr, Elr = elr, Offline = offline, Health = health };
         if (!before.Leader.IsNone) candidate = candidate with { LastLeader = before.Leader };
         var (leader, isUnclean, loss) = new LeaderElection(_image, candidate, edit, _policy).Run();
+        Invariant.Holds(leader.IsNone || replicas.Contains(leader));
+        Invariant.Holds(!isUnclean || edit.Unclean || _policy.UncleanElection);
+        // A replica that is not known to be complete leads only after a comparison of the logs, or by an unclean election.
+        Invariant.Holds(leader.IsNone || isr.Contains(leader) || elr.Contains(leader) || candidate.NeedsLogComparison || isUnclean);
         if (isUnclean)
         {
             var lost = isr.IsEmpty ? elr.IsEmpty ? candidate.LastKnownElr : elr : isr;
