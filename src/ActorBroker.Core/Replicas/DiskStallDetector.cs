@@ -100,7 +100,7 @@ internal sealed class DiskStallDetector(TimeSpan threshold)
         });
         AwaitPeers(slowPeers, isAnnounced);
         NeedsProbe = State != DiskState.Responsive || isPeerSlow || sample.HasBlockedWrites
-            || sample.LongestLoan >= threshold || sample.LongestBulkFlush / BulkFactor >= threshold;
+            || sample.LongestMaintenance >= threshold || sample.LongestBulkFlush / BulkFactor >= threshold;
         Invariant.Holds(Fault == ReplicaFaultKind.None || NeedsProbe); // Without probes, an idle disk would never recover.
     }
 
@@ -151,8 +151,8 @@ internal readonly record struct DiskSample
     /// <summary>The longest read of records that were not in the page cache.</summary>
     public TimeSpan LongestRead { get; init; }
 
-    /// <summary>The longest work that has borrowed a log, such as its recovery. It may take long on a healthy disk.</summary>
-    public TimeSpan LongestLoan { get; init; }
+    /// <summary>The longest exclusive work on a log, such as recovery or retention. It may take long on a healthy disk.</summary>
+    public TimeSpan LongestMaintenance { get; init; }
 
     /// <summary>A probe has completed.</summary>
     public bool HasProbed { get; init; }

@@ -51,7 +51,7 @@ internal sealed class DiskQueue
         (_dispatcher, _maxThreads, _run) = (dispatcher, maxThreads, Run);
         Calls = new DiskCalls(time, MaxMeasuredCalls);
         _bulkCalls = new DiskCalls(time, maxConcurrent: 1);
-        Loans = new DiskCalls(time, maxThreads);
+        Maintenance = new DiskCalls(time, maxThreads);
         _readCalls = new DiskCalls(time, maxThreads);
         Flushes = new FlushGroup(dispatcher, FlushDurations, Calls, time);
         BulkFlushes = new FlushGroup(dispatcher, FlushDurations, _bulkCalls, time);
@@ -61,8 +61,8 @@ internal sealed class DiskQueue
     /// <summary>The writes and flushes that producers wait for.</summary>
     public DiskCalls Calls { get; }
 
-    /// <summary>The work that has borrowed a log, whose appends wait meanwhile.</summary>
-    public DiskCalls Loans { get; }
+    /// <summary>Exclusive work on a log, such as recovery or retention. The log's appends wait meanwhile.</summary>
+    public DiskCalls Maintenance { get; }
 
     public DiskProbe Probe { get; }
 
@@ -122,7 +122,7 @@ internal sealed class DiskQueue
             LongestProbe = probe.Longest,
             LongestBulkFlush = bulk.Longest,
             LongestRead = _readCalls.Sample().Longest,
-            LongestLoan = Loans.Sample().Longest,
+            LongestMaintenance = Maintenance.Sample().Longest,
             HasProbed = probe.HasCompleted,
             HasWrittenBack = bulk.HasCompleted,
             HasBlockedWrites = hasBlockedWrites,

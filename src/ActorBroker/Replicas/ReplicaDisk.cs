@@ -129,7 +129,7 @@ internal sealed class ReplicaDisk(ReplicaEnvironment environment, LocalReplica r
             Exception? failure = null;
             try
             {
-                queue.Loans.Measure(work);
+                queue.Maintenance.Measure(work);
             }
             catch (Exception e) // Complete handles the failure, on the actor's thread.
             {

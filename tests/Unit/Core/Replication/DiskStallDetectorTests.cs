@@ -73,10 +73,10 @@ public sealed class DiskStallDetectorTests
     public void Long_work_such_as_opening_a_log_is_a_stall_only_if_the_probe_hangs_too()
     {
         var work = TimeSpan.FromSeconds(2);
-        Check(100, FastProbe with { LongestLoan = work });
+        Check(100, FastProbe with { LongestMaintenance = work });
         Assert.Equal(DiskState.Responsive, _disk.State);
         Assert.True(_disk.NeedsProbe);
-        TimeUntil(ReplicaFaultKind.Stalled, elapsed => new() { LongestLoan = work, LongestProbe = elapsed });
+        TimeUntil(ReplicaFaultKind.Stalled, elapsed => new() { LongestMaintenance = work, LongestProbe = elapsed });
     }
 
     [Fact]
