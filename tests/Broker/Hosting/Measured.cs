@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace ActorBroker.Tests.Broker.Hosting;
 
-/// <summary>A measurement of a broker's metrics.</summary>
+/// <summary>A measurement of a broker's metrics. Fractions are dropped.</summary>
 internal sealed record Measured(string Name, long Value, IReadOnlyDictionary<string, object?> Tags)
 {
     /// <summary>All measurements of one broker. Tests run in parallel, so there are other brokers.</summary>
@@ -18,6 +18,7 @@ internal sealed record Measured(string Name, long Value, IReadOnlyDictionary<str
         };
         listener.SetMeasurementEventCallback<int>((instrument, value, tags, _) => Add(instrument, value, tags));
         listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Add(instrument, value, tags));
+        listener.SetMeasurementEventCallback<double>((instrument, value, tags, _) => Add(instrument, (long)value, tags));
         listener.Start();
         listener.RecordObservableInstruments();
         return all;

@@ -19,6 +19,8 @@ public sealed class WrongClockTests
         await client.ProduceAsync("t", 0, "kept");
         cluster.TimeOf(1).Ahead = Month;
         await cluster.LogOf(1).UntilAsync("s ahead of the cluster's");
+        var skew = Measured.Of(cluster[1]).Single(each => each.Name == "actorbroker_clock_skew_seconds");
+        Assert.Equal(Month.TotalSeconds, skew.Value, tolerance: 60);
         Assert.True(cluster[1].Host.Metadata.Clock.IsSkewed);
         await MaintenanceAsync(client);
         Assert.Equal(["kept"], await client.ReadValuesAsync("t", 0));

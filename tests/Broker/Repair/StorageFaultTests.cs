@@ -34,6 +34,54 @@ public sealed class StorageFaultTests
     }
 
     [Fact]
+    public async Task The_scrubber_reads_no_faster_than_its_rate()
+    {
+        const int BytesPerSecond = 500_000;
+        const int StepBytes = 128 << 10;
+        await using var cluster = await BrokerCluster.StartAsync(1, Scrubs, ("log.scrub.io.max.bytes.per.second", $"{BytesPerSecond}"));
+        using var client = await TestKafkaClient.ConnectAsync(cluster[1]);
+        await client.CreateAsync(Topic, partitions: 20);
+        for (var partition = 0; partition < 20; partition++) await client.ProduceAsync(Topic, partition, new string('x', 100_000));
+
+        var start = TimeProvider.System.GetTimestamp();
+        var before = MetricOf(cluster[1], "actorbroker_scrubbed_bytes_total");
+        await UntilAsync(() => MetricOf(cluster[1], "actorbroker_scrubbed_bytes_total") >= before + (2 * BytesPerSecond) + (2 * StepBytes));
+        Assert.InRange(TimeProvider.System.GetElapsedTime(start), TimeSpan.FromSeconds(2), TimeSpan.MaxValue);
+    }
+
+    [Fact]
+    public async Task A_consumer_that_repeats_a_fetch_reveals_a_flipped_bit_without_the_scrubber()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(2, voters: 1);
+        await FillAsync(cluster, 2, 1);
+        var intact = BytesOf(cluster, 2);
+        Corrupt(cluster, 2, offset: 7);
+
+        await FetchUntilRepairedAsync(cluster[2], offset: 7);
+        Assert.Equal(intact, BytesOf(cluster, 2));
+    }
+
+    [Fact]
+    public async Task A_read_error_of_a_fetch_is_repaired_like_corruption_and_the_disk_stays_in_use()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(2, voters: 1);
+        await FillAsync(cluster, 2, 1);
+        var intact = BytesOf(cluster, 2);
+        var segment = SegmentsOf(cluster, 2)[0];
+        var position = intact.AsSpan().IndexOf("value-07-"u8);
+        var repairs = cluster[2].Host.Repairs;
+        cluster.FilesOf(2).Watch = call =>
+        {
+            var readsSector = call.Kind == FileCallKind.Read && call.Position <= position && position < call.Position + call.Bytes;
+            if (readsSector && call.Path == segment && repairs.RepairedSegments == 0) throw FaultyFileSystem.InputOutputError(segment);
+        };
+
+        await FetchUntilRepairedAsync(cluster[2], offset: 7);
+        await cluster.UntilAsync(image => PartitionIn(image) is { Leader.Value: 1, Health.IsHealthy: true, Isr.Length: 2 });
+        Assert.Equal(intact, BytesOf(cluster, 2));
+    }
+
+    [Fact]
     public async Task Replicas_that_are_all_corrupt_in_different_places_repair_each_other_after_a_crash()
     {
         await using var cluster = await BrokerCluster.StartAsync(3, Scrubs);
@@ -127,9 +175,9 @@ public sealed class StorageFaultTests
     }
 
     [Fact]
-    public async Task A_replica_that_returns_after_an_unclean_election_moves_its_records_into_the_quarantine()
+    public async Task A_replica_that_returns_after_an_unclean_election_moves_its_records_into_the_quarantine_until_the_disk_is_full()
     {
-        await using var cluster = await BrokerCluster.StartAsync(3, voters: 1);
+        await using var cluster = await BrokerCluster.StartAsync(3, voters: 1, ("log.retention.check.interval.ms", "100"));
         await FillAsync(cluster, 2, 3);
         var intact = BytesOf(cluster, 2);
         await cluster.StopAsync(3);
@@ -151,6 +199,12 @@ public sealed class StorageFaultTests
         var folder = $"{quarantine}/{Assert.Single(disk.List(quarantine)).Name}";
         var files = disk.List(folder).Select(file => $"{folder}/{file.Name}").Order(StringComparer.Ordinal);
         Assert.Equal(intact, files.SelectMany(path => WholeFile.Read(disk, path)));
+
+        await cluster.UntilAsync(image => PartitionIn(image).Isr.Length == 2);
+        cluster.SetFreeBytes(2, 0);
+        using var producer = await ConnectToLeaderAsync(cluster);
+        await producer.TryProduceAsync(Topic, 0, TestBatch.Of("does not fit"));
+        await UntilAsync(() => !disk.DirectoryExists(folder));
     }
 
     /// <summary>Nothing on the disk shows the loss, so only the follower can notice it.</summary>
@@ -174,6 +228,23 @@ public sealed class StorageFaultTests
     }
 
     private static PartitionImage PartitionIn(MetadataImage image) => image.Topic(Topic)!.Partitions[0];
+
+    private static long MetricOf(EmbeddedBroker broker, string name) => Measured.Of(broker).Single(each => each.Name == name).Value;
+
+    /// <summary>Repeats a fetch, as a consumer does after a wrong checksum or a closed connection.</summary>
+    private static Task FetchUntilRepairedAsync(EmbeddedBroker broker, long offset) => UntilAsync(async () =>
+    {
+        using var client = await TestKafkaClient.ConnectAsync(broker);
+        try
+        {
+            await client.FetchAsync(Topic, 0, offset);
+        }
+        catch (IOException)
+        {
+            return false; // A read error in the middle of a response closes the connection.
+        }
+        return broker.Host.Repairs.RepairedSegments == 1;
+    });
 
     private static async Task FillAsync(BrokerCluster cluster, params int[] replicas)
     {

@@ -7,7 +7,7 @@ using ActorBroker.Tests.Simulation.Simulator.Clients;
 
 namespace ActorBroker.Tests.Simulation.Simulator;
 
-/// <summary>How long three brokers take to create, fail over and delete very many partitions, each with two replicas.</summary>
+/// <summary>How long three brokers take to create, fail over, recover and delete very many partitions, each with two replicas.</summary>
 /// <remarks>The virtual time contains every wait, timeout and network delay, but almost no computing; the real time is all computing, of
 /// three brokers on one thread.</remarks>
 internal sealed class ManyPartitions(ClusterRun run)
@@ -30,11 +30,24 @@ internal sealed class ManyPartitions(ClusterRun run)
         var many = new ManyPartitions(run);
         string[] topics = [.. Enumerable.Range(0, partitions / PartitionsPerTopic).Select(n => FormattableString.Invariant($"many-{n}"))];
         var victim = run.Brokers[2];
+        var versionAtCrash = victim.Metadata.Version;
         return many.Step("create", link => CreateAsync(link, topics), () => run.Brokers.All(b => Led(b, topics, by: null)))
             && many.Step("fail over", null, () => run.Brokers[..2].All(b => Led(b, topics, by: victim)), victim.Crash)
             && many.Step("restart", null, () => victim.IsRunning && run.Brokers.All(b => InSync(b, topics)), victim.Start)
+            && many.Step("crash all", null, () => run.Brokers.All(b => HasRestarted(b) && InSync(b, topics)), RestartAll)
             && many.Step(
                 "delete", link => DeleteAsync(link, topics), () => run.Brokers.All(b => topics.All(t => b.Metadata.Topic(t) is null)));
+
+        void RestartAll()
+        {
+            versionAtCrash = run.Brokers.Max(b => b.Metadata.Version);
+            foreach (var broker in run.Brokers) broker.Crash();
+            foreach (var broker in run.Brokers) broker.Start();
+        }
+
+        bool HasRestarted(SimulatedBroker broker) =>
+            broker.Metadata.Version > versionAtCrash && run.Brokers.All(b => b.IsRunning && broker.Metadata.IsActive(b.Id))
+            && Led(broker, topics, by: null);
     }
 
     private bool Step(string what, Func<Link, Task>? ask, Func<bool> isDone, Action? act = null)

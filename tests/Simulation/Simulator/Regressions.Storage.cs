@@ -60,10 +60,27 @@ internal static partial class Regressions
     }
 
     public static void When_the_flushes_of_a_leader_hang_another_replica_leads_within_ten_seconds() =>
-        HangLeader(affectsJournal: false);
+        DelayLeader(TimeSpan.FromHours(1), affectsJournal: false);
+
+    public static void When_the_flushes_of_a_leader_take_seconds_another_replica_leads_within_ten_seconds()
+    {
+        foreach (var seconds in (int[])[2, 3]) DelayLeader(TimeSpan.FromSeconds(seconds), affectsJournal: false);
+    }
 
     public static void When_the_disk_of_a_leader_that_is_the_controller_hangs_another_replica_leads_within_ten_seconds() =>
-        HangLeader(affectsJournal: true);
+        DelayLeader(TimeSpan.FromHours(1), affectsJournal: true);
+
+    /// <summary>The election timeout was shorter than the flushes of a campaign, so no campaign ever finished.</summary>
+    public static void When_every_flush_is_slow_and_the_controller_dies_another_is_elected_within_fifteen_seconds()
+    {
+        using var run = new ClusterRun(1, features: Features.None);
+        Assert.Null(run.Begin());
+        foreach (var broker in run.Brokers) broker.DiskDelay.Latency = TimeSpan.FromSeconds(0.7);
+        var controller = run.Brokers.Single(broker => broker.RunsController);
+        var others = run.Brokers.Remove(controller);
+        controller.Crash();
+        Assert.True(run.World.RunUntil(() => others.Any(other => !other.Metadata.IsActive(controller.Id)), TimeSpan.FromSeconds(15)));
+    }
 
     public static void When_all_disks_are_slow_the_leader_stays()
     {
@@ -90,14 +107,14 @@ internal static partial class Regressions
         AssertIsReplaced(run, leader);
     }
 
-    private static void HangLeader(bool affectsJournal)
+    private static void DelayLeader(TimeSpan latency, bool affectsJournal)
     {
         Action<string>? trace = Environment.GetEnvironmentVariable("SIMULATION_TRACE") is null ? null : Console.WriteLine;
         using var run = new ClusterRun(1, trace, features: Flushing);
         Assert.Null(run.Begin());
         var leader = LeaderOf(run);
         Assert.True(leader.RunsController || !affectsJournal);
-        leader.DiskDelay.Latency = TimeSpan.FromHours(1);
+        leader.DiskDelay.Latency = latency;
         leader.DiskDelay.AffectsJournal = affectsJournal;
         AssertIsReplaced(run, leader);
     }

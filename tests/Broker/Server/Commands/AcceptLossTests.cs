@@ -1,10 +1,14 @@
+using ActorBroker.Client.Connections;
 using ActorBroker.Controller.Handlers;
 using ActorBroker.Core.Controller;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
+using ActorBroker.Server.Web;
+using ActorBroker.Server.Web.Metrics;
 using ActorBroker.Tests.Broker.Acceptance;
 using ActorBroker.Tests.Broker.Hosting;
 using ActorBroker.Tests.Broker.Server.Support;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace ActorBroker.Tests.Broker.Server.Commands;
 
@@ -32,6 +36,21 @@ public sealed class AcceptLossTests
         Assert.Equal(["There is no data loss to accept."], (await RunAsync(broker, "log accept-loss t")).Io.Lines);
         Assert.Equal(1, (await RunAsync(broker, "log accept-loss t --partition 2")).Exit);
         Assert.Equal(2, (await RunAsync(broker, "log accept-loss --execute")).Exit);
+    }
+
+    [Fact]
+    public async Task The_dashboard_names_the_lost_offsets()
+    {
+        await using var broker = await StartWithLossesAsync(partitions: 1);
+        await using var groups = new GroupMetrics(broker, NullLoggerFactory.Instance);
+        await using var server = WebServer.Start(broker, groups, new HostAndPort("127.0.0.1", 0), NullLoggerFactory.Instance);
+        using var http = new HttpClient { BaseAddress = new((await server.UrlAsync())!) };
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(90));
+        using var events = new StreamReader(await http.GetStreamAsync("/api/dashboard/live/overview", timeout.Token));
+        while (await events.ReadLineAsync(timeout.Token) is { } line)
+            if (line.Contains("t-0 lost offsets 5 to 8", StringComparison.Ordinal))
+                return;
+        Assert.Fail("The page ended without naming the loss.");
     }
 
     [Fact]

@@ -146,6 +146,22 @@ public sealed class ThreeBrokersTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Recovery_keeps_the_partitions_of_the_voters_that_are_named_as_intact()
+    {
+        var at = $"--bootstrap-server {_brokers[0].BootstrapServers}";
+        await RunAsync($"topics create kept --replica-assignment 1 {at}");
+        await RunAsync($"topics create lost --replica-assignment 2 {at}");
+        await _brokers[2].DisposeAsync(); // The next change needs the first voter, so its journal has both topics.
+        await RunAsync($"topics create t --replica-assignment 0 {at}");
+        await Task.WhenAll(_brokers.Select(broker => broker.DisposeAsync().AsTask()));
+
+        var (exit, io) = await TestIo.RunAsync("", "cluster", "recover", "--data", DataOf(0), "--intact", "1", "--execute");
+        Assert.True(exit == 0, io.Error);
+        Assert.Contains("Brokers whose partitions count as lost: 2", io.Out, StringComparison.Ordinal);
+        Assert.Contains("as no replica remains: 1 (lost-0)", io.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Stopping_the_only_replica_of_a_partition_must_be_allowed_explicitly()
     {
         var at = $"--bootstrap-server {_brokers[1].BootstrapServers}";
