@@ -19,7 +19,7 @@ internal sealed class ChannelView
     /// even after they are settled.</summary>
     public bool HoldsGotten => Unsettled.Exists(_gotten.Contains);
 
-    /// <summary>True if the channel holds messages of gets and of a consumer, which RabbitMQ recovers out of order.</summary>
+    /// <summary>True if the channel holds messages of gets and of a consumer, which RabbitMQ recovers and rejects out of order.</summary>
     public bool HoldsBothKinds => HoldsGotten && !Unsettled.TrueForAll(_gotten.Contains);
 
     public void Sent(Step step)

@@ -98,7 +98,7 @@ internal sealed class Sequence(Choices choose, Session known)
         return choose.Below(10) switch
         {
             < 3 => Steps.Ack(at, tag, multiple: choose.Percent(30)),
-            < 6 => Steps.Nack(at, tag, multiple: choose.Percent(30), requeue: choose.Percent(50)),
+            < 6 => Steps.Nack(at, tag, multiple: choose.Percent(30) && !known[at].HoldsBothKinds, requeue: choose.Percent(50)),
             < 9 => Steps.Reject(at, tag, requeue: choose.Percent(30)),
             _ when known[at].HoldsBothKinds => Steps.Reject(at, tag, requeue: true),
             _ => Steps.Recover(at, requeue: true),
