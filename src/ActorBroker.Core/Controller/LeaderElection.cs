@@ -10,10 +10,6 @@ namespace ActorBroker.Core.Controller;
 /// <param name="partition">The partition with its new replicas, ISR and health, but still with its former leader.</param>
 internal sealed class LeaderElection(MetadataImage image, PartitionImage partition, PartitionEdit edit, TopicPolicy policy)
 {
-    /// <summary>Followers that can't reach the leader, or can't fetch past its corrupt offsets, never rejoin its ISR. It may be able to
-    /// follow one of them instead.</summary>
-    private const ReplicaFaultKind BlocksFollowers = ReplicaFaultKind.Unreachable | ReplicaFaultKind.Unrepairable;
-
     /// <param name="Leader">The leader, or none.</param>
     /// <param name="IsUnclean">A replica that is not available may have committed records that the leader lacks.</param>
     /// <param name="Loss">The records that the election loses, or null.</param>
@@ -36,9 +32,10 @@ internal sealed class LeaderElection(MetadataImage image, PartitionImage partiti
         if (edit.Preferred && isr.Contains(replicas[0]) && CanTakeOver(replicas[0])) return replicas[0];
         if (First(isr, replica => replica == partition.Leader ? IsFit(replica) : CanTakeOver(replica)) is { IsNone: false } healthy)
             return healthy;
-        if (isr.Contains(partition.Leader) && partition.Health.Has(partition.Leader, BlocksFollowers)
-            && First(partition.Elr, CanTakeOver) is { IsNone: false } successor)
-            return successor;
+        // Followers that can't reach the leader will never rejoin its ISR, but it may be able to fetch from one of them.
+        if (isr.Contains(partition.Leader) && partition.Health.Has(partition.Leader, ReplicaFaultKind.Unreachable)
+            && First(partition.Elr, CanTakeOver) is { IsNone: false } reachable)
+            return reachable;
         // If no replica is healthy, for example because every disk is slow, the leader stays.
         if (First(isr, replica => replica == partition.Leader ? CanLead(replica) : IsFit(replica)) is { IsNone: false } fit) return fit;
         if (First(isr, CanLead) is { IsNone: false } impaired) return impaired;

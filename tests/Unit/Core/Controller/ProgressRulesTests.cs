@@ -105,15 +105,13 @@ public sealed class ProgressRulesTests
         Expect(cluster, "[0,1,2] isr [0] elr [] leader 0 epoch 0");
     }
 
-    [Theory]
-    [InlineData((short)Unreachable)]
-    [InlineData((short)ReplicaFaultKind.Unrepairable)]
-    public void An_eligible_replica_replaces_a_leader_that_no_follower_can_catch_up_with(short fault)
+    [Fact]
+    public void An_eligible_replica_replaces_an_unreachable_leader_which_stays_eligible()
     {
         var cluster = With("2");
         cluster.Alter("t", 0, 2);
         cluster.Alter("t", 0);
-        Report(cluster, 0, (ReplicaFaultKind)fault);
+        Report(cluster, 0, Unreachable);
         Expect(cluster, "[0,1,2] isr [2] elr [0] leader 2 epoch 1");
     }
 
@@ -142,7 +140,7 @@ public sealed class ProgressRulesTests
         var id = new BrokerId(broker);
         cluster.Do(new ControllerCommand.ReportReplicas(id, cluster.Image.Brokers[id].Epoch, [], [])
         {
-            Faults = [FaultReport.Of(cluster.Image.Topic("t")!.Id, 0, id, ReplicaFaultKind.OfProcess | fault, fault)],
+            Faults = [FaultReport.Of(cluster.Image.Topic("t")!.Id, 0, id, ReplicaFaultKind.OfProcess, fault)],
         });
     }
 }
