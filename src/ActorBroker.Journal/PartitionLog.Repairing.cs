@@ -106,9 +106,7 @@ internal sealed partial class PartitionLog
         _producersAtEnd = null;
         _truncations++; // This ends a compaction that has used the stale indexes.
         // The indexes are rebuilt in place, so after a crash the next process must begin again.
-        var marker = SegmentName.Of(stale[0].BaseOffset, SegmentName.Reindexing);
-        _files.Open(Path.Combine(Directory, marker), LogFileMode.CreateEmpty).Dispose();
-        _files.FlushDirectory(Directory);
+        ReindexingMark.Set(_files, Directory, stale[0].BaseOffset);
         foreach (var segment in stale) segment.Aborted?.File.Clear();
         // A replay of compacted segments finds the aborted records, but not the true states: it may lack markers.
         ProducerReplay.Run(_snapshots, _segments, LogEndOffset, new ProducerStates(), Damage, stale[0].BaseOffset);
@@ -116,10 +114,7 @@ internal sealed partial class PartitionLog
         ProducerReplay.Run(_snapshots, _segments, LogEndOffset, Producers, Damage);
         PublishTransactions();
         if (!Damage.CanRebuild) return; // The replay has found more corruption.
-        _files.FlushDirectory(Directory);
-        foreach (var name in _files.FileNames(Directory).ToList())
-            if (name.EndsWith(SegmentName.Reindexing, StringComparison.Ordinal))
-                _files.DeleteFile(Path.Combine(Directory, name));
+        ReindexingMark.Clear(_files, Directory);
         Damage.ClearStale();
     }
 

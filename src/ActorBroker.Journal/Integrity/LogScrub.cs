@@ -138,7 +138,12 @@ internal sealed class LogScrub(PartitionLog log, OffsetRange offsets) : IDisposa
     {
         var batches = walk.Batches;
         var header = batches.Header;
-        if (batches.SkippedBytes > 0) _indexes = null; // The repair writes new indexes.
+        if (batches.SkippedBytes > 0)
+        {
+            // The repair writes new indexes, but deleted records are never repaired.
+            var isDeleted = batches.Gap.To <= log.LogStartOffset;
+            _indexes = isDeleted && _indexes is not null ? new IndexCheck(walk.Segment, header.BaseOffset) : null;
+        }
         _indexes?.Add(header, batches.Position);
         if (header.NextOffset <= Position) return;
         Position = header.NextOffset;

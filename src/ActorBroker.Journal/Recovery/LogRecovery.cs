@@ -68,6 +68,8 @@ internal sealed class LogRecovery(LogPlace place, LogConfig config, Checkpointed
         if (_hasScanned) _files.FlushDirectory(place.Directory);
         var producers = new ProducerStates();
         ProducerReplay.Run(snapshots, new SegmentList([.. _segments]), _logEnd, producers, _damage, _unindexedFrom);
+        // The scan has emptied these indexes, and the next process would not scan them again.
+        if (_damage.IsStale && _unindexedFrom is { } unindexed) ReindexingMark.Set(_files, place.Directory, unindexed);
         _damage.KeepOnly(new(_logStart, _logEnd));
         foreach (var range in _damage.Ranges) Log.Corrupt(logger, place.Directory, range);
         // An older copy of the folder is less compacted than the directory's checkpoints say.

@@ -43,7 +43,7 @@ public sealed class CorruptTransactionTests
     }
 
     [Fact]
-    public void A_transaction_is_not_served_after_a_crash_if_no_marker_of_the_scanned_segments_is_intact()
+    public void A_transaction_is_not_served_after_any_crash_if_no_marker_of_the_scanned_segments_is_intact()
     {
         var config = Config with { SegmentBytes = 100 };
         using (var filled = _disk.Open(config))
@@ -54,8 +54,11 @@ public sealed class CorruptTransactionTests
             filled.Flush();
         }
         _disk.Files.FlipBit(_disk.PathOf(1), 8 * 65);
-        using var log = _disk.Open(config);
-        Assert.Null(AbortedAtStart(log));
+        for (var start = 0; start < 2; start++)
+        {
+            using var log = _disk.Open(config);
+            Assert.Null(AbortedAtStart(log));
+        }
     }
 
     [Fact]

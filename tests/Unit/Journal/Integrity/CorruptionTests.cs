@@ -490,6 +490,18 @@ public sealed class CorruptionTests
         Assert.True(log.Scrub().HasFoundWrongIndex);
     }
 
+    [Fact]
+    public void Corruption_in_deleted_records_does_not_end_the_check_of_the_indexes()
+    {
+        using var log = Filled(25);
+        log.AdvanceLogStart(new(3), TestBatch.Time);
+        _disk.Files.FlipBit(_disk.PathOf(0), 8 * (BatchBytes + 70));
+        Assert.False(log.Scrub().HasFoundWrongIndex);
+        var index = _disk.PathOf(0, SegmentName.OffsetIndex);
+        _disk.Files.FlipBit(index, 8 * (_disk.Files.ReadAll(index).Length - 1));
+        Assert.True(log.Scrub().HasFoundWrongIndex);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
