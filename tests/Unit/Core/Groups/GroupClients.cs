@@ -11,9 +11,10 @@ namespace ActorBroker.Tests.Unit.Core.Groups;
 /// <summary>A consumer as a library would run it, which does one step each time it is asked.</summary>
 internal abstract class GroupClient(GroupBench bench, TimeSpan sessionTimeout)
 {
+    /// <summary>The requests that may have renewed the session, newest first.</summary>
+    private readonly Stack<(Ticket Request, DateTimeOffset SentAt)> _renewals = new();
     private Ticket _pending;
     private Ticket _commit;
-    private DateTimeOffset _lastRequest;
 
     protected GroupBench Bench { get; } = bench;
 
@@ -74,13 +75,13 @@ internal abstract class GroupClient(GroupBench bench, TimeSpan sessionTimeout)
     {
         if (!_pending.IsNone) ResponseLost();
         _pending = _commit = Ticket.None;
-        _lastRequest = Bench.Now; // The next coordinator starts a new session.
+        _renewals.Push((Ticket.None, Bench.Now)); // The next coordinator starts a new session.
     }
 
     public void ExpireSession()
     {
         var isWaiting = !_pending.IsNone && Bench.IsWaiting(_pending); // For other members, or for the log.
-        if (isWaiting || Bench.Now - _lastRequest < sessionTimeout) return;
+        if (isWaiting || Bench.Now - SessionRenewedAt() < sessionTimeout) return;
         Owned = [];
         _pending = Ticket.None;
         SessionLost();
@@ -100,7 +101,7 @@ internal abstract class GroupClient(GroupBench bench, TimeSpan sessionTimeout)
     protected void Ask(Func<Ticket, GroupInput> input)
     {
         _pending = Bench.NextTicket();
-        _lastRequest = Bench.Now;
+        _renewals.Push((_pending, Bench.Now));
         Bench.Send(input(_pending));
     }
 
@@ -121,6 +122,12 @@ internal abstract class GroupClient(GroupBench bench, TimeSpan sessionTimeout)
     protected abstract void SessionLost();
 
     protected abstract void Leave();
+
+    /// <summary>A request with a stale epoch does not renew the session, even if the client never sees the error.</summary>
+    private DateTimeOffset SessionRenewedAt() => _renewals.FirstOrDefault(each => !HadStaleEpoch(each.Request)).SentAt;
+
+    private bool HadStaleEpoch(Ticket request) =>
+        Bench.Replies.TryGetValue(request, out var reply) && reply.Error is ErrorCode.FencedMemberEpoch or ErrorCode.IllegalGeneration;
 }
 
 /// <summary>Uses the protocol of KIP-848.</summary>
