@@ -43,7 +43,7 @@ internal sealed class Workers
         await UntilAsync(
             () => Left(expected) == 0, () => $"The share group has not accepted {Left(expected)} records. The last error: {_lastError}");
         await _ends.CancelAsync();
-        await _work;
+        await _work.WaitAsync(TimeSpan.FromMinutes(2));
         return _deliveries;
     }
 

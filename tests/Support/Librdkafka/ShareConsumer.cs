@@ -10,6 +10,9 @@ internal sealed partial class ShareConsumer : IDisposable
 {
     /// <summary>With RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE.</summary>
     private const int WithoutClose = 8;
+
+    private static readonly TimeSpan DestroyTimeout = TimeSpan.FromSeconds(10);
+
     private nint _handle;
 
     public enum Acknowledgement
@@ -93,10 +96,15 @@ internal sealed partial class ShareConsumer : IDisposable
     }
 
     /// <summary>Ends without a message to the broker, as a killed process.</summary>
+    /// <remarks>After broker failures, librdkafka 2.16 sometimes closes its connections and then waits forever for one of its own threads.
+    /// Such a client is left behind, because it no longer affects the group.</remarks>
     public void Abandon()
     {
-        Check(DestroyFlags(_handle, WithoutClose));
+        var handle = _handle;
         _handle = 0;
+        var destroying = Task.Factory.StartNew(
+            () => DestroyFlags(handle, WithoutClose), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        if (destroying.Wait(DestroyTimeout)) Check(destroying.Result);
     }
 
     private static ConsumeResult<byte[]?, byte[]?> Read(nint handle)
