@@ -64,8 +64,16 @@ internal sealed class HistoryClient : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        var hadFailed = _reading.IsFaulted;
         await _process.DisposeAsync();
-        await _reading;
+        try
+        {
+            await _reading;
+        }
+        catch (JsonException) when (!hadFailed)
+        {
+            // The kill has cut off the last line. This error would hide the failure that has ended the test.
+        }
     }
 
     private static HistoryClient Start(ClientKind kind, string verb, string bootstrap, params string[] more) => new(
