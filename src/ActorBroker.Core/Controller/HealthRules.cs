@@ -42,7 +42,7 @@ internal static class HealthRules
         {
             if (sweep.Image.Topic(ofTopic.Key) is not { } topic) continue;
             var wanted = ofTopic.Select(partition => partition.Partition).ToHashSet();
-            sweep.Topic(topic, p => wanted.Contains(p.Index) ? PartitionEdit.Of(p) with { Health = Accepted(p.Health) } : null);
+            sweep.Topic(topic, p => wanted.Contains(p.Index) ? PartitionEdit.Of(p) with { Health = Accepted(image, p) } : null);
         }
         return new(sweep.Events, new ControllerCommand.AcceptDataLoss.Answer([.. command.Partitions.Select(ResultOf)]));
 
@@ -53,13 +53,19 @@ internal static class HealthRules
                 : Verdict.Ok);
     }
 
-    private static PartitionHealth Accepted(PartitionHealth health) => health with
+    private static PartitionHealth Accepted(MetadataImage image, PartitionImage p) => p.Health with
     {
         Losses = [],
-        Faults =
-        [
-            .. health.Faults.Select(f => f with { IsAccepted = f.Kind is ReplicaFaultKind.Unrepairable or ReplicaFaultKind.Diverged }),
-        ],
+        Faults = [.. p.Health.Faults.Select(fault => fault with { IsAccepted = fault.IsAccepted || CanAccept(image, p, fault) })],
+    };
+
+    /// <summary>A replica that is down may have called offsets unrepairable before another replica returned with them. When it returns, it
+    /// copies whatever the others have: the records, or the gap that they have accepted.</summary>
+    private static bool CanAccept(MetadataImage image, PartitionImage p, ReplicaFault fault) => fault.Kind switch
+    {
+        ReplicaFaultKind.Diverged => true,
+        ReplicaFaultKind.Unrepairable => image.IsServing(fault.Replica) && !p.Offline.Contains(fault.Replica),
+        _ => false,
     };
 
     private static PartitionEdit WithFaults(PartitionImage p, BrokerId broker, IEnumerable<FaultReport> reports)

@@ -8,8 +8,12 @@ namespace ActorBroker.Repair;
 /// <summary>The source of last resort: empty batches for the offsets whose loss an operator has accepted.</summary>
 internal sealed class AcceptedLossSource(PartitionLog log, PartitionImage partition, BrokerId replica) : ILogSource
 {
-    public Task<SourceBatches?> ReadAsync(Offset from) => Task.FromResult(partition.Health.Faults
-        .Where(fault => fault.Is(replica, ReplicaFaultKind.Unrepairable) && fault.IsAccepted)
+    public bool IsEmpty => !Accepted.Any();
+
+    private IEnumerable<ReplicaFault> Accepted =>
+        partition.Health.Faults.Where(fault => fault.Is(replica, ReplicaFaultKind.Unrepairable) && fault.IsAccepted);
+
+    public Task<SourceBatches?> ReadAsync(Offset from) => Task.FromResult(Accepted
         .Select(fault => new OffsetRange(Offset.Max(fault.From, from), fault.To))
         .Where(range => !range.IsEmpty)
         .Select(range => new SourceBatches(range.From, EmptyBatches.Of(range, log.Epochs), range.To))

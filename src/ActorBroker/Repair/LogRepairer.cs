@@ -1,3 +1,4 @@
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Journal.Files;
@@ -111,9 +112,25 @@ internal sealed class LogRepairer : ReceiveActor, IWithTimers
     private static bool NeedsRepair(PartitionLog log) =>
         log is { IsClosed: false, IsAbandoned: false, IsOffline: false, Damage.Ranges.IsEmpty: false };
 
+    /// <summary>Copies what the other replicas have. An accepted loss applies only to what is left after all running ones have responded,
+    /// because a replica with the records may have returned since the operator's decision.</summary>
+    /// <returns>Whether the attempt is conclusive.</returns>
     private static async Task<bool> AttemptAsync(RepairEnvironment environment, RepairRequest request)
     {
-        List<ILogSource> sources = [.. SourcesOf(environment, request)];
+        var image = environment.Metadata.Current;
+        if (!await RepairAsync(environment, request, [.. SourcesOf(environment, request, image)]).ConfigureAwait(false)) return false;
+        var accepted = new AcceptedLossSource(request.Log, request.Partition, environment.Broker);
+        if (accepted.IsEmpty) return true;
+
+        // The published image lags. While the broker starts, it has no brokers at all.
+        var newest = environment.Metadata.Newest;
+        var hasAskedAll = request.Partition.Replicas.Where(newest.IsServing).All(image.IsServing);
+        if (!hasAskedAll || !newest.IsServing(environment.Broker)) return false;
+        return await RepairAsync(environment, request, [accepted]).ConfigureAwait(false);
+    }
+
+    private static async Task<bool> RepairAsync(RepairEnvironment environment, RepairRequest request, List<ILogSource> sources)
+    {
         try
         {
             return await new LogRepair(environment, request, sources).RunAsync().ConfigureAwait(false);
@@ -125,13 +142,12 @@ internal sealed class LogRepairer : ReceiveActor, IWithTimers
     }
 
     /// <summary>The replicas in sync come first. A replica that is behind may still have the only intact copy.</summary>
-    private static IEnumerable<ILogSource> SourcesOf(RepairEnvironment environment, RepairRequest request)
+    private static IEnumerable<ILogSource> SourcesOf(RepairEnvironment environment, RepairRequest request, MetadataImage image)
     {
         var (_, log, partition) = request;
-        var brokers = environment.Metadata.Current.Brokers;
+        var brokers = image.Brokers;
         foreach (var id in partition.Replicas.Where(id => id != environment.Broker).OrderByDescending(partition.Isr.Contains))
             if (brokers.GetValueOrDefault(id) is { IsFenced: false } broker && broker.EndpointFor(environment.Listener) is { } endpoint)
                 yield return new ReplicaLogSource(environment.Connections.Open(endpoint), log.TopicId, partition, id);
-        yield return new AcceptedLossSource(log, partition, environment.Broker);
     }
 }

@@ -143,6 +143,65 @@ public sealed class StorageFaultTests
     }
 
     [Fact]
+    public async Task The_report_of_a_replica_that_is_down_is_no_loss_and_the_replica_is_repaired_when_it_returns()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, voters: 1, Scrubs);
+        await FillAsync(cluster, 1, 2, 3);
+        var intact = BytesOf(cluster, 2);
+        await cluster.StopAsync(3);
+        await CorruptUntilUnrepairableAsync(cluster, offset: 7, 1, 2);
+        await cluster.StopAsync(2);
+        await cluster.StartOneAsync(3);
+        await cluster.UntilAsync(image => !image.IsServing(new(2)) && PartitionIn(image).Health.Faults is [{ Replica.Value: 2 }]);
+
+        var (_, io) = await TestIo.RunAsync("", ["log", "accept-loss", Topic, "--execute", "-b", cluster[1].BootstrapServers]);
+        Assert.Equal(["There is no data loss to accept."], io.Lines);
+        await cluster.StartOneAsync(2);
+        await cluster.UntilAsync(image => PartitionIn(image).Health.IsHealthy);
+        Assert.Equal(intact, BytesOf(cluster, 2));
+    }
+
+    [Fact]
+    public async Task A_replica_that_was_down_when_a_loss_was_accepted_needs_no_second_decision()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(2, voters: 1, Scrubs);
+        await FillAsync(cluster, 1, 2);
+        await cluster.StopAsync(2);
+        Corrupt(cluster, 2, offset: 7);
+        await CorruptUntilUnrepairableAsync(cluster, offset: 7, 1);
+        await cluster.StartOneAsync(2);
+        await cluster.UntilAsync(image => PartitionIn(image).Health.Has(new(2), ReplicaFaultKind.Unrepairable));
+        await cluster.StopAsync(2);
+        await cluster.UntilAsync(image => !image.IsServing(new(2)));
+
+        Assert.Equal(0, (await TestIo.RunAsync("", ["log", "accept-loss", Topic, "--execute", "-b", cluster[1].BootstrapServers])).Exit);
+        await cluster.UntilAsync(image => PartitionIn(image).Health.Faults is [{ Replica.Value: 2 }]);
+        await cluster.StartOneAsync(2);
+        await cluster.UntilAsync(image => PartitionIn(image).Health.IsHealthy);
+        Assert.Equal(BytesOf(cluster, 1), BytesOf(cluster, 2));
+    }
+
+    [Fact]
+    public async Task A_replica_that_restarts_with_an_accepted_loss_first_asks_the_replicas_that_have_returned()
+    {
+        await using var cluster = await BrokerCluster.StartAsync(3, voters: 1, Scrubs);
+        await FillAsync(cluster, 2, 3);
+        var intact = BytesOf(cluster, 2);
+        await cluster.StopAsync(3);
+        await CorruptUntilUnrepairableAsync(cluster, offset: 7, 2);
+        cluster.SetFreeBytes(2, 0); // The replica can't rewrite its segment before it stops.
+        using var admin = await TestKafkaClient.ConnectAsync(cluster[1]);
+        await admin.AskAsync(new AcceptDataLossRequest([new(Topic, 0)], TimeoutMs: 30_000));
+        await cluster.UntilAsync(image => PartitionIn(image).Health.Faults is [{ IsAccepted: true }]);
+        await cluster.CrashAsync(2);
+
+        await cluster.StartOneAsync(3);
+        await cluster.StartOneAsync(2);
+        await cluster.UntilAsync(image => PartitionIn(image).Health.IsHealthy);
+        Assert.Equal(intact, BytesOf(cluster, 2));
+    }
+
+    [Fact]
     public async Task The_scrubber_takes_a_replica_offline_whose_folder_is_gone_and_a_restart_copies_it_again()
     {
         await using var cluster = await BrokerCluster.StartAsync(2, voters: 1, Scrubs);
@@ -291,6 +350,12 @@ public sealed class StorageFaultTests
         {
             return false; // A repair is replacing the segment.
         }
+    }
+
+    private static async Task CorruptUntilUnrepairableAsync(BrokerCluster cluster, int offset, params int[] ids)
+    {
+        foreach (var id in ids) Corrupt(cluster, id, offset);
+        await cluster.UntilAsync(image => ids.All(id => PartitionIn(image).Health.Has(new(id), ReplicaFaultKind.Unrepairable)));
     }
 
     /// <summary>Changes one byte of a record's value.</summary>

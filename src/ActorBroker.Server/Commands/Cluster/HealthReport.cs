@@ -17,7 +17,8 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
     public IEnumerable<TopicPartition> Waiting => Partitions.Where(p => p.Awaited.Length > 0).Select(NameOf);
 
     /// <summary>Returns at least one problem if there is any fault or loss. Those that need a decision come first.</summary>
-    public IEnumerable<string> Problems() => [.. Losses(), .. Comparisons(), .. Stalls(), .. Repairs(), .. OtherFaults(), .. Clocks()];
+    public IEnumerable<string> Problems() =>
+        [.. Losses(), .. Comparisons(), .. Stalls(), .. Repairs(), .. SuspendedRepairs(), .. OtherFaults(), .. Clocks()];
 
     private IEnumerable<string> Losses() => Limited(
         [
@@ -60,6 +61,13 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
                 + $"replica; remaining: {LostRecords.OffsetsText(each.Fault.From, each.Fault.To)}. Check that broker's disk."),
         ],
         "corrupt ranges are being repaired. The brokers' logs list them.");
+
+    private IEnumerable<string> SuspendedRepairs() => Faults()
+        .Where(each => each is { Kind: ReplicaFaultKind.Unrepairable, Fault.IsAccepted: false })
+        .Where(each => each.Partition.Down.Contains(each.Fault.Replica))
+        .GroupBy(each => each.Fault.Replica, each => each.Partition, (broker, partitions) =>
+            $"Broker {broker} is down, and has corrupt records in {ListOf([.. partitions.DistinctBy(NameOf)])}. "
+            + "Start it, so that it can try to repair them.");
 
     private IEnumerable<string> OtherFaults() => Faults()
         .Where(each => each.Kind switch

@@ -17,14 +17,15 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
     public BrokerId[] Unasked { get; init; } = [];
 
     /// <summary>Returns the losses of a partition that no operator has accepted yet.</summary>
+    /// <remarks>Offsets count as unrepairable only if a running replica says so. The report of one that is down may be outdated.</remarks>
     public static IEnumerable<LostRecords> Of(DescribeHealthResponse.Partition partition)
     {
         var name = new TopicPartition(partition.Topic, partition.Index);
         var pending = partition.Faults.Where(fault => !fault.IsAccepted).ToLookup(fault => (ReplicaFaultKind)fault.Kind);
+        var unrepairable = pending[ReplicaFaultKind.Unrepairable].GroupBy(fault => (fault.From, fault.To))
+            .Where(same => same.Any(fault => !partition.Down.Contains(fault.Replica)));
         return partition.Losses.Select(loss => Recorded(name, loss))
-            .Concat(pending[ReplicaFaultKind.Unrepairable].GroupBy(
-                fault => (fault.From, fault.To),
-                (_, same) => Unrepairable(name, [.. same], partition.Down, same.Any(IsLastOfFullReport))))
+            .Concat(unrepairable.Select(same => Unrepairable(name, [.. same], partition.Down, same.Any(IsLastOfFullReport))))
             .Concat(pending[ReplicaFaultKind.Diverged].Select(fault => Diverged(name, fault)));
 
         bool IsLastOfFullReport(DescribeHealthResponse.Fault fault) =>

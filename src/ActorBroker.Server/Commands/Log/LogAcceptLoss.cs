@@ -2,7 +2,9 @@ using System.CommandLine;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
 using ActorBroker.Client.Connections;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Protocol;
+using ActorBroker.Protocol.Kafka;
 
 namespace ActorBroker.Server.Commands;
 
@@ -22,8 +24,11 @@ internal static class LogAcceptLoss
         {
             if (all.Value == (topic.Optional is not null)) throw new UsageException("Specify either a topic or --all");
             if (all.Value && partition.Value is not null) throw new UsageException("--partition needs a topic");
-            var losses = await FindAsync(client, topic.Optional, partition.Value, cancellation);
+            var unhealthy = await FindAsync(client, topic.Optional, partition.Value, cancellation);
+            var losses = unhealthy.SelectMany(LostRecords.Of).ToList();
             foreach (var lost in losses) Write(output, lost);
+            if (unhealthy.SelectMany(each => each.Faults).Any(fault => (ReplicaFaultKind)fault.Kind == ReplicaFaultKind.Corrupt))
+                io.Warn("Some corrupt offsets are not listed, because their repair has not failed yet. See 'actorbroker cluster status'.");
             if (losses.Count == 0 && !output.IsJson) output.Line("There is no data loss to accept.");
             if (losses.Count == 0) return ExitCode.Ok;
             if (!execute.Value)
@@ -42,7 +47,8 @@ internal static class LogAcceptLoss
         });
     }
 
-    private static async Task<List<LostRecords>> FindAsync(KafkaClient client, string? topic, int? index, CancellationToken cancellation)
+    private static async Task<List<DescribeHealthResponse.Partition>> FindAsync(
+        KafkaClient client, string? topic, int? index, CancellationToken cancellation)
     {
         if (topic is not null)
         {
@@ -52,7 +58,7 @@ internal static class LogAcceptLoss
         }
         var unhealthy = await new HealthAdmin(client).PartitionsAsync(topic is null ? null : [topic], cancellation)
             ?? throw new KafkaException(ErrorCode.UnsupportedVersion, "The broker does not track data loss. Upgrade it first.");
-        return [.. unhealthy.Where(partition => index is null || partition.Index == index).SelectMany(LostRecords.Of)];
+        return [.. unhealthy.Where(partition => index is null || partition.Index == index)];
     }
 
     private static void Write(Output output, LostRecords lost) => output.Result(

@@ -124,6 +124,15 @@ public sealed class LogComparisonTests
     }
 
     [Fact]
+    public void Only_running_replicas_may_give_up_unrepairable_offsets()
+    {
+        foreach (var id in new[] { 0, 1 }) _cluster.ReportFault(id, "t", ReplicaFaultKind.Unrepairable, from: 20, to: 40);
+        _cluster.Change(1, BrokerChange.Fence);
+        _cluster.Do(new ControllerCommand.AcceptDataLoss([new("t", 0)]));
+        Assert.Equal([(0, true), (1, false)], Partition.Health.Faults.Select(fault => (fault.Replica.Value, fault.IsAccepted)));
+    }
+
+    [Fact]
     public void A_leader_that_reports_a_truncated_log_leaves_the_ISR()
     {
         _cluster.ReportFault(0, "t", ReplicaFaultKind.Truncated, from: 50, to: 100);

@@ -49,6 +49,11 @@ public sealed class HealthReportTests
         }));
 
     [Fact]
+    public void Offsets_that_only_a_stopped_replica_calls_unrepairable_are_not_called_lost() => Assert.Equal(
+        "Broker 2 is down, and has corrupt records in orders-0. Start it, so that it can try to repair them.",
+        ProblemOf(Orders with { Down = [Two], Faults = [Fault(Two, ReplicaFaultKind.Unrepairable)] }));
+
+    [Fact]
     public void A_truncated_log_is_not_also_blamed_on_a_power_cut() => Assert.Contains(
         "truncated",
         ProblemOf(Orders with { Faults = [Fault(Two, ReplicaFaultKind.Truncated), Fault(Two, ReplicaFaultKind.UnflushedLost)] }),
