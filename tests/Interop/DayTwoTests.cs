@@ -60,6 +60,7 @@ public sealed class DayTwoTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Equal(sent, acknowledged);
         await UntilAsync(() => ValuesOf(member, "record").Distinct().Count() == sent.Count,
             () => $"The group lacks records: {member.Errors}");
+        await member.EndAsync();
         Assert.Equal(sent, await StoredAsync());
         Assert.Empty(_cluster.Ended);
         output.WriteLine($"{sent.Count} records");

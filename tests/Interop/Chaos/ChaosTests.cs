@@ -89,6 +89,7 @@ public sealed class ChaosTests(ITestOutputHelper output)
         await observer.DisposeAsync();
         foreach (var node in cluster.Nodes) Assert.Equal(0, await node.Process.StopAsync());
         var history = RecordedHistory.Of(Topic, load, observer, end, cluster);
+        output.WriteLine($"Share consumers that librdkafka could not destroy: {workers.StuckClients}");
         Check(history with { Deliveries = [.. deliveries], Shared = [new(Workers.Group, Topic, [])] }, load, outages);
         Assert.True(failed.Count == 0, string.Join('\n', failed)); // After the other checks, which say more about the cause.
     }

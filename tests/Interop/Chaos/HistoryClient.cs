@@ -58,21 +58,20 @@ internal sealed class HistoryClient : IAsyncDisposable
     {
         _process.Input.Close();
         var code = await _process.ExitAsync(TimeSpan.FromMinutes(4));
-        await _reading;
         if (code != 0) throw new ProcessFailedException($"{Name} exited with {code}: {_process.Errors}");
+        await _reading;
     }
 
     public async ValueTask DisposeAsync()
     {
-        var hadFailed = _reading.IsFaulted;
         await _process.DisposeAsync();
         try
         {
             await _reading;
         }
-        catch (JsonException) when (!hadFailed)
+        catch (JsonException)
         {
-            // The kill has cut off the last line. This error would hide the failure that has ended the test.
+            // A kill can cut off the last line, and that error would hide why the test has failed. EndAsync reports malformed output.
         }
     }
 

@@ -20,6 +20,7 @@ internal sealed class Workers
     private readonly HashSet<string> _accepted = [];
     private readonly Task _work;
     private string _lastError = "none";
+    private int _stuckClients;
 
     /// <param name="bootstrap">Brokers with <see cref="Settings"/>.</param>
     public Workers(string bootstrap, string topic)
@@ -35,6 +36,9 @@ internal sealed class Workers
         "group.share.auto.offset.reset=earliest", "group.share.record.lock.duration.ms=5000", "group.share.delivery.count.limit=1000",
         "share.coordinator.state.topic.num.partitions=3",
     ];
+
+    /// <summary>How many killed consumers librdkafka could not destroy; see <see cref="ShareConsumer.Abandon"/>.</summary>
+    public int StuckClients => Volatile.Read(ref _stuckClients);
 
     /// <summary>Ends the work when the group has accepted all these records.</summary>
     /// <returns>All deliveries.</returns>
@@ -67,7 +71,19 @@ internal sealed class Workers
             {
                 _lastError = $"{e.Error} at {DateTimeOffset.Now:T}"; // Another consumer gets the records.
             }
+            Kill(consumer);
+        }
+    }
+
+    private void Kill(ShareConsumer consumer)
+    {
+        try
+        {
             consumer.Abandon();
+        }
+        catch (TimeoutException)
+        {
+            Interlocked.Increment(ref _stuckClients);
         }
     }
 

@@ -96,15 +96,17 @@ internal sealed partial class ShareConsumer : IDisposable
     }
 
     /// <summary>Ends without a message to the broker, as a killed process.</summary>
-    /// <remarks>After broker failures, librdkafka 2.16 sometimes closes its connections and then waits forever for one of its own threads.
-    /// Such a client is left behind, because it no longer affects the group.</remarks>
+    /// <exception cref="TimeoutException">The client is left behind. After broker failures, librdkafka 2.16 sometimes closes its
+    /// connections and then waits forever for one of its own threads.</exception>
     public void Abandon()
     {
         var handle = _handle;
         _handle = 0;
         var destroying = Task.Factory.StartNew(
             () => DestroyFlags(handle, WithoutClose), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        if (destroying.Wait(DestroyTimeout)) Check(destroying.Result);
+        if (!destroying.Wait(DestroyTimeout))
+            throw new TimeoutException($"librdkafka did not destroy the share consumer within {DestroyTimeout.TotalSeconds} s.");
+        Check(destroying.Result);
     }
 
     private static ConsumeResult<byte[]?, byte[]?> Read(nint handle)

@@ -92,6 +92,16 @@ public class ConsumerGroupTests
     }
 
     [Fact]
+    public void A_fenced_heartbeat_does_not_renew_the_session()
+    {
+        Join("a");
+        _bench.PassSeconds(40);
+        Assert.Equal(ErrorCode.FencedMemberEpoch, Beat("a", 2).Error);
+        _bench.PassSeconds(6);
+        Assert.Equal(ErrorCode.UnknownMemberId, Beat("a", 1).Error);
+    }
+
+    [Fact]
     public void A_member_that_lost_a_response_may_use_its_last_epoch_once_more()
     {
         Join("a");

@@ -9,6 +9,8 @@ using ActorBroker.Protocol.Kafka;
 namespace ActorBroker.Tests.Unit.Core.Groups;
 
 /// <summary>A consumer as a library would run it, which does one step each time it is asked.</summary>
+/// <remarks>Unlike a real client, it knows exactly which of its requests have renewed its session, and gives up its partitions when the
+/// session ends.</remarks>
 internal abstract class GroupClient(GroupBench bench, TimeSpan sessionTimeout)
 {
     /// <summary>The requests that may have renewed the session, newest first.</summary>
