@@ -27,7 +27,8 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
                 case ErrorCode.OffsetOutOfRange when head.LogStartOffset > from:
                     from = head.LogStartOffset;
                     break;
-                case ErrorCode.None or ErrorCode.OffsetOutOfRange or ErrorCode.OffsetNotAvailable or ErrorCode.KafkaStorageError:
+                case ErrorCode.None or ErrorCode.OffsetOutOfRange or ErrorCode.OffsetNotAvailable:
+                case ErrorCode.KafkaStorageError when !NeedsDefiniteAnswer(from):
                     return null;
                 default:
                     throw new IOException($"Broker {replica} returned {head.ErrorCode} for offset {from}.");
@@ -38,6 +39,11 @@ internal sealed class ReplicaLogSource(IFetchSource connection, TopicId topic, P
     public void Dispose() => connection.Dispose();
 
     public override string ToString() => $"broker {replica}";
+
+    /// <summary>Accepted offsets are given up if no replica has them. A storage error does not show that, because it may pass, unless the
+    /// replica's disk has failed. A replica that is corrupt there reports it, and is then not asked for these offsets.</summary>
+    private bool NeedsDefiniteAnswer(Offset offset) => !partition.Offline.Contains(replica) && partition.Health.Faults.Any(
+        fault => fault is { Kind: ReplicaFaultKind.Unrepairable, IsAccepted: true } && fault.From <= offset && offset < fault.To);
 
     private async Task<(FetchResponse.PartitionHead Head, byte[] Batches)> FetchAsync(Offset from)
     {

@@ -112,7 +112,10 @@ internal sealed class ReplicaHealth
     public bool MayDiscard(OffsetRange committed, Epoch epoch)
     {
         if (!_assigned.TracksHealth || epoch < _assigned.Image.UncleanEpoch) return true;
-        if (Recorded(ReplicaFaultKind.Diverged).Any(fault => fault.IsAccepted)) return true;
+        var accepted = Recorded(ReplicaFaultKind.Diverged).Where(fault => fault.IsAccepted).Select(RangeOf).ToList();
+        if (accepted.Exists(range => range.From <= committed.From)) return true;
+        // The leader lacks more than the operator has given up, so the larger range needs a new report and a new decision.
+        if (accepted.Exists(range => range == _diverged)) _diverged = null;
         if (_diverged is not null) return false;
         Log.KeepsCommitted(_environment.Log, _replica.Partition, committed, _assigned.Image.Leader);
         _diverged = committed;

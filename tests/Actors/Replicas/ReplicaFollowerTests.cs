@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Replicas;
 using ActorBroker.Journal;
 using ActorBroker.Protocol;
@@ -84,6 +85,21 @@ public sealed class ReplicaFollowerTests : ReplicaTest
         Assert.True((await Fetch(9, 2, Batch(2, 9, records: 1))).Succeeded);
         // The log has no records to truncate, so the fetcher must not repeat the request at once.
         Assert.False((await Fetch(9, 3, [], outcome: FetchOutcome.Truncate, diverging: new(new(9), new(5)))).Succeeded);
+    }
+
+    [Theory]
+    [InlineData(4, true)]
+    [InlineData(2, false)]
+    public async Task A_diverged_follower_discards_only_the_committed_records_whose_loss_was_accepted(long leaderEnd, bool truncates)
+    {
+        await FollowAsync(new(9));
+        for (var from = 0; from < 6; from += 2) await Fetch(9, from, Batch(from, 1, records: 2), highWatermark: from + 2);
+        var assign = Assignment(epoch: new(9), replicas: [One, Two], leader: Two);
+        var health = PartitionHealth.Healthy with { Faults = [new(One, ReplicaFaultKind.Diverged, new(4), new(6), IsAccepted: true)] };
+        await AssignAsync(assign with { TracksHealth = true, Image = assign.Image with { Health = health } });
+
+        var processed = await Fetch(9, 6, [], outcome: FetchOutcome.Truncate, diverging: new(new(1), new(leaderEnd)));
+        Assert.Equal((truncates, truncates ? leaderEnd : 6), (processed.Succeeded, processed.LogEnd.Value));
     }
 
     [Fact]

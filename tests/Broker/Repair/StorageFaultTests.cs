@@ -129,7 +129,7 @@ public sealed class StorageFaultTests
         await FillAsync(cluster, 1, 2);
         await cluster.StopAsync(2);
         Corrupt(cluster, 1, offset: 7);
-        await cluster.UntilAsync(image => PartitionIn(image).Health.Has(new(1), ReplicaFaultKind.Unrepairable));
+        await UntilUnrepairableAsync(cluster, 1);
 
         string[] command = ["log", "accept-loss", Topic, "--execute", "-b", cluster[1].BootstrapServers];
         var (exit, io) = await TestIo.RunAsync("", command);
@@ -149,7 +149,7 @@ public sealed class StorageFaultTests
         await FillAsync(cluster, 1, 2, 3);
         var intact = BytesOf(cluster, 2);
         await cluster.StopAsync(3);
-        await CorruptUntilUnrepairableAsync(cluster, offset: 7, 1, 2);
+        await MakeUnrepairableOnBrokers1And2Async(cluster, offset: 7);
         await cluster.StopAsync(2);
         await cluster.StartOneAsync(3);
         await cluster.UntilAsync(image => !image.IsServing(new(2)) && PartitionIn(image).Health.Faults is [{ Replica.Value: 2 }]);
@@ -166,11 +166,7 @@ public sealed class StorageFaultTests
     {
         await using var cluster = await BrokerCluster.StartAsync(2, voters: 1, Scrubs);
         await FillAsync(cluster, 1, 2);
-        await cluster.StopAsync(2);
-        Corrupt(cluster, 2, offset: 7);
-        await CorruptUntilUnrepairableAsync(cluster, offset: 7, 1);
-        await cluster.StartOneAsync(2);
-        await cluster.UntilAsync(image => PartitionIn(image).Health.Has(new(2), ReplicaFaultKind.Unrepairable));
+        await MakeUnrepairableOnBrokers1And2Async(cluster, offset: 7);
         await cluster.StopAsync(2);
         await cluster.UntilAsync(image => !image.IsServing(new(2)));
 
@@ -188,7 +184,8 @@ public sealed class StorageFaultTests
         await FillAsync(cluster, 2, 3);
         var intact = BytesOf(cluster, 2);
         await cluster.StopAsync(3);
-        await CorruptUntilUnrepairableAsync(cluster, offset: 7, 2);
+        Corrupt(cluster, 2, offset: 7);
+        await UntilUnrepairableAsync(cluster, 2);
         cluster.SetFreeBytes(2, 0); // The replica can't rewrite its segment before it stops.
         using var admin = await TestKafkaClient.ConnectAsync(cluster[1]);
         await admin.AskAsync(new AcceptDataLossRequest([new(Topic, 0)], TimeoutMs: 30_000));
@@ -352,11 +349,19 @@ public sealed class StorageFaultTests
         }
     }
 
-    private static async Task CorruptUntilUnrepairableAsync(BrokerCluster cluster, int offset, params int[] ids)
+    /// <summary>Broker 2 is stopped meanwhile, so that neither replica is repaired before the other is corrupt.</summary>
+    private static async Task MakeUnrepairableOnBrokers1And2Async(BrokerCluster cluster, int offset)
     {
-        foreach (var id in ids) Corrupt(cluster, id, offset);
-        await cluster.UntilAsync(image => ids.All(id => PartitionIn(image).Health.Has(new(id), ReplicaFaultKind.Unrepairable)));
+        await cluster.StopAsync(2);
+        Corrupt(cluster, 2, offset);
+        Corrupt(cluster, 1, offset);
+        await cluster.StartOneAsync(2);
+        await UntilUnrepairableAsync(cluster, 1);
+        await UntilUnrepairableAsync(cluster, 2);
     }
+
+    private static Task UntilUnrepairableAsync(BrokerCluster cluster, int id) =>
+        cluster.UntilAsync(image => PartitionIn(image).Health.Has(new(id), ReplicaFaultKind.Unrepairable));
 
     /// <summary>Changes one byte of a record's value.</summary>
     private static void Corrupt(BrokerCluster cluster, int id, int offset)

@@ -104,7 +104,9 @@ internal sealed record HealthReport(DescribeHealthResponse.Partition[] Partition
             ReplicaFaultKind.Truncated => $"Broker {broker} has truncated logs, which lack flushed records of {which}. {recovery} "
                 + "Check its disk.",
             ReplicaFaultKind.UnflushedLost => $"Broker {broker} lost unflushed records of {which} in a crash or power cut. {recovery}",
-            ReplicaFaultKind.Unrepairable or ReplicaFaultKind.Diverged =>
+            ReplicaFaultKind.Unrepairable => $"The data loss in {which} was accepted, and broker {broker} has yet to apply that. Start it "
+                + "if it is down. It first needs a response from every running replica; its log names those that fail.",
+            ReplicaFaultKind.Diverged =>
                 $"The data loss in {which} was accepted, and broker {broker} has yet to apply that. Start it if it is down.",
             _ => $"Broker {broker} reports a fault ({kind}) for {which}. Its log has the details.",
         };

@@ -25,7 +25,7 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
         var unrepairable = pending[ReplicaFaultKind.Unrepairable].GroupBy(fault => (fault.From, fault.To))
             .Where(same => same.Any(fault => !partition.Down.Contains(fault.Replica)));
         return partition.Losses.Select(loss => Recorded(name, loss))
-            .Concat(unrepairable.Select(same => Unrepairable(name, [.. same], partition.Down, same.Any(IsLastOfFullReport))))
+            .Concat(unrepairable.Select(same => Unrepairable(partition, [.. same], same.Any(IsLastOfFullReport))))
             .Concat(pending[ReplicaFaultKind.Diverged].Select(fault => Diverged(name, fault)));
 
         bool IsLastOfFullReport(DescribeHealthResponse.Fault fault) =>
@@ -54,14 +54,18 @@ internal sealed record LostRecords(TopicPartition Partition, string Reason, Offs
     }
 
     private static LostRecords Unrepairable(
-        TopicPartition partition, DescribeHealthResponse.Fault[] faults, BrokerId[] down, bool mayHaveMore)
+        DescribeHealthResponse.Partition described, DescribeHealthResponse.Fault[] faults, bool mayHaveMore)
     {
+        var partition = new TopicPartition(described.Topic, described.Index);
         var (_, _, from, to, _) = faults[0];
         BrokerId[] corrupt = [.. faults.Select(fault => fault.Replica)];
-        BrokerId[] absent = [.. down.Except(corrupt)];
-        var outlook = absent.Length == 0
-            ? "No replica has an intact copy."
-            : $"No running replica has an intact copy, but {BrokersText(absent)} (down) might: bring that back first.";
+        BrokerId[] absent = [.. described.Down.Except(corrupt)];
+        // These are usually behind, but they may also be unreachable, or have batches that the repair can't prove to be committed.
+        BrokerId[] others = [.. described.Replicas.Except(corrupt).Except(absent)];
+        var outlook =
+            absent.Length > 0 ? $"No running replica has an intact copy, but {BrokersText(absent)} (down) might: bring that back first."
+            : others.Length > 0 ? $"No replica has supplied an intact copy. Use 'log verify' to look for one on {BrokersText(others)}."
+            : "No replica has an intact copy.";
         if (mayHaveMore) outlook += " Later offsets may be corrupt too: they are listed once these are repaired or accepted.";
         return new(
             partition, "unrepairable", from, to,

@@ -54,6 +54,15 @@ public sealed class HealthReportTests
         ProblemOf(Orders with { Down = [Two], Faults = [Fault(Two, ReplicaFaultKind.Unrepairable)] }));
 
     [Fact]
+    public void A_running_replica_that_does_not_report_the_unrepairable_offsets_is_named()
+    {
+        var two = Orders with { Faults = [Fault(One, ReplicaFaultKind.Unrepairable), Fault(Two, ReplicaFaultKind.Unrepairable)] };
+        Assert.Contains("Use 'log verify' to look for one on broker 3.", ProblemOf(two), StringComparison.Ordinal);
+        var all = two with { Faults = [.. two.Faults, Fault(Three, ReplicaFaultKind.Unrepairable)] };
+        Assert.Contains("No replica has an intact copy.", ProblemOf(all), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_truncated_log_is_not_also_blamed_on_a_power_cut() => Assert.Contains(
         "truncated",
         ProblemOf(Orders with { Faults = [Fault(Two, ReplicaFaultKind.Truncated), Fault(Two, ReplicaFaultKind.UnflushedLost)] }),
