@@ -7,6 +7,7 @@ using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Queues;
 using ActorBroker.Security;
+using ActorBroker.Threads;
 using Akka.Actor;
 using Akka.Event;
 using static ActorBroker.Amqp.Wire.Method;
@@ -94,7 +95,7 @@ internal sealed class ChannelActor : UntypedActor
             case Commands commands:
                 _commands.Enqueue(commands);
                 break;
-            case IQueueSignal signal:
+            case ISignal signal:
                 _publishing.Receive(signal);
                 _consuming.Queues.Receive(signal);
                 _consuming.Deliveries.Receive(signal);

@@ -5,6 +5,7 @@ using ActorBroker.Core.Queues;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Queues;
+using ActorBroker.Threads;
 using static ActorBroker.Amqp.Wire.Method;
 
 namespace ActorBroker.Amqp.Channels;
@@ -119,7 +120,7 @@ internal sealed class Deliveries(ChannelState channel, QueueClient queues) : IDi
             }
     }
 
-    public void Receive(IQueueSignal signal) => _throttle.Receive(signal);
+    public void Receive(ISignal signal) => _throttle.Receive(signal);
 
     public void CheckTimeouts()
     {

@@ -5,6 +5,7 @@ using ActorBroker.Core.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Protocol;
 using ActorBroker.Queues;
+using ActorBroker.Threads;
 using static ActorBroker.Amqp.Wire.Method;
 
 namespace ActorBroker.Amqp.Channels;
@@ -65,7 +66,7 @@ internal sealed class Publishing : IDisposable
         Published(tag, Verdict.Ok);
     }
 
-    public void Receive(IQueueSignal signal)
+    public void Receive(ISignal signal)
     {
         _publisher.Receive(signal);
         FlushConfirms();

@@ -9,6 +9,7 @@ using ActorBroker.Protocol.Exchanges;
 using ActorBroker.Queues;
 using ActorBroker.Reading;
 using ActorBroker.Replicas;
+using ActorBroker.Threads;
 using Akka.Actor;
 using static ActorBroker.Exchanges.PositionMessages;
 
@@ -105,7 +106,7 @@ internal sealed class ExchangeForwarder : ReceiveActor, IWithTimers
             foreach (var (path, record, why) in answered.Refused) Refused(path, new(record.Offset), why.Message);
             Publish();
         });
-        Receive<IQueueSignal>(signal =>
+        Receive<ISignal>(signal =>
         {
             _publisher!.Receive(signal);
             _publisher.Flush();

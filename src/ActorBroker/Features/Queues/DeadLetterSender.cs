@@ -7,6 +7,7 @@ using ActorBroker.Core.Security;
 using ActorBroker.Hosting;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Security.Quotas;
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
@@ -44,7 +45,7 @@ internal sealed class DeadLetterSender : IDisposable
         _exchange = queue.Settings.DeadLetterExchange is [_, ..] label ? QueueNames.Of(queue.VirtualHost, label) : null;
     }
 
-    public void Receive(IQueueSignal signal)
+    public void Receive(ISignal signal)
     {
         _publisher.Receive(signal);
         _throttle.Receive(signal);

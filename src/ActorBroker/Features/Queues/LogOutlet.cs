@@ -2,6 +2,7 @@ using ActorBroker.Appending;
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
@@ -22,7 +23,7 @@ internal sealed class LogOutlet(QueuePublisher publisher, TopicId topic, TopicPa
     private int _writing;
     private int _failures;
 
-    public sealed record Written(QueuePublisher Publisher, LogOutlet Outlet, RecordWriter.Append Append) : IQueueSignal;
+    public sealed record Written(QueuePublisher Publisher, LogOutlet Outlet, RecordWriter.Append Append) : ISignal;
 
     private LocalQueues Queues => Publisher.Queues;
 

@@ -5,6 +5,7 @@ using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Replicas;
 using ActorBroker.Shares;
+using ActorBroker.Threads;
 using Akka.Actor;
 using static ActorBroker.Shares.ShareMessages;
 

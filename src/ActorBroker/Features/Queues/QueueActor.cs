@@ -1,5 +1,6 @@
 using ActorBroker.Core.Controller;
 using ActorBroker.Core.Queues;
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
@@ -86,7 +87,7 @@ internal sealed class QueueActor : UntypedActor, IDisposable
             case Alarm when _wake.Rings(message): break;
             default:
                 (_storage as LogStorage)?.Receive(message);
-                if (message is IQueueSignal signal) _deadLetters?.Receive(signal);
+                if (message is ISignal signal) _deadLetters?.Receive(signal);
                 break;
         }
 

@@ -1,5 +1,6 @@
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Threads;
 using Akka.Actor;
 using static ActorBroker.Core.Queues.QueueMessage;
 
@@ -18,7 +19,7 @@ internal interface IQueueEvents
 }
 
 /// <summary>Consumes from queues on any broker, and follows them through failovers. One actor owns it: the actor passes each
-/// <see cref="IQueueSignal"/> to <see cref="Receive"/>, and calls <see cref="Flush"/> after each of its messages. Callbacks run only
+/// <see cref="ISignal"/> to <see cref="Receive"/>, and calls <see cref="Flush"/> after each of its messages. Callbacks run only
 /// within <see cref="Receive"/>.</summary>
 internal sealed class QueueClient(LocalQueues queues, IActorRef owner, IQueueEvents events) : IDisposable
 {
@@ -107,7 +108,7 @@ internal sealed class QueueClient(LocalQueues queues, IActorRef owner, IQueueEve
         _heartbeat.RingWithin(TimeSpan.Zero);
     }
 
-    public void Receive(IQueueSignal signal)
+    public void Receive(ISignal signal)
     {
         _requests.Receive(signal);
         if (_heartbeat.Rings(signal)) Beat();

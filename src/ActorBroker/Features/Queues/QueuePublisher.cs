@@ -7,6 +7,7 @@ using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Partitioning;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
@@ -78,7 +79,7 @@ internal sealed class QueuePublisher(LocalQueues queues, IActorRef owner, Action
             else Complete(publication);
     }
 
-    public void Receive(IQueueSignal signal)
+    public void Receive(ISignal signal)
     {
         Requests.Receive(signal);
         if (signal is LogOutlet.Written written && written.Publisher == this) written.Outlet.Answered(written.Append);

@@ -3,6 +3,7 @@ using ActorBroker.Leading;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Records;
 using ActorBroker.Reading;
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;

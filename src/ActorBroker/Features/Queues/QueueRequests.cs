@@ -1,5 +1,6 @@
 using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
@@ -36,7 +37,7 @@ internal sealed class QueueRequests(LocalQueues queues, IActorRef owner) : IDisp
 
     public void Send(QueueAddress to, QueueMessage message) => queues.Send(new(Address, to, message));
 
-    public void Receive(IQueueSignal signal)
+    public void Receive(ISignal signal)
     {
         if (_alarm.Rings(signal)) Check();
         if (signal is not Letter { Message: QueueMessage.Answer answer } letter || letter.To != Address) return;

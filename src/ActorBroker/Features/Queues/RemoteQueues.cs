@@ -3,6 +3,7 @@ using ActorBroker.Core.Queues;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 using ActorBroker.Protocol.Records;
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
@@ -13,7 +14,7 @@ internal partial interface IRemoteQueueMessage;
 
 /// <summary>A message between a queue and a client, with both addresses.</summary>
 [Message("letter")]
-internal sealed record Letter(QueueAddress From, QueueAddress To, QueueMessage Message) : IQueueSignal, IRemoteQueueMessage;
+internal sealed record Letter(QueueAddress From, QueueAddress To, QueueMessage Message) : ISignal, IRemoteQueueMessage;
 
 /// <summary><c>/user/broker/queue-letters</c>: carries letters to and from other brokers, in order and at most once.</summary>
 /// <remarks>Akka.Remote limits the size of a message and has no back-pressure, so letters travel in pieces, within a window. The credit of

@@ -1,3 +1,4 @@
+using ActorBroker.Threads;
 using Akka.Actor;
 
 namespace ActorBroker.Queues;
@@ -17,7 +18,7 @@ internal sealed class Throttle(TimeProvider time, IActorRef owner) : IDisposable
         _end.RingWithin(length);
     }
 
-    public void Receive(IQueueSignal signal) => IsPaused &= !_end.Rings(signal);
+    public void Receive(ISignal signal) => IsPaused &= !_end.Rings(signal);
 
     public void Dispose() => _end.Dispose();
 }

@@ -1,13 +1,13 @@
 using Akka.Actor;
 
-namespace ActorBroker.Queues;
+namespace ActorBroker.Threads;
 
-/// <summary>A message that an actor passes to the parts of this folder that it owns.</summary>
-internal interface IQueueSignal;
+/// <summary>A message that an actor passes on to the helpers that it owns.</summary>
+internal interface ISignal;
 
 /// <summary>A timer that sends itself to an actor. Unlike the actor's own timers, it can use the clients' clock, which no test
 /// stops.</summary>
-internal sealed class Alarm(TimeProvider time, IActorRef owner) : IQueueSignal, IDisposable
+internal sealed class Alarm(TimeProvider time, IActorRef owner) : ISignal, IDisposable
 {
     private static readonly TimeSpan Longest = TimeSpan.FromDays(1);
 
