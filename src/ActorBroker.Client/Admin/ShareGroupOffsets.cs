@@ -44,7 +44,15 @@ internal static class ShareGroupOffsets
     {
         if (await DescribeAsync(coordinator, cancellation) is null)
             await GroupOffsets.CommitAsync(coordinator, Committer.NoMember, offsets, cancellation);
-        else await coordinator.SendAsync(
+        else await ChangeStartsAsync(coordinator, offsets, cancellation);
+    }
+
+    /// <summary>Sets the offsets of a share group without members. A group that does not exist becomes a share group.</summary>
+    /// <inheritdoc cref="ChangeAsync"/>
+    public static async Task ChangeStartsAsync(
+        GroupCoordinator coordinator, IReadOnlyDictionary<TopicPartition, Offset> offsets, CancellationToken cancellation)
+    {
+        await coordinator.SendAsync(
             new AlterShareGroupOffsetsRequest(coordinator.GroupId,
             [
                 .. offsets.GroupBy(o => o.Key.Topic).Select(topic => new AlterShareGroupOffsetsRequest.Topic(

@@ -66,7 +66,8 @@ internal static class KafkaScripts
                 ? [.. args.Select(arg => arg == "--group" ? "--share-group" : arg)]
                 : [.. args, "--share-group", "console-share-consumer"];
         args = VerbFirst([command, .. args[1..]]);
-        if (script == "kafka-share-groups" && args is [_, "list" or "delete", ..]) return [.. args[..2], "--share", .. args[2..]];
+        if (script == "kafka-share-groups" && args is [_, "list" or "delete" or "reset-offsets" or "delete-offsets", ..])
+            return [.. args[..2], "--share", .. args[2..]];
         if (script == "kafka-consumer-groups" && args is [_, "list", ..]) return [.. args[..2], "--no-share", .. args[2..]];
         return args is ["topics" or "configs", "describe", ..] or ["acls", "list", ..]
             ? [.. args[..2], "--kafka-lines", .. args[2..]]

@@ -187,6 +187,23 @@ public sealed class ShareGroupTests : AcceptanceTest
     }
 
     [Fact]
+    public async Task Setting_the_start_creates_a_share_group_that_survives_a_restart()
+    {
+        await Client.CreateAsync("t", 1);
+        foreach (var value in (string[])["1", "2", "3"]) await Client.ProduceAsync("t", 0, value);
+        await UntilAsync(async () =>
+        {
+            await Client.FindCoordinatorAsync("g");
+            var altered = await Client.AskAsync(new AlterShareGroupOffsetsRequest("g", [new("t", [new(0, new(1))])]));
+            Assert.NotEqual(ErrorCode.GroupIdNotFound, altered.ErrorCode);
+            return altered.ErrorCode is ErrorCode.None;
+        });
+        await RestartAsync();
+        await UntilAsync(async () => (await Client.AskAsync(new ShareGroupDescribeRequest(["g"]))).Groups[0].ErrorCode is ErrorCode.None);
+        Assert.Equal(["2", "3"], Values(await (await ShareMember.JoinAsync(Client, "a", "t")).FetchAsync(LongMs)));
+    }
+
+    [Fact]
     public async Task A_group_whose_start_is_after_the_end_of_the_log_gets_the_next_record()
     {
         var (a, b) = await TwoMembersAsync("1");

@@ -134,6 +134,7 @@ internal sealed class Group
             case GroupInput.Join join: Join(join); break;
             case GroupInput.ConsumerHeartbeat heartbeat: Heartbeat(heartbeat); break;
             case GroupInput.ShareHeartbeat heartbeat: Heartbeat(heartbeat); break;
+            case GroupInput.EnsureEmptyShareGroup ensure: EnsureEmptyShareGroup(ensure); break;
             case GroupInput.CommitOffsets commit: Commit(commit); break;
             case GroupInput.DeleteOffsets delete: DeleteOffsets(delete); break;
             case GroupInput.Delete(var replyTo): Delete(replyTo); break;
@@ -156,6 +157,7 @@ internal sealed class Group
         GroupInput.Join join => (join.ReplyTo, GroupReply.Joined.Failed(error, join.MemberId)),
         GroupInput.ConsumerHeartbeat heartbeat => (heartbeat.ReplyTo, GroupReply.Heartbeat.Failed(error)),
         GroupInput.ShareHeartbeat heartbeat => (heartbeat.ReplyTo, GroupReply.Heartbeat.Failed(error)),
+        GroupInput.EnsureEmptyShareGroup ensure => (ensure.ReplyTo, new GroupReply.Answered(error)),
         GroupInput.Sync sync => (sync.ReplyTo, GroupReply.Synced.Failed(error)),
         GroupInput.Heartbeat heartbeat => (heartbeat.ReplyTo, new GroupReply.Answered(error)),
         GroupInput.Leave leave => (leave.ReplyTo, new GroupReply.Left(error, [])),
@@ -194,13 +196,25 @@ internal sealed class Group
         else _membership.Step(heartbeat);
     }
 
-    /// <summary>Handles the heartbeat of a share group's member. Only a new group can become a share group.</summary>
     private void Heartbeat(GroupInput.ShareHeartbeat heartbeat)
+    {
+        if (TryBecomeShareGroup()) _membership.Step(heartbeat);
+        else _context.Reply(heartbeat.ReplyTo, GroupReply.Heartbeat.Failed(ErrorCode.GroupIdNotFound, "The group is not a share group."));
+    }
+
+    private void EnsureEmptyShareGroup(GroupInput.EnsureEmptyShareGroup ensure)
+    {
+        if (TryBecomeShareGroup()) _membership.Step(ensure);
+        else _context.Reply(ensure.ReplyTo, new GroupReply.Answered(ErrorCode.GroupIdNotFound));
+    }
+
+    /// <summary>Only a new group can become a share group.</summary>
+    /// <returns>True if the group is a share group now.</returns>
+    private bool TryBecomeShareGroup()
     {
         if (_membership is not ShareMembership && IsUnknown && !_membership.ExpectsMembers && !_context.IsAppending)
             _membership = new ShareMembership(_context);
-        if (_membership is ShareMembership) _membership.Step(heartbeat);
-        else _context.Reply(heartbeat.ReplyTo, GroupReply.Heartbeat.Failed(ErrorCode.GroupIdNotFound, "The group is no share group."));
+        return _membership is ShareMembership;
     }
 
     private void Commit(GroupInput.CommitOffsets commit)

@@ -60,6 +60,10 @@ internal abstract record GroupInput
         public KafkaPrincipal Principal { get; init; } = KafkaPrincipal.Anonymous;
     }
 
+    /// <summary>An administrator is about to set the offsets of a share group. A group that does not exist becomes an empty share group.
+    /// The answer is <see cref="GroupReply.Answered"/>, without an error if the log has the share group and it has no members.</summary>
+    public sealed record EnsureEmptyShareGroup(Ticket ReplyTo) : GroupInput;
+
     /// <summary>A classic member renews its session. The answer is <see cref="GroupReply.Answered"/>.</summary>
     public sealed record Heartbeat(Ticket ReplyTo, string MemberId, string? InstanceId, int Generation) : GroupInput;
 

@@ -17,6 +17,9 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
     public const string TypeName = "share";
 
     private readonly OrderedDictionary<string, Member> _members = [];
+
+    /// <summary>The administrators' requests that wait for the current append of the epoch.</summary>
+    private readonly Queue<Ticket> _awaitingStore = new();
     private Dictionary<string, HashSet<TopicIdPartition>> _assigned = [];
     private bool _isStored;
     private bool _mustStore;
@@ -59,6 +62,7 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
         switch (input)
         {
             case GroupInput.ShareHeartbeat heartbeat: Answer(heartbeat); break;
+            case GroupInput.EnsureEmptyShareGroup(var replyTo): EnsureEmpty(replyTo); break;
             case GroupInput.Join join:
                 Context.Reply(join.ReplyTo, GroupReply.Joined.Failed(ErrorCode.InconsistentGroupProtocol, join.MemberId));
                 break;
@@ -131,6 +135,16 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
             ErrorCode.None, null, id, Context.Generation, Configs.HeartbeatInterval, hasAll ? null : _assigned[id].ToTopics()));
     }
 
+    private void EnsureEmpty(Ticket replyTo)
+    {
+        if (!_isStored) _mustStore = true;
+        if (!HasMembers && (_mustStore || _isStoring)) _awaitingStore.Enqueue(replyTo);
+        else AnswerAdministrator(replyTo, ErrorCode.None);
+    }
+
+    private void AnswerAdministrator(Ticket replyTo, ErrorCode storeError) =>
+        Context.Reply(replyTo, new GroupReply.Answered(HasMembers ? ErrorCode.NonEmptyGroup : storeError));
+
     private (ErrorCode, string?) Refusal(GroupInput.ShareHeartbeat heartbeat, Member? known)
     {
         if (known is not null)
@@ -166,7 +180,7 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
 
     private string NameOf(string id) => _members.GetValueOrDefault(id) is { ClientId.Length: > 0 } member ? $"{member.ClientId}-{id}" : id;
 
-    /// <summary>Appends the epoch. If the log refuses it, the next heartbeat tries again.</summary>
+    /// <summary>Appends the epoch. If the log refuses it, the next request tries again.</summary>
     private void Store()
     {
         if (!_mustStore || _isStoring || State is GroupState.Dead) return;
@@ -174,6 +188,7 @@ internal sealed class ShareMembership(GroupContext context) : Groups.Membership(
         Context.AppendMembers([new OffsetsRecord.ShareGroupStored(Context.GroupId, Context.Generation)], error =>
         {
             _isStoring = false;
+            while (_awaitingStore.TryDequeue(out var replyTo)) AnswerAdministrator(replyTo, error);
             if (error is not ErrorCode.None) _mustStore = true;
             else Store();
         });

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using ActorBroker.Client;
 using ActorBroker.Client.Admin;
+using ActorBroker.Client.Consuming;
 using ActorBroker.Protocol;
 using ActorBroker.Protocol.Kafka;
 
@@ -36,8 +37,7 @@ internal static class GroupsCommands
         {
             foreach (var name in group.All)
             {
-                if (onlyShare.Value && await ShareGroupOffsets.DescribeAsync(new(client, name), cancellation) is null)
-                    throw new KafkaException(ErrorCode.GroupIdNotFound, $"{name} is not a share group");
+                if (onlyShare.Value) await RequireShareGroupAsync(new(client, name), cancellation);
                 await new GroupAdmin(client).DeleteAsync(name, cancellation);
                 output.Result(new { group = name, deleted = true }, $"Deleted group {name}.");
             }
@@ -60,6 +60,13 @@ internal static class GroupsCommands
                 reasons = output.IsJson ? (object)r.Reasons : string.Join("; ", r.Reasons),
             }));
         });
+    }
+
+    /// <exception cref="KafkaException">The group does not exist, or has another type.</exception>
+    public static async Task RequireShareGroupAsync(GroupCoordinator group, CancellationToken cancellation)
+    {
+        if (await ShareGroupOffsets.DescribeAsync(group, cancellation) is null)
+            throw new KafkaException(ErrorCode.GroupIdNotFound, $"{group.GroupId} is not a share group");
     }
 
     private static string TimeOf(long timestampMs) =>

@@ -14,6 +14,7 @@ internal static class GroupsDeleteOffsets
     public static Command Create(CommandIo io)
     {
         var command = new ClusterVerb(io, "delete-offsets", "Delete the offsets of a consumer group or share group in some topics");
+        var onlyShare = KafkaScripts.OnlyShare(command);
         var group = Names.One(command, "GROUP", "The group, whose members must not subscribe to the topics", "-g");
         var topic = new TopicFlag(command);
         return command.Runs(async (client, output, cancellation) =>
@@ -21,6 +22,7 @@ internal static class GroupsDeleteOffsets
             if (!topic.IsGiven) throw new UsageException("Give --topic");
             var partitions = await topic.PartitionsAsync(client, cancellation);
             var coordinator = new GroupCoordinator(client, group.Required);
+            if (onlyShare.Value) await GroupsCommands.RequireShareGroupAsync(coordinator, cancellation);
             var committed = await ShareGroupOffsets.FetchAsync(coordinator, partitions, cancellation);
             var results = (await ShareGroupOffsets.DeleteAsync(coordinator, partitions, cancellation))
                 .OrderBy(r => r.Key.Topic, StringComparer.Ordinal).ThenBy(r => r.Key.Partition)

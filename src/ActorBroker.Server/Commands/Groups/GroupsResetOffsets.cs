@@ -22,6 +22,7 @@ internal static class GroupsResetOffsets
         var execute = command.Switch("--execute", "Commit the new offsets");
         var dryRun = command.Switch("--dry-run", "Only show the new offsets; the default");
         var export = command.Switch("--export", "Write the new offsets as CSV, for --from-file");
+        var onlyShare = KafkaScripts.OnlyShare(command);
         var topic = new TopicFlag(command);
         var target = new OffsetTarget(command);
         command.Validators.Add(result =>
@@ -42,11 +43,11 @@ internal static class GroupsResetOffsets
                 throw new UsageException("Give --topic, --all-topics or --from-file");
 
             var groups = allGroups.Value
-                ? await WithoutMembersAsync(client, file?.Keys, io, cancellation)
-                : await RequireNoMembersAsync(client, names, io, cancellation);
+                ? await WithoutMembersAsync(client, file?.Keys, onlyShare.Value, io, cancellation)
+                : await RequireNoMembersAsync(client, names, onlyShare.Value, io, cancellation);
             var named = topic.IsGiven ? await topic.PartitionsAsync(client, cancellation) : null;
             var resets = new List<Reset>();
-            foreach (var name in groups)
+            foreach (var (name, isShare, _) in groups)
             {
                 var coordinator = new GroupCoordinator(client, name);
                 var given = file is null ? null : file.GetValueOrDefault(name)
@@ -56,12 +57,12 @@ internal static class GroupsResetOffsets
                     : await TopicFlag.RequireAsync(
                         client, "--from-file", [.. given.Keys.Select(p => (p.Topic, (int[]?)[p.Partition]))], cancellation);
                 var offsets = await target.ResolveAsync(coordinator, partitions, given, io, cancellation);
-                resets.Add(new(coordinator, [.. offsets.OrderBy(o => o.Key.Topic, StringComparer.Ordinal).ThenBy(o => o.Key.Partition)]));
+                var sorted = offsets.OrderBy(o => o.Key.Topic, StringComparer.Ordinal).ThenBy(o => o.Key.Partition);
+                resets.Add(new(coordinator, isShare, [.. sorted]));
             }
 
             if (execute.Value)
-                foreach (var reset in resets)
-                    await ShareGroupOffsets.ChangeAsync(reset.Group, reset.Offsets.ToDictionary(), cancellation);
+                foreach (var reset in resets) await reset.ExecuteAsync(cancellation);
             else if (!dryRun.Value && !export.Value)
                 io.Warn("Nothing was changed. Add --execute to commit these offsets.");
             if (export.Value) Export(output, resets, withGroup: onlyGroup is null);
@@ -70,49 +71,70 @@ internal static class GroupsResetOffsets
         });
     }
 
-    private sealed record Reset(GroupCoordinator Group, List<KeyValuePair<TopicPartition, Offset>> Offsets);
+    /// <param name="IsShare">True if the group is a share group, or will be created as one.</param>
+    private sealed record FoundGroup(string Name, bool IsShare, int Members);
+
+    private sealed record Reset(GroupCoordinator Group, bool IsShare, List<KeyValuePair<TopicPartition, Offset>> Offsets)
+    {
+        public Task ExecuteAsync(CancellationToken cancellation) => IsShare
+            ? ShareGroupOffsets.ChangeStartsAsync(Group, Offsets.ToDictionary(), cancellation)
+            : ShareGroupOffsets.ChangeAsync(Group, Offsets.ToDictionary(), cancellation);
+    }
 
     /// <param name="some">The groups to check, or null for all consumer groups and share groups.</param>
-    private static async Task<List<string>> WithoutMembersAsync(
-        KafkaClient client, IReadOnlyCollection<string>? some, CommandIo io, CancellationToken cancellation)
+    private static async Task<List<FoundGroup>> WithoutMembersAsync(
+        KafkaClient client, IReadOnlyCollection<string>? some, bool onlyShare, CommandIo io, CancellationToken cancellation)
     {
         // Groups of Kafka Connect, for example, have another protocol type.
         some ??= [.. (await new GroupAdmin(client).ListAsync(cancellation))
-            .Where(g => g.ProtocolType is "" or "consumer" or "share").Select(g => g.GroupId)];
-        var idle = new List<string>();
+            .Where(g => g.ProtocolType is ShareGroupOffsets.GroupType || (!onlyShare && g.ProtocolType is ("" or "consumer")))
+            .Select(g => g.GroupId)];
+        var idle = new List<FoundGroup>();
         foreach (var name in some)
-            if (await MembersOfAsync(client, name, io, cancellation) == 0) idle.Add(name);
+        {
+            var state = await FindAsync(client, name, onlyShare, io, cancellation);
+            if (state.Members == 0) idle.Add(state);
             else io.Warn($"Group {name} has members. Its offsets are not changed.");
+        }
         return idle;
     }
 
-    private static async Task<List<string>> RequireNoMembersAsync(
-        KafkaClient client, string[] names, CommandIo io, CancellationToken cancellation)
+    private static async Task<List<FoundGroup>> RequireNoMembersAsync(
+        KafkaClient client, string[] names, bool onlyShare, CommandIo io, CancellationToken cancellation)
     {
-        foreach (var name in names)
-            if (await MembersOfAsync(client, name, io, cancellation) is > 0 and var members)
-                throw new KafkaException(ErrorCode.NonEmptyGroup, $"Group {name} has members ({members}); stop them first");
-        return [.. names.Distinct()];
+        var idle = new List<FoundGroup>();
+        foreach (var name in names.Distinct())
+        {
+            var state = await FindAsync(client, name, onlyShare, io, cancellation);
+            if (state.Members > 0)
+                throw new KafkaException(ErrorCode.NonEmptyGroup, $"Group {name} has members ({state.Members}); stop them first");
+            idle.Add(state);
+        }
+        return idle;
     }
 
-    private static async Task<int> MembersOfAsync(KafkaClient client, string group, CommandIo io, CancellationToken cancellation)
+    private static async Task<FoundGroup> FindAsync(
+        KafkaClient client, string name, bool onlyShare, CommandIo io, CancellationToken cancellation)
     {
+        DescribeGroupsResponse.Group found;
         try
         {
-            return (await new GroupAdmin(client).DescribeAsync(group, cancellation)).Group.Members.Length;
+            found = (await new GroupAdmin(client).DescribeAsync(name, cancellation)).Group;
         }
         catch (KafkaException e) when (e.Code == ErrorCode.GroupIdNotFound)
         {
             // A commit would make the group a consumer group, and then its share consumers could not join.
-            if ((await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Group, group, cancellation))
-                .Any(c => c.ConfigSource is ConfigSource.GroupConfig && c.Name.StartsWith("share.", StringComparison.Ordinal)))
-                throw new KafkaException(
-                    ErrorCode.GroupIdNotFound,
-                    $"The share group {group} has no offsets before its first consumer. Set share.auto.offset.reset instead");
-            io.Warn($"There is no group {group} yet. The first commit creates it.");
-            return 0;
+            var isShare = onlyShare || await HasShareConfigsAsync(client, name, cancellation);
+            io.Warn($"There is no group {name} yet. The reset creates it as a {(isShare ? "share" : "consumer")} group.");
+            return new(name, isShare, Members: 0);
         }
+        if (onlyShare) await GroupsCommands.RequireShareGroupAsync(new(client, name), cancellation);
+        return new(name, found.ProtocolType == ShareGroupOffsets.GroupType, found.Members.Length);
     }
+
+    private static async Task<bool> HasShareConfigsAsync(KafkaClient client, string group, CancellationToken cancellation) =>
+        (await new ConfigAdmin(client).DescribeAsync(ConfigResourceType.Group, group, cancellation))
+        .Any(c => c.ConfigSource is ConfigSource.GroupConfig && c.Name.StartsWith("share.", StringComparison.Ordinal));
 
     /// <summary>The partitions in which the group has committed offsets, without those of deleted topics.</summary>
     private static async Task<List<TopicPartition>> CommittedAsync(

@@ -50,6 +50,24 @@ public sealed class ShareGroupCommandTests(RunningBroker broker) : IClassFixture
             "readers is a consumer group", await broker.FailAsync("consume both --share-group readers"), StringComparison.Ordinal);
         Assert.Equal(["readers"], (await broker.RunAsync("kafka-consumer-groups.sh --list")).Lines);
         Assert.DoesNotContain("readers", (await broker.RunAsync("kafka-share-groups.sh --list")).Lines);
+        foreach (var verb in (string[])["--reset-offsets --to-earliest --execute", "--delete-offsets"])
+            Assert.Contains(
+                "readers is not a share group", await broker.FailAsync($"kafka-share-groups.sh {verb} --group readers --topic both"),
+                StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("by-script", "kafka-share-groups.sh --reset-offsets --group")]
+    [InlineData("by-config", "groups reset-offsets")]
+    public async Task A_reset_creates_a_share_group_before_its_first_consumer(string name, string reset)
+    {
+        await broker.RunAsync($"topics create {name} --partitions 1");
+        await broker.RunAsync($"produce {name}", "1\n2\n3\n");
+        if (name == "by-config") await broker.RunAsync($"groups alter {name} --config share.delivery.count.limit=3");
+        await broker.RunAsync($"{reset} {name} --topic {name} --to-offset 1 --execute");
+
+        Assert.Contains(name, (await broker.RunAsync("kafka-share-groups.sh --list")).Lines);
+        Assert.Equal(["2"], (await broker.RunAsync($"consume {name} --share-group {name} --max-messages 1 --timeout-ms 60000")).Lines);
     }
 
     private async Task<string[]> ConsumeAsync(string flags) =>

@@ -24,7 +24,7 @@ internal static class ShareApis
                 environment.Pool),
             new ShareAcknowledgeHandler(sessions, acknowledgements),
             new DescribeShareGroupOffsetsHandler(offsets),
-            new AlterShareGroupOffsetsHandler(offsets),
+            new AlterShareGroupOffsetsHandler(offsets, gateways.InternalTopics),
             new DeleteShareGroupOffsetsHandler(offsets),
         ];
     }

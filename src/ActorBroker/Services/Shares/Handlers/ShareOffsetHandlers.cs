@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorBroker.Controller;
 using ActorBroker.Core.Groups;
 using ActorBroker.Core.Metadata;
 using ActorBroker.Core.Security.Acls;
@@ -31,6 +32,11 @@ internal sealed class ShareOffsets(LocalShares shares, GroupGateway groups, Meta
             : found.State is GroupState.Empty ? ErrorCode.None
             : ErrorCode.NonEmptyGroup;
     }
+
+    /// <summary>Like <see cref="CheckEmptyAsync"/>, but creates the share group if no group has this id.</summary>
+    public async Task<ErrorCode> EnsureEmptyAsync(string group, CancellationToken closed) => group.Length == 0
+        ? ErrorCode.InvalidGroupId
+        : (await groups.CallAsync(group, ticket => new GroupInput.EnsureEmptyShareGroup(ticket), closed).ConfigureAwait(false)).Error;
 
     public async Task<ErrorCode> ReplaceAsync(string group, ImmutableArray<NewStart> starts) => starts.IsEmpty
         ? ErrorCode.None
@@ -112,7 +118,8 @@ internal sealed class DescribeShareGroupOffsetsHandler(ShareOffsets offsets)
     }
 }
 
-internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets)
+/// <summary>Creates the share group if it does not exist, as in Kafka, so that its start can be set before its first consumer.</summary>
+internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets, InternalTopicCreation internalTopics)
     : ApiHandler<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>
 {
     protected override Rule Rights => new Rule(none: new(ErrorCode.None, null, []))
@@ -131,9 +138,10 @@ internal sealed class AlterShareGroupOffsetsHandler(ShareOffsets offsets)
         AlterShareGroupOffsetsRequest request, RequestContext context)
     {
         var image = offsets.Image;
-        var error = await offsets.CheckEmptyAsync(request.GroupId, context.Closed).ConfigureAwait(false);
+        var error = await offsets.EnsureEmptyAsync(request.GroupId, context.Closed).ConfigureAwait(false);
         if (error is ErrorCode.None)
         {
+            await internalTopics.EnsureAsync(TopicImage.ShareGroupState).ConfigureAwait(false);
             error = await offsets.ReplaceAsync(request.GroupId,
             [
                 .. request.Topics.SelectMany(topic => topic.Partitions, (topic, partition) => (topic.TopicName, partition))
